@@ -48,6 +48,7 @@ export function ImportList({ prefix, onDone }: ImportListProps) {
       title={`Import old numbers into ${prefix}`}
       action="Import"
       if={may("operator", "allSites")}
+      isRepeatable
       save={save}
     >
       <p>

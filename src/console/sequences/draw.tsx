@@ -2,12 +2,12 @@ import { useRef, useState } from "preact/hooks";
 import type { Definition, Drawn } from "../../api-calls/responses.js";
 import { Dialog } from "../components/dialog.js";
 import { Opener } from "../components/dialog-button.js";
-import { Failure } from "../components/feedback.js";
 import { Field, ScopeFields } from "../components/field.js";
 import { NumberLink } from "../components/number-link.js";
 import { instant } from "../format.js";
 import { NumberAction } from "../numbers/number-actions.js";
 import { useShared } from "../state.js";
+import { submitLabel, WriteFailure } from "../writes/use-write.js";
 import { useDrawing } from "./use-drawing.js";
 
 /** How many of the numbers that were drawn in the dialog stay listed in it. */
@@ -42,22 +42,22 @@ export function DrawButton({ definition, onDrawn }: DrawProps) {
 /** Draws real numbers, and releases those that aren't needed. */
 function Draw({ definition, onDrawn }: DrawProps) {
   const { prefix, document_required: isRequired = false } = definition;
-  const { draw, isBusy, isWarned, error } = useDrawing();
   // A key for some sites can't release the numbers of a counter that all sites share.
   const mayRelease = useShared().may("drawer", definition.scope === "site" ? undefined : "allSites");
   const [last, setLast] = useState<readonly Drawn[]>([]);
   const fields = useRef<HTMLFormElement>(null);
-  const submit = async (event: SubmitEvent): Promise<void> => {
+  const { draw, write, isWarned } = useDrawing((drawn) => {
+    setLast((before) => [drawn, ...before.filter((draw) => draw.message_id !== drawn.message_id)].slice(0, LAST_MAX));
+    // Clear the document id, because drawing again with the same id would return the same number.
+    const document = fields.current?.elements.namedItem("document_ref");
+    if (document instanceof HTMLInputElement) document.value = "";
+    onDrawn();
+  });
+  const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
     const given = [...new FormData(form)].filter(([, value]) => String(value).trim() !== "");
-    const drawn = await draw({ prefix, ...Object.fromEntries(given) });
-    if (drawn === undefined) return;
-    setLast((before) => [drawn, ...before.filter((draw) => draw.message_id !== drawn.message_id)].slice(0, LAST_MAX));
-    // Clear the document id, because drawing again with the same id would return the same number.
-    const document = form.elements.namedItem("document_ref");
-    if (document instanceof HTMLInputElement) document.value = "";
-    onDrawn();
+    void draw({ prefix, ...Object.fromEntries(given) });
   };
   const forget = (released: Drawn): void => {
     setLast((before) => before.filter((draw) => draw !== released));
@@ -65,23 +65,25 @@ function Draw({ definition, onDrawn }: DrawProps) {
   };
   return (
     <>
-      <form ref={fields} class="draw" onSubmit={(event) => void submit(event)}>
-        <Field
-          label="Document"
-          name="document_ref"
-          required={isRequired}
-          placeholder={isRequired ? "required" : "optional"}
-        />
-        <Field label="Document date" name="document_date" type="date" />
-        <ScopeFields definition={definition} />
-        <button type="submit" class="primary" disabled={isBusy}>
-          {isWarned ? "Draw it anyway" : "Draw a number"}
+      <form ref={fields} class="draw" onSubmit={submit}>
+        <fieldset class="inputs" disabled={write.isLocked}>
+          <Field
+            label="Document"
+            name="document_ref"
+            required={isRequired}
+            placeholder={isRequired ? "required" : "optional"}
+          />
+          <Field label="Document date" name="document_date" type="date" />
+          <ScopeFields definition={definition} />
+        </fieldset>
+        <button type="submit" class="primary" disabled={write.isBusy}>
+          {submitLabel(write, isWarned ? "Draw it anyway" : "Draw a number")}
         </button>
       </form>
       <p class="hint">
         This draws a real number, for today unless you enter a date. If you don't need it, release it here.
       </p>
-      <Failure error={error} form={fields.current} />
+      <WriteFailure write={write} form={fields.current} />
       <ol class="drawn" aria-live="polite" aria-label="Numbers drawn on this page">
         {last.map((drawn) => (
           <li key={drawn.message_id}>

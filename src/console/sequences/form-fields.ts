@@ -72,3 +72,18 @@ export function toSettings({ start, maximum, storedMaximum, ...fields }: Fields)
   const limit = maximum !== storedMaximum && { maximum: maximum === "" ? MAXIMUM : Number(maximum) };
   return { ...fields, start: start === "" ? 1 : Number(start), ...limit };
 }
+
+/** The fields that differ from `before`, with their new values. */
+export function changedFields(before: Fields, after: Fields): Partial<Fields> {
+  const old = { ...RULE_DEFAULTS, ...before };
+  const all = Object.entries({ ...RULE_DEFAULTS, ...after });
+  return Object.fromEntries(all.filter(([name, value]) => value !== Reflect.get(old, name)));
+}
+
+const COUNTER_TOKEN = /\{SEQ(:[^{}]*)?\}/;
+
+/** Adds a token to a format. A format has only one counter, so a new one replaces it. */
+export function withToken(format: string, token: string): string {
+  const isReplaced = COUNTER_TOKEN.test(token) && COUNTER_TOKEN.test(format);
+  return isReplaced ? format.replace(COUNTER_TOKEN, token) : format + token;
+}

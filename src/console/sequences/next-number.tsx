@@ -22,6 +22,13 @@ export function NextNumber({ definition, onDone }: TaskProps) {
   const { prefix, scope, step } = definition;
   const [next, setNext] = useState("");
   const [scopeValue, setScopeValue] = useState("");
+  const [round, setRound] = useState(0);
+  const reload = async (): Promise<void> => {
+    // A new preview reads the counter again, and only then offers force, unticked.
+    setRound((before) => before + 1);
+    // If the counter can't be read, the form must not offer the reset again.
+    await connection.call("getStatus", statusRequest(definition, scopeValue.trim()));
+  };
   const set = async ({
     next: wanted,
     repeat,
@@ -51,6 +58,7 @@ export function NextNumber({ definition, onDone }: TaskProps) {
       if={scope === "site" ? may("operator") : may("operator", "allSites")}
       isDangerous
       save={set}
+      reload={reload}
     >
       <div class="columns">
         <Field
@@ -71,7 +79,7 @@ export function NextNumber({ definition, onDone }: TaskProps) {
           />
         )}
       </div>
-      <Preview definition={definition} next={next} scopeValue={scopeValue} />
+      <Preview key={round} definition={definition} next={next} scopeValue={scopeValue} />
       <ReasonField example="the old system ended at 4710" />
       <NameField />
     </DialogButton>

@@ -1,14 +1,15 @@
 import { useRef, useState } from "preact/hooks";
-import type { Definition } from "../../api-calls/responses.js";
+import type { Definition, Status } from "../../api-calls/responses.js";
 import { localName } from "../../sequence/tenants.js";
 import { CallFailure } from "../api/connection.js";
 import { ChoiceField, Field } from "../components/field.js";
 import { FormDialog } from "../components/form-dialog.js";
-import { withLabels } from "../components/form-labels.js";
+import { settingIn, withLabels } from "../components/form-labels.js";
 import { fieldLabel } from "../format.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
-import { type Fields, initialFields, RULE_DEFAULTS, toSettings } from "./form-fields.js";
+import { changedFields, type Fields, initialFields, RULE_DEFAULTS, toSettings, withToken } from "./form-fields.js";
 import { askedFields, ProfileChoice, profileProblem } from "./profile-choice.js";
+import { useSaving } from "./use-saving.js";
 
 interface FormProps {
   /** Omit it to create a sequence. */
@@ -64,38 +65,27 @@ function explain(message: string, fields: Fields, form: HTMLFormElement | null):
   return profileProblem(fields, form) ?? withLabels(message, form, WORDS);
 }
 
-/**
- * Returns a function that saves the sequence. With `startsOnce`, the first number only applies to the current period:
- * the sequence is saved with `start` 1, and its counter is then reset to continue at that number.
- */
-function useSave(definition: Definition | undefined) {
-  const { connection } = useShared();
-  // Remember what was saved. If the reset fails after the sequence was created, a retry must update that sequence
-  // instead of creating it again.
-  const saved = useRef(definition);
-  return async (fields: Fields, startsOnce: boolean): Promise<void> => {
-    const { prefix, start, ...settings } = toSettings(fields);
-    const headers =
-      saved.current?.prefix === prefix && saved.current.version > 0
-        ? { "if-match": `"${saved.current.version}"` }
-        : { "if-none-match": "*" };
-    const request = { ...settings, prefix, start: startsOnce ? 1 : start };
-    saved.current = await connection.call("setDefinition", request, { headers });
-    if (!startsOnce) return;
-    const reset = { prefix, new_value: start - 1, reason: `the sequence started at ${start}` };
-    await connection.call("resetCounter", reset).catch((failure: Error) => {
-      throw new Error(`${prefix} was created, but may still start at 1: ${failure.message}`);
-    });
+/** Holds the form's values. If the sequence is changed meanwhile, `merge` updates those that the user hasn't edited. */
+function useFields(definition: Definition | undefined) {
+  const { tenant } = useShared();
+  const [fields, setFields] = useState(() => initialFields(definition, tenant));
+  const [changedMeanwhile, setChangedMeanwhile] = useState<Partial<Fields>>({});
+  const set = (change: Partial<Fields>) => setFields((before) => ({ ...before, ...change }));
+  const merge = (before: Definition, now: Definition): void => {
+    const [old, stored] = [initialFields(before, tenant), initialFields(now, tenant)];
+    const { storedMaximum: _notShown, ...changed } = changedFields(old, stored);
+    setChangedMeanwhile(changed);
+    setFields((typed) => ({ ...stored, ...changedFields(old, typed) }));
   };
+  return { fields, set, merge, changedMeanwhile };
 }
 
 /** Creates or changes a sequence, with a live preview of its next numbers. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
-  const { tenant, showToast } = useShared();
-  const send = useSave(definition);
+  const { showToast } = useShared();
+  const { fields, set, merge, changedMeanwhile } = useFields(definition);
+  const { save: send, reload, created } = useSaving(definition, merge);
   const [isOnce, setOnce] = useState(true);
-  const [fields, setFields] = useState(() => initialFields(definition, tenant));
-  const set = (change: Partial<Fields>) => setFields((before) => ({ ...before, ...change }));
   const write = ({ currentTarget: { name, value } }: { readonly currentTarget: HTMLInputElement }) =>
     set({ [name]: value });
 
@@ -110,8 +100,9 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
     onSaved();
   };
   const title = isNew ? "New sequence" : `Change ${definition.prefix}`;
+  const action = isNew && created?.prefix !== fields.prefix ? "Create the sequence" : "Save";
   return (
-    <FormDialog title={title} action={isNew ? "Create the sequence" : "Save"} save={save} onClose={onClose}>
+    <FormDialog title={title} action={action} save={save} reload={reload} onClose={onClose}>
       {isNew && (
         <Field
           label="Prefix"
@@ -131,7 +122,11 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
       <Field label="Format" name="format_template" value={fields.format_template} onInput={write} />
       <p class="tokens">
         {TOKENS.map((token) => (
-          <button key={token} type="button" onClick={() => set({ format_template: fields.format_template + token })}>
+          <button
+            key={token}
+            type="button"
+            onClick={() => set({ format_template: withToken(fields.format_template, token) })}
+          >
             {token}
           </button>
         ))}
@@ -154,7 +149,28 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
           <Rules fields={fields} onChange={set} />
         </div>
       </details>
+      <CurrentState created={created} changed={changedMeanwhile} />
     </FormDialog>
+  );
+}
+
+/** Shows what the cluster has stored, after saving has failed. */
+function CurrentState({
+  created,
+  changed,
+}: {
+  readonly created: Status | undefined;
+  readonly changed: Partial<Fields>;
+}) {
+  const output = useRef<HTMLOutputElement>(null);
+  const changes = Object.entries(changed).map(([name, value]) => settingIn(output.current?.form ?? null, name, value));
+  const next = created?.next_full_number ? `, and its next number is ${created.next_full_number}` : "";
+  return (
+    <output ref={output} hidden={created === undefined && changes.length === 0}>
+      {created !== undefined && `${created.prefix} exists${next}. Choose “Save” to finish setting it up.`}
+      {changes.length > 0 &&
+        `Saved since you opened this form: ${changes.join(", ")}. Your own edits are still in the form.`}
+    </output>
   );
 }
 

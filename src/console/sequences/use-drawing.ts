@@ -5,33 +5,23 @@ import { unless } from "../../api-calls/errors.js";
 import type { Drawn, Request } from "../../api-calls/responses.js";
 import { readToday } from "../../api-calls/today.js";
 import { useShared } from "../state.js";
+import { useWrite } from "../writes/use-write.js";
 
 type DrawRequest = Request<"drawNumber">;
 
-/** Draws a number for a form, and keeps the state that the form shows: busy, warned or failed. */
-export function useDrawing() {
-  const { connection, withKey } = useShared();
-  const [isBusy, setBusy] = useState(false);
-  const [error, setError] = useState<Error>();
+/** Draws a number for a form. `onDrawn` runs once the draw has succeeded, which may take a second click. */
+export function useDrawing(onDrawn: (drawn: Drawn) => void) {
+  const { connection } = useShared();
+  const write = useWrite({ isRepeatable: true });
   const { warnOnce, isWarned } = useClosedDayWarning();
-  /** Resolves to undefined if the draw failed; `error` says why. */
-  const draw = async (request: DrawRequest): Promise<Drawn | undefined> => {
-    setBusy(true);
-    // One idempotency key for each click, so that retries on any node draw only once.
-    const key = newIdempotencyKey();
-    try {
-      await warnOnce(request);
-      const drawn = await withKey(() => connection.call("drawNumber", request, { idempotencyKey: key }));
-      setError(undefined);
-      return drawn;
-    } catch (failure) {
-      setError(failure as Error);
-      return undefined;
-    } finally {
-      setBusy(false);
-    }
-  };
-  return { draw, isBusy, isWarned, error };
+  const draw = (request: DrawRequest) =>
+    write.run(async ({ key, isRetry }) => {
+      if (!isRetry) await warnOnce(request);
+      const drawn = await connection.call("drawNumber", request, { idempotencyKey: key });
+      // Without a document, a replay can only be of this form's own draw, so the number is still new to the user.
+      onDrawn(request.document_ref === undefined ? { ...drawn, replayed: false } : drawn);
+    });
+  return { draw, write, isWarned };
 }
 
 /** `warnOnce` throws a warning if the request's day is soft-closed, unless the user has just seen that warning. */

@@ -15,6 +15,11 @@ t.test("a counter with letters is previewed, widened and found", { skip: noBrows
 
   await press("New sequence");
   await fill("Prefix", "D");
+  await press("{SEQ:AA001..ZZ999}");
+  await press("{MM}");
+  await press("{SEQ:6}");
+  const format = await dialog.getByLabel("Format", { exact: true }).inputValue();
+  t.equal(format, "{PREFIX}{YYYY}-{SEQ:6}{MM}", "a counter's button replaces the counter");
   await fill("Format", "D-{SEQ:A..Z}");
   await dialog.getByRole("combobox", { name: "Restarts" }).selectOption("never");
   await dialog.getByText("D-B", { exact: true }).waitFor();

@@ -1,23 +1,10 @@
 import { useCallback, useEffect, useState } from "preact/hooks";
-import { randomHex } from "../../../client/idempotency-lanes.js";
-import {
-  KeyNeeded,
-  type Product,
-  type ProductList,
-  type SaleResponse,
-  type StoreCalls,
-  type SyncStatus,
-} from "./calls.js";
+import { useWriteState, type Write } from "../../../console/writes/write-state.js";
+import { KeyNeeded, type Product, type ProductList, type StoreCalls, type SyncStatus } from "./calls.js";
+import { checkout, type Line } from "./checkout.js";
 
 const EVERY_MS = 1000;
 const PAGE = 50;
-
-interface Line {
-  readonly product: Product;
-  readonly quantity: number;
-  /** The progress of buying this line; absent before checkout. */
-  readonly purchase?: Purchase;
-}
 
 type Cart = ReadonlyMap<string, Line>;
 
@@ -59,6 +46,7 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   const [offset, setOffset] = useState(0);
   const [cart, setCart] = useState<Cart>(new Map());
   const { list, syncStatus, error, read } = useLive(calls, offset);
+  const write = useWriteState({ isRepeatable: true });
   const put = useCallback((line: Line) => {
     setCart((lines) => new Map(lines).set(line.product.productId, line));
   }, []);
@@ -69,16 +57,15 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   };
   const checkOut = async () => {
     const known = new Map(list?.products.map((product) => [product.productId, product]));
-    for (const { product, quantity, purchase } of cart.values()) {
-      if (purchase?.state === "bought") continue;
-      const newest = known.get(product.productId) ?? product;
-      try {
-        await buy(calls, newest, quantity, (step) => put({ product: newest, quantity, purchase: step }));
-      } catch (failure) {
-        put({ product, quantity, purchase: { state: "refused", text: (failure as Error).message } });
-      }
-    }
+    const lines = [...cart.values()]
+      .filter(({ purchase }) => purchase?.state !== "bought")
+      .map(({ product, quantity }) => ({ product: known.get(product.productId) ?? product, quantity }));
+    await write.run(checkout(calls, lines, put));
     await read();
+  };
+  const empty = () => {
+    write.discard();
+    setCart(new Map());
   };
   return (
     <>
@@ -89,9 +76,9 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
       <main>
         <section aria-label="Products">
           {error !== undefined && <ErrorNotice error={error} onKey={(key) => calls.setKey(key)} />}
-          <Products list={list} onAdd={add} onPage={setOffset} />
+          <Products list={list} canAdd={!write.isBusy && !write.isLocked} onAdd={add} onPage={setOffset} />
         </section>
-        <CartBox cart={cart} onChange={put} onEmpty={() => setCart(new Map())} onBuy={checkOut} />
+        <CartBox cart={cart} onChange={put} write={write} onEmpty={empty} onBuy={checkOut} />
       </main>
     </>
   );
@@ -121,10 +108,12 @@ function ErrorNotice({ error, onKey }: { readonly error: Error; readonly onKey: 
 
 function Products({
   list,
+  canAdd,
   onAdd,
   onPage,
 }: {
   readonly list: ProductList | undefined;
+  readonly canAdd: boolean;
   readonly onAdd: (product: Product) => void;
   readonly onPage: (offset: number) => void;
 }) {
@@ -154,7 +143,7 @@ function Products({
               <td>
                 <button
                   type="button"
-                  disabled={product.available === 0}
+                  disabled={!canAdd || product.available === 0}
                   aria-label={`Add ${product.name} to the cart`}
                   onClick={() => onAdd(product)}
                 >
@@ -182,23 +171,20 @@ function Products({
 
 function CartBox({
   cart,
+  write: { isBusy: isBuying, isLocked },
   onChange,
   onEmpty,
   onBuy,
 }: {
   readonly cart: Cart;
+  readonly write: Write;
   readonly onChange: (line: Line) => void;
   readonly onEmpty: () => void;
   readonly onBuy: () => Promise<void>;
 }) {
-  const [isBuying, setBuying] = useState(false);
   const lines = [...cart.values()];
   const open = lines.filter(({ purchase }) => purchase?.state !== "bought");
   const sum = open.reduce((total, { product, quantity }) => total + product.price * quantity, 0);
-  const checkOut = () => {
-    setBuying(true);
-    void onBuy().finally(() => setBuying(false));
-  };
   return (
     <section aria-label="Cart" class="cart">
       <h2>Cart</h2>
@@ -212,7 +198,7 @@ function CartBox({
                 type="number"
                 min={1}
                 value={quantity}
-                disabled={isBuying || purchase?.state === "bought"}
+                disabled={isBuying || isLocked || purchase?.state === "bought"}
                 onChange={({ currentTarget }) =>
                   onChange({ product, quantity: Math.max(1, Math.floor(Number(currentTarget.value)) || 1) })
                 }
@@ -226,9 +212,15 @@ function CartBox({
           </li>
         ))}
       </ul>
+      {isLocked && (
+        <p class="trouble" role="alert">
+          This may have gone through. It is safe to send the same purchase again: nothing is bought twice. Emptying the
+          cart doesn't cancel it.
+        </p>
+      )}
       {open.length > 0 && (
-        <button type="button" disabled={isBuying} onClick={checkOut}>
-          Buy for {money.format(sum)}
+        <button type="button" disabled={isBuying} onClick={() => void onBuy()}>
+          {isLocked ? "Send again" : `Buy for ${money.format(sum)}`}
         </button>
       )}
       {lines.length > 0 && (
@@ -238,49 +230,4 @@ function CartBox({
       )}
     </section>
   );
-}
-
-const ATTEMPTS = 6;
-const PAUSE_MS = 200;
-
-export interface Purchase {
-  readonly state: "under way" | "bought" | "refused";
-  readonly text: string;
-}
-
-/**
- * Buys a product. After a version conflict it retries with the store's version and a new key. Without a response it
- * sends the same request again, which can never buy twice.
- * @param report shows each step to the buyer
- */
-async function buy(
-  calls: Pick<StoreCalls, "sell">,
-  { productId, version }: Pick<Product, "productId" | "version">,
-  quantity: number,
-  report: (purchase: Purchase) => void,
-): Promise<void> {
-  let sale = { productId, delta: -quantity, version, idempotencyKey: randomHex(16) };
-  for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-    const response = await calls.sell(sale).catch((error: unknown): SaleResponse => {
-      if (error instanceof KeyNeeded) throw error;
-      return { errorType: "timeout" };
-    });
-    const { applied, newQuantity = 0, newVersion, errorType, errorMessage } = response;
-    if (applied === true)
-      return report({
-        state: "bought",
-        text: `Bought${attempt === 1 ? "" : ` at attempt ${attempt}`}; ${newQuantity} left.`,
-      });
-    if (errorType === "version_conflict" && newVersion !== undefined) {
-      report({
-        state: "under way",
-        text: `Another customer bought some first: ${newQuantity} left. Trying again (${attempt}).`,
-      });
-      sale = { ...sale, version: newVersion, idempotencyKey: randomHex(16) };
-    } else if (errorType === "timeout" || errorType === "internal_error" || errorType === undefined) {
-      report({ state: "under way", text: `No response yet. Trying again (${attempt}).` });
-    } else return report({ state: "refused", text: errorMessage ?? errorType });
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS * attempt));
-  }
-  report({ state: "refused", text: "The purchase failed. Check the remaining stock and try again." });
 }

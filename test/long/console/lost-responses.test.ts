@@ -1,0 +1,156 @@
+import t from "tap";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { lossyProxyTo } from "../../console/lossy-proxy.js";
+import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
+
+const UNKNOWN = "This may have gone through.";
+
+t.test("a second click after a lost response leaves one effect", { skip: noBrowser }, async (t) => {
+  const { app, callRest, make } = await startServerWithKeys(t);
+  const proxy = await lossyProxyTo(t, await app.listen({ host: "127.0.0.1", port: 0 }));
+  const page = await (await openBrowser(t)).newPage({ viewport: { width: 1366, height: 900 } });
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+  const shoot = camera(page);
+  const go = (path: string) => page.goto(`${proxy.origin}/console/#/${path}`);
+  await go(`sequences?key=${await make("maria", "operator")}`);
+  const dialog = page.getByRole("dialog");
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const submit = (name: string) => dialog.getByRole("button", { name, exact: true }).click();
+  const field = (label: string) => dialog.getByLabel(label, { exact: true });
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  const status = async (prefix: string) => (await callRest("GET", `/status/${prefix}`)).body;
+  const kinds = async (prefix: string) =>
+    ((await callRest("GET", `/audit/${prefix}`)).body["records"] as { kind: string }[]).map(({ kind }) => kind);
+  const openSequence = async (prefix: string) => {
+    await callRest("POST", `/config/${prefix}`, { format_template: "{PREFIX}-{SEQ:4}", reset_rule: "never" });
+    await go(`sequences/${prefix}`);
+    await see(`${prefix}-0001`);
+  };
+  const submitAndLose = async (name: string, path: RegExp) => {
+    proxy.lose(path);
+    await submit(name);
+    await dialog.getByText(UNKNOWN).waitFor();
+  };
+  const fillNewSequence = async (prefix: string) => {
+    await go("sequences");
+    await press("New sequence");
+    await field("Prefix").fill(prefix);
+    await dialog.getByText("More settings").click();
+    await field("First number").fill("4711");
+  };
+
+  await t.test("a draw keeps its key until it succeeds, even if a retry is rejected", async (t) => {
+    await openSequence("D");
+    await press("Draw from D");
+    await submitAndLose("Draw a number", /next$/);
+    t.ok(await field("Document").isDisabled());
+    await shoot("draw");
+    await page.route("**/next", (route) => route.fulfill({ status: 429 }), { times: 1 });
+    await submit("Send again");
+    await see("The retry failed");
+    await submit("Send again");
+    await dialog.getByRole("button", { name: "Release" }).waitFor();
+    t.has(await status("D"), { total_generated: 1 });
+    await submit("Draw a number");
+    await dialog.getByRole("link", { name: "D-0002" }).waitFor();
+
+    await submitAndLose("Draw a number", /next$/);
+    await submit("Close");
+    await see("Your last change may have gone through");
+  });
+
+  await t.test("a forced reset shows the counter again, and force is unticked", async (t) => {
+    await openSequence("A");
+    await callRest("POST", "/batch", { prefix: "A", count: 5 });
+    await press("Set the next number");
+    await field("Next number").fill("2");
+    await field("Reason").fill("test numbers");
+    await dialog.getByLabel("Force it").check();
+    await submitAndLose("Set number", /reset$/);
+    await see("Now: A-0002");
+    await callRest("POST", "/next", { prefix: "A" });
+    await submit("Set number");
+    await see("requires force");
+    await see("Now: A-0003");
+    t.notOk(await dialog.getByLabel("Force it").isChecked());
+    t.same(await kinds("A"), ["configured", "drawn", "reset", "drawn"]);
+  });
+
+  await t.test("a reset isn't offered again if the counter can't be read", async (t) => {
+    await dialog.getByLabel("Force it").check();
+    await page.route("**/reset", async (route) => {
+      await page.route("**/status/A*", (read) => read.abort());
+      await route.continue();
+    });
+    await submitAndLose("Set number", /reset$/);
+    t.equal(await dialog.getByRole("button", { name: "Set number" }).count(), 0);
+    await page.unrouteAll();
+    await submit("Show the current state");
+    await dialog.waitFor({ state: "detached" });
+    await page.locator(".figures").getByText("A-0002").waitFor();
+  });
+
+  for (const [prefix, write, path, next] of [
+    ["N", "definition", /\/N$/, "0001"],
+    ["M", "reset", /reset$/, "4711"],
+  ] as const) {
+    await t.test(`a new sequence starts at its first number if the response to its ${write} is lost`, async (t) => {
+      await fillNewSequence(prefix);
+      await submitAndLose("Create the sequence", path);
+      await see(new RegExp(`${prefix} exists, and its next number is .*-${next}`));
+      await shoot("new-sequence");
+      await submit("Save");
+      await see(`${prefix} is ready`);
+      t.has(await status(prefix), { next_counter: 4711 });
+      t.same(await kinds(prefix), ["configured", "reset"]);
+    });
+  }
+
+  await t.test("a lost rejection doesn't let a new sequence overwrite an existing one", async (t) => {
+    await openSequence("OLD");
+    await fillNewSequence("OLD");
+    await submitAndLose("Create the sequence", /\/OLD$/);
+    await submit("Create the sequence");
+    await dialog.getByText(UNKNOWN).waitFor({ state: "detached" });
+    t.same(await kinds("OLD"), ["configured"]);
+    await submit("Cancel");
+  });
+
+  await t.test("settings that were changed meanwhile are shown and kept", async (t) => {
+    await openSequence("S");
+    await press("Settings");
+    await field("Description").fill("mine");
+    await callRest("POST", "/config/S", { document_required: true });
+    await submit("Save");
+    await see("“Every draw must include a document reference” turned on");
+    await submit("Save");
+    await see("S was changed");
+    t.has((await callRest("GET", "/sequences/S")).body, { description: "mine", document_required: true });
+  });
+
+  await t.test("a store sells once, however many responses are lost", async (t) => {
+    const centre = await centralNodeWith(0);
+    const store = await openStore(t, centre, t.testdir());
+    t.teardown(() => store.stop());
+    const storeProxy = await lossyProxyTo(t, `http://127.0.0.1:${await store.app.listenAt("127.0.0.1", 0)}`);
+    await page.goto(storeProxy.origin);
+    await press("Add Lamp to the cart");
+    storeProxy.lose(/updates$/, Infinity);
+    await press("Buy for 1.00");
+    await see(UNKNOWN);
+    t.ok(await page.getByRole("button", { name: "Add Lamp to the cart" }).isDisabled());
+    await shoot("store");
+    storeProxy.lose(/updates$/, 0);
+    await press("Send again");
+    await see("Bought; 9 left.");
+    t.match(centre.inventory.tables.product("A"), { available: 9 });
+
+    await press("Add Lamp to the cart");
+    storeProxy.lose(/updates$/);
+    await press("Buy for 1.00");
+    await see(/Bought at attempt \d; 8 left/);
+    t.match(centre.inventory.tables.product("A"), { available: 8 });
+  });
+});
