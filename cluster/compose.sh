@@ -226,7 +226,8 @@ choose_survivor() {
   if echo "$surveys" | grep -q '^[0-9] @failed archive'; then
     echo "The archive can't be read. Fix that, or set BACKUP_TO= in .env to recover without it." >&2
   elif [ -n "$unread" ]; then
-    echo "The data of folio-$unread could not be read, and may be the newest. Fix the cause above, or name another node to continue with." >&2
+    echo "The data of folio-$unread could not be read, and may be the newest. Fix the cause above, and run this again." >&2
+    without_volume "docker compose rm --stop folio-$unread && docker volume rm PROJECT_folio-$unread" >&2
   elif [ -z "$survivor" ]; then
     echo "There is no usable data to continue with. To restore a backup, run: cluster/compose.sh restore --safety-distance auto" >&2
   else

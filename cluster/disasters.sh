@@ -31,7 +31,10 @@ SET_ASIDE='
     cd "$folder"
     aside=before-restore-$(date -u +%Y-%m-%dT%H-%M-%S.000Z)
     for name in store-sales state state-* claim log restoring recovering; do
-      if [ -e "$name" ]; then mkdir -p "$aside" && mv "$name" "$aside"; fi
+      if [ -e "$name" ]; then
+        mkdir -p "$aside"
+        mv "$name" "$aside"
+      fi
     done
   done
   sync'
@@ -43,7 +46,10 @@ SET_ASIDE='
 KILLED='was killed or did not start'
 SURVEY='
   while [ $# -gt 0 ]; do
-    if [ -e "$2/log" ]; then
+    # A folder that may not be entered must not pass for an empty one.
+    if ! names=$(ls "$2/" 2>&1); then
+      printf "%s\n" @unreadable "folio: $names" | sed "s/^/$1 /"
+    elif printf "%s\n" "$names" | grep -qx log; then
       { FOLIO_SCRIPT=true folio recover --new-cluster --data-dir "$2" --node-id "$1" || [ $? -lt 126 ] || echo "'$KILLED'"; } 2>&1 |
         sed "s/^/$1 /"
     fi
@@ -122,6 +128,12 @@ has_majority() {
   [ "$intact" -gt 1 ] && [ $((2 * intact)) -gt $((${#fellows} + 1)) ]
 }
 
+# How to go on if a volume can't be read. Takes the commands that replace it with an empty one.
+without_volume() {
+  echo "To go on without it, name the node to continue with, and choose a safety distance that covers what only this volume has.
+Its data is then moved aside. If the volume can't be written either, copy what you can, and delete it instead: $1"
+}
+
 # Shows what may be lost with $survivor, and asks. Takes the nodes' name without the id, and an optional warning.
 confirm_survivor() {
   shown=''
@@ -132,6 +144,10 @@ confirm_survivor() {
   if has_majority; then
     echo "Warning: a majority of the voters still has its data. If they only can't start or reach each other, fix that instead: nothing is lost."
   fi
+  # Images up to 0.15.0 report a system error like damage.
+  for unproven in $(echo "$surveys" | sed -n 's/^\([0-9]\) @failed other$/\1/p'); do
+    echo "Warning: $1-$unproven is left out, but this image can't tell damage from a system error, such as a full disk or a missing permission. Read its error above: if its data is intact and newer, numbers may be issued twice."
+  done
   [ -z "${2:-}" ] || echo "Warning: $2"
   ask "This continues with only the data of $1-$survivor, and moves that of the other nodes aside."
   [ "$answer" = yes ]

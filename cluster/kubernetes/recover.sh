@@ -191,10 +191,19 @@ survey() {
     case $found in
       *"$id @failed archive"*) fail "the archive can't be read. Fix that, or upgrade with --no-hooks --set backups.to= to recover without it. Node $said" 2 ;;
       *"$id @failed in-use"*) fail "a process still uses data-$release-$id, perhaps from a pod that was force-deleted. Stop it, and run this again" 2 ;;
-      '' | *"$id @log "* | *"$id @failed "*) surveys=$(printf '%s\n%s' "$surveys" "$found") ;;
-      *) fail "data-$release-$id could not be read. Node $said" 2 ;;
+      '' | *"$id @log "* | *"$id @failed other"*) ;;
+      # An operator who names another pod has decided to go on without this volume.
+      *) [ "${named:-$id}" != "$id" ] || refuse_unread "$id" "$said" ;;
     esac
+    surveys=$(printf '%s\n%s' "$surveys" "$found")
   done
+}
+
+# refuse_unread ID ERROR
+refuse_unread() {
+  fail "data-$release-$1 could not be read, and may have the newest log. Node $2
+Fix the cause, and run this again.
+$(without_volume "$kubectl delete pvc/data-$release-$1 pod/$release-$1")" 2
 }
 
 # Volumes above $replicas are left from a scale-down. They may be months old, or from an earlier cluster with higher terms.

@@ -67,6 +67,14 @@ t.test("recover.sh decides by the data of today's image, whatever its sentences 
   }
 });
 
+t.test("recover.sh only goes on without an unreadable volume if another pod is named", async (t) => {
+  const { run } = release(t, [log(2, 10), "@unreadable\nfolio: No space left on device\n"]);
+  const output = /data-folio-2 could not be read.*No space left.*name the node.*delete pvc\/data-folio-2/s;
+  for (const line of [RECOVER, `${RECOVER} folio-2`])
+    t.match(await run(line), { code: 2, changes: ["scale 0", "scale 3"], output });
+  t.match(await run(`${RECOVER} folio-1`), { code: 0, changes: ["scale 0", "recover 1", "aside 2", "scale 3"] });
+});
+
 t.test("the preview warns if a majority still has its data, and suggests backing up a learner", async (t) => {
   const first = `${log(2, 10)}- Members 2 (b:7070), 3 (c:7070), 10000 (d:7070) are permanently removed\n`;
   const { output } = await release(t, [first, log(2, 9)], { learners: "folio-learner-a" }).run(RECOVER, "no");

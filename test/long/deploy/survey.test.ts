@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
@@ -16,6 +16,8 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 
 /** 0.14.0, the last release whose scripts read sentences and whose commands print no data. */
 const OLDER = "2bdd0ff4";
+/** 0.15.0, whose commands report a system error like damage. */
+const WITHOUT_PROOF = "f2b3fb2b";
 const skip = !hasCommit(OLDER) && "this checkout lacks the history";
 const RECOVER = "recover --safety-distance 10";
 
@@ -40,7 +42,7 @@ async function volume(t: Test, nodeId: number, { term, index, isSuspect }: Volum
   await writeLog(stores.log, { hardState: { term: 20, votedFor: 1 }, entries });
   if (isSuspect) stores.state.writeNote(Buffer.from(JSON.stringify({ silentSince: 1 })));
   t.error(await within("the state", new Promise((done) => stores.state.flush(done))));
-  return { stores, line: ["recover", "--new-cluster", "--data-dir", dataDir, "--node-id", String(nodeId)] };
+  return { stores, dataDir, line: ["recover", "--new-cluster", "--data-dir", dataDir, "--node-id", String(nodeId)] };
 }
 
 /** What a command prints without FOLIO_SCRIPT, and with it. */
@@ -77,6 +79,7 @@ async function compose(t: Test, line: string, printed: readonly Printed[], commi
   symlinkSync(join(root, "test/deploy/containers/fake-docker.sh"), join(folder, "docker"));
   // The sixth argument of a survey is the node's id.
   write("folio", `#!/bin/sh\ncat "printed-\${6:-1}-$FOLIO_SCRIPT"\n`);
+  for (const id of [2, 3, 4, 5]) mkdirSync(join(folder, `nodes/${id}`), { recursive: true });
   for (const [place, [plain, forScript]] of printed.entries()) {
     mkdirSync(join(folder, place === 0 ? "data" : `nodes/${place + 1}`, "log"), { recursive: true });
     write(`printed-${place + 1}-`, plain);
@@ -118,7 +121,7 @@ t.test("a survey that fails gives its cause as data", { skip }, async (t) => {
   const { stores, line } = await volume(t, 1, { term: 1, index: 1 });
   t.match((await today(line))[1], /^@failed in-use\nfolio: .* is in use/);
   await closeStores(stores);
-  t.match((await today([...line, "--node-id", "2"]))[1], /^@failed other\nfolio: /);
+  t.match((await today([...line, "--node-id", "2"]))[1], /^@unreadable\nfolio: /, "swapped volumes are intact");
   const printed = await today(line, { BACKUP_TO: join(temporaryFolder(t), "unmounted") });
   t.match(await compose(t, RECOVER, [reworded(printed)]), "The archive can't be read");
   t.equal(await compose(t, RECOVER, [printed]), await compose(t, RECOVER, [printed], OLDER));
@@ -138,8 +141,38 @@ t.test("no survivor is chosen while a volume that may have the newest log couldn
     t.notMatch(output, "only the data of");
   }
   t.match(await compose(t, "recover folio-1 --safety-distance 10", [readable, killed]), "only the data of folio-1,");
-  const unusable = await today([...line, "--node-id", "2"]);
-  t.match(await compose(t, RECOVER, [readable, unusable]), "only the data of folio-1,");
+});
+
+t.test("damaged data is skipped, but a system error stops the recovery", { skip }, async (t) => {
+  const [lagging, newest] = [await volume(t, 1, { term: 1, index: 1 }), await volume(t, 2, { term: 1, index: 9 })];
+  for (const { stores } of [lagging, newest]) await closeStores(stores);
+  const readable = await today(lagging.line);
+  const current = join(newest.dataDir, "log/CURRENT");
+  rmSync(current);
+  const damaged = await today(newest.line);
+  // A link to itself can't be read even by root, who ignores permissions.
+  symlinkSync("CURRENT", current);
+  const unreadable = await today(newest.line);
+  for (const script of [undefined, WITHOUT_PROOF]) {
+    const skipped = await compose(t, RECOVER, [readable, damaged], script);
+    t.match(skipped, "only the data of folio-1,");
+    t.notMatch(skipped, "Warning");
+    const stopped = await compose(t, RECOVER, [readable, unreadable], script);
+    t.match(stopped, /ELOOP.*folio-2 could not be read.*node to continue with/s);
+    t.notMatch(stopped, "only the data of");
+  }
+  for (const unproven of [older(newest.line), ["", "@failed other\nfolio: ELOOP\n"] as const])
+    t.match(await compose(t, RECOVER, [readable, unproven]), /Warning: folio-2 is left out.*only the data of folio-1/s);
+});
+
+t.test("a volume that can't be listed isn't taken for empty, nor a full one for cleared", async (t) => {
+  const folder = temporaryFolder(t);
+  const terminal = new Terminal(t, folder, `. "${join(root, "cluster/disasters.sh")}"`);
+  symlinkSync("loop", join(folder, "loop"));
+  t.match((await terminal.attempt('sh -ec "$SURVEY" sh 1 . 2 loop')).output, /^2 @unreadable\n2 folio: .*loop/);
+  mkdirSync(join(folder, "log"));
+  writeFileSync(join(folder, "mkdir"), "#!/bin/sh\necho No space left on device; exit 1\n", { mode: 0o755 });
+  t.match(await terminal.attempt('PATH=$PWD:$PATH sh -ec "$SET_ASIDE" sh .'), { code: 1, output: "No space left" });
 });
 
 t.test("a restore's preview hides the automatic distance whatever the wording", { skip }, async (t) => {
