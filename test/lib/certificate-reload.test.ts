@@ -55,6 +55,51 @@ t.test("a valid ca.crt takes effect beside any pair, even if it revokes the node
   }
 });
 
+t.test("a new authority waits while only the new key is missing", async (t) => {
+  const other = await issue("other");
+  for (const issuer of [other, await issue("intermediate", other)]) {
+    const { folder, watch, notices } = await watched(t, "tls", good, root.cert, 1);
+    const renewed = await issue(NAME, issuer);
+    await putFiles(folder, { ...renewed, key: good.key }, other.cert);
+    await watch.reread();
+    t.has(watch.current, { cert: good.cert, ca: root.cert });
+    t.match(notices, [/old authority is still trusted.*tls\.key/]);
+    await putFiles(folder, renewed, other.cert);
+    await watch.reread();
+    t.has(watch.current, { cert: renewed.cert, ca: other.cert });
+  }
+});
+
+t.test("whatever only resembles a half-finished copy revokes at once", async (t) => {
+  const other = await issue("other");
+  const renewed = await issue(NAME, other);
+  const expiredIssuer = await issue("expired", other, { fromDay: -101 });
+  for (const [what, { cert }, key, ca] of [
+    ["ca.crt accepts the working pair", renewed, good.key, root.cert + other.cert],
+    ["the key has changed too", renewed, staging.key, other.cert],
+    ["tls.crt is from the old authority", await issue(NAME, production), good.key, other.cert],
+    ["its authority only has the same name", await issue(NAME, await issue("other")), good.key, other.cert],
+    ["it has expired", await issue(NAME, other, { fromDay: -101 }), good.key, other.cert],
+    ["its issuer has expired", await issue(NAME, expiredIssuer), good.key, other.cert],
+    ["it is cut off", { cert: renewed.cert.slice(0, 200) }, good.key, other.cert],
+  ] as const) {
+    const { folder, watch } = await watched(t, "tls", good, root.cert, 1);
+    await putFiles(folder, { cert, key }, ca);
+    await watch.reread();
+    t.has(watch.current, { cert: good.cert, ca }, what);
+  }
+});
+
+t.test("a pair for callers that has expired, or isn't valid yet, doesn't replace a valid one", async (t) => {
+  const { folder, watch, notices } = await watched(t, "tls", good, "");
+  for (const fromDay of [-101, 1]) {
+    await putFiles(folder, await issue(NAME, production, { fromDay }), "");
+    await watch.reread();
+    t.equal(watch.current.cert, good.cert);
+  }
+  t.match(notices, [/keeping the current ones.*has expired/, /keeping the current ones.*isn't valid yet/]);
+});
+
 t.test("a node that already runs with a fault can renew its certificate", async (t) => {
   const { folder, watch, notices } = await watched(t, "tls", await forWebServer(), root.cert, 1);
   const renewed = await forWebServer();

@@ -4,6 +4,8 @@ import {
   CertificateError,
   type Certificates,
   combine,
+  lacksOnlyItsKey,
+  type Pair,
   readAuthorities,
   readCertificates,
   readPair,
@@ -59,9 +61,14 @@ export class CertificateWatcher implements CertificateSource {
     let kept = this.#current;
     try {
       const authorities = await readAuthorities(folder, options.nodeId !== undefined);
-      // A valid ca.crt takes effect whatever is wrong with the pair, because it is the only way to revoke.
+      // A valid ca.crt takes effect even beside a broken pair, because it is the only way to revoke.
       kept = combine(folder, kept, authorities);
-      const next = requireOwn(combine(folder, await readPair(folder), authorities), options);
+      const pair = await readPair(folder);
+      if (await this.#isHalfCopied(pair, authorities)) {
+        report(folder, [halfCopied(folder)]);
+        return;
+      }
+      const next = requireOwn(combine(folder, pair, authorities), options);
       const [found] = isDeepStrictEqual(next, this.#passed) ? [] : await findProblems(next, options);
       if (found === undefined) this.#passed = next;
       if (found !== undefined && (await isWorthKeeping(kept, found, options)))
@@ -77,6 +84,19 @@ export class CertificateWatcher implements CertificateSource {
         ...(await findProblems(kept, options)),
       ]);
     }
+  }
+
+  /**
+   * Whether ca.crt and tls.crt come from a new authority, while tls.key hasn't been copied yet. Only then does ca.crt
+   * wait: if every node took it without a pair that it accepts, no two nodes could connect.
+   */
+  async #isHalfCopied(pair: Pair, authorities: string): Promise<boolean> {
+    const { folder, nodeId } = this.#options;
+    const current = this.#current;
+    if (nodeId === undefined || pair.key !== current.key || pair.cert === current.cert) return false;
+    if (!lacksOnlyItsKey(pair, authorities)) return false;
+    const isWorking = (await peerFault(current)) === undefined;
+    return isWorking && (await peerFault(combine(folder, current, authorities))) !== undefined;
   }
 
   #use(next: Certificates): void {
@@ -112,6 +132,14 @@ export interface WatchOptions {
    * certificate is only for callers.
    */
   readonly nodeId?: number | "auto" | undefined;
+}
+
+function halfCopied(folder: string): AccessProblem {
+  return {
+    cause: "certificate_reload",
+    problem: `the old authority is still trusted: ca.crt and tls.crt in ${folder} are new, but tls.key is still the old key`,
+    remedy: "copy the new tls.key to every node; until then, a restart fails (docs/security.md#renew-certificates)",
+  };
 }
 
 async function findProblems(certificates: Certificates, { folder, nodeId }: WatchOptions): Promise<AccessProblem[]> {

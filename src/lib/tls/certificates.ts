@@ -26,7 +26,7 @@ export class CertificateError extends Error {
   override readonly name = "CertificateError";
 }
 
-type Pair = Pick<Certificates, "cert" | "key">;
+export type Pair = Pick<Certificates, "cert" | "key">;
 
 /** @param needsAuthorities whether ca.crt must exist @throws CertificateError */
 export async function readCertificates(folder: string, needsAuthorities = true): Promise<Certificates> {
@@ -81,13 +81,39 @@ export function combine(folder: string, { cert, key }: Pair, authorities: string
  */
 function chainExpiry(certificate: X509Certificate, candidates: readonly X509Certificate[]): number {
   const expiry = ({ validTo }: X509Certificate) => Date.parse(validTo);
-  const issuers = candidates.filter(
-    (candidate) => certificate.checkIssued(candidate) && certificate.verify(candidate.publicKey),
-  );
+  const issuers = candidates.filter((candidate) => hasSigned(candidate, certificate));
   const [issuer] = issuers.toSorted((a, b) => expiry(b) - expiry(a));
   if (issuer === undefined) return expiry(certificate);
   const others = candidates.filter((candidate) => !issuers.includes(candidate));
   return Math.min(expiry(certificate), chainExpiry(issuer, others));
+}
+
+function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
+  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+}
+
+/**
+ * Whether a pair has a valid certificate from one of the authorities, but another certificate's key. A trial handshake
+ * needs the right key, so this follows the signatures.
+ */
+export function lacksOnlyItsKey({ cert, key }: Pair, authorities: string): boolean {
+  const parseAll = (pem: string) => blocksOf(pem).map((block) => new X509Certificate(block));
+  const isCurrent = ({ validFrom, validTo }: X509Certificate) =>
+    Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo);
+  try {
+    const [leaf, ...intermediates] = parseAll(cert);
+    if (leaf === undefined || !isCurrent(leaf) || leaf.checkPrivateKey(createPrivateKey(key))) return false;
+    const trusted = new Set(parseAll(authorities).filter(isCurrent));
+    // The loop also visits the intermediates that it adds.
+    for (const issuer of trusted) {
+      if (hasSigned(issuer, leaf)) return true;
+      for (const one of intermediates) if (one.ca && isCurrent(one) && hasSigned(issuer, one)) trusted.add(one);
+    }
+    return false;
+  } catch {
+    // One of the files can't be parsed.
+    return false;
+  }
 }
 
 async function read(folder: string, file: string): Promise<string> {

@@ -7,11 +7,12 @@ export const PEER_TLS_VERSION = "TLSv1.3";
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 
 const OTHER_AUTHORITY = "it isn't from an authority in ca.crt, or tls.crt lacks an intermediate certificate";
+const NOT_YET_VALID = "it isn't valid yet by this machine's clock";
 /** OpenSSL's most common reasons to reject a certificate. */
 const REASONS: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: "it and its issuers must allow both serverAuth and clientAuth",
   CERT_HAS_EXPIRED: "it or one of its issuers has expired",
-  CERT_NOT_YET_VALID: "it isn't valid yet by this machine's clock",
+  CERT_NOT_YET_VALID: NOT_YET_VALID,
   DEPTH_ZERO_SELF_SIGNED_CERT: OTHER_AUTHORITY,
   SELF_SIGNED_CERT_IN_CHAIN: OTHER_AUTHORITY,
   UNABLE_TO_GET_ISSUER_CERT: "its intermediate in ca.crt has expired, or isn't an authority",
@@ -60,6 +61,9 @@ export async function peerFault({ cert, key, ca }: Certificates): Promise<string
 /** Why callers would reject this certificate, whichever authorities they trust; undefined if there is no such reason. */
 export function callerFault({ cert }: Certificates): string | undefined {
   // Despite its name, `keyUsage` is the extended key usage. Without one, every purpose is allowed.
-  const { keyUsage = [SERVER_AUTH] } = new X509Certificate(cert);
+  const { keyUsage = [SERVER_AUTH], validFrom, validTo } = new X509Certificate(cert);
+  // An expired issuer doesn't count, because callers may know another path to a root.
+  if (Date.parse(validTo) < Date.now()) return "it has expired";
+  if (Date.parse(validFrom) > Date.now()) return NOT_YET_VALID;
   return keyUsage.includes(SERVER_AUTH) ? undefined : "it doesn't allow serverAuth";
 }
