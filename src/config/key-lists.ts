@@ -30,6 +30,15 @@ const ONLY_NAME = /^(?:[A-Za-z0-9][\w.-]{0,62})?:[\s"'“”‘’]*$/;
 const KEY_LIKE_COMMENT = /^#(?=[^,]*[A-Za-z])[^\s,]{15}\S*$/;
 /** Also matches what is left of `erp: $UNSET #production`, which can't be told from a key that is in use. */
 const UNQUOTED_HASH = /^(?:[\w.-]+:\s+)?#/;
+/** What a deployment tool leaves behind if it doesn't fill in a secret. Generated keys may contain the same symbols. */
+const PLACEHOLDERS = [
+  // Shells, Compose, Kubernetes and CI systems.
+  /^\$+(?:\(.+\)|\{.+\}|[A-Z_][A-Z\d_]*|[a-z_]+|env:\w+)$/,
+  // Templates, Windows and examples in manuals.
+  /^(?:\{\{.+\}\}|#\{.+\}#?|%\w+%|__\w+__|<[\w:/#.-]+>)$/,
+  // A missing value, as programs print it.
+  /^(?:null|undefined|none|nil|~)$/i,
+];
 const KEYS_EXPECTED =
   "keys of 1 to 256 printable ASCII characters, each optionally after a client name, as in erp: KEY";
 /** A wrong file, such as a certificate, has a problem on every line. */
@@ -122,9 +131,17 @@ function parseEntry(text: string, position: string): KeyList | undefined {
   }
   const { name, key = text } = NAMED_KEY.exec(text)?.groups ?? {};
   if (!KEY.test(key) || (name !== undefined && !isCallerName(name))) return undefined;
-  if (name === undefined) return { keys: [key], problems: [] };
+  const problems = placeholderProblems(plainText(key), position);
+  if (name === undefined) return { keys: [key], problems };
   // Earlier versions took the quotes in `erp: "KEY"` as part of the key, so a caller may be sending them.
-  return { keys: [...new Set([plainText(key), key])].map((secret) => ({ name, key: secret })), problems: [] };
+  return { keys: [...new Set([plainText(key), key])].map((secret) => ({ name, key: secret })), problems };
+}
+
+/** The key stays valid, because its caller may have been deployed with the same mistake. */
+function placeholderProblems(key: string, position: string): readonly AccessProblem[] {
+  if (!PLACEHOLDERS.some((pattern) => pattern.test(key))) return [];
+  const problem = `${position} looks like an unresolved placeholder, and that text is accepted as a key`;
+  return [{ cause: "key_placeholder", problem, remedy: "make your deployment fill in the secret, or remove the key" }];
 }
 
 function ignored(what: string, remedy: string): KeyList {

@@ -1,16 +1,15 @@
 import type { Cluster } from "../api-calls/responses.js";
+import { isGuessableKey } from "../lib/access-problem.js";
 import type { Finding } from "./finding.js";
 import { describeNode, hasCluster, type NodeReport } from "./node-report.js";
 import { mergeNodes } from "./outage.js";
 
 /** The node can't tell whether this is a mistake, so it doesn't change the exit code. */
 const NOTE = "tenant_administrator";
-/** The security report already lists it. */
-const RISK = "key_like_comment";
 
 /** What the nodes report about their keys, identity provider and certificates. */
 export function accessFindings(reports: readonly NodeReport[]): readonly Finding[] {
-  return withCause(reports, (cause) => cause !== NOTE && cause !== RISK);
+  return withCause(reports, (cause) => cause !== NOTE && !isGuessableKey(cause));
 }
 
 export function accessNotes(reports: readonly NodeReport[]): readonly Finding[] {

@@ -2,7 +2,7 @@ import type { Logger } from "pino";
 import type { ApiKeys } from "../api/auth/api-keys.js";
 import type { ClusterView, SecurityWarning } from "../api/backend.js";
 import type { Config } from "../config/config.js";
-import type { AccessProblem } from "../lib/access-problem.js";
+import { type AccessProblem, isGuessableKey } from "../lib/access-problem.js";
 import { isLoopback } from "../lib/net/loopback.js";
 import { plainPeersWarning } from "./join/tls.js";
 import type { Exposure, Plugin, Risk } from "./plugins/plugin.js";
@@ -39,7 +39,7 @@ export function securityWarnings({
   const risks: readonly (Risk | undefined)[] = [
     ...withoutKey(access, exposure),
     ...problems
-      .filter(({ cause }) => cause === "key_like_comment")
+      .filter(({ cause }) => isGuessableKey(cause))
       .map(({ problem, remedy }): Risk => ["keys", problem, remedy]),
     ...plugins.flatMap((plugin) => plugin.risks(config, exposure)),
     config.demoEnabled
@@ -82,7 +82,7 @@ export function logSecurityWarnings(
   logger: Logger,
 ): void {
   if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
-  // Risks in key files were logged when the files were read.
+  // Guessable keys were logged when they were read.
   for (const { problem, remedy, isExposed } of notes.filter(({ about }) => about !== "keys")) {
     logger[isExposed ? "warn" : "info"](`${problem}. To fix this: ${remedy}`);
   }

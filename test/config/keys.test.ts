@@ -96,6 +96,24 @@ t.test("a key that may be a comment is reported wherever it is in its line, unti
   t.strictSame(causes("ops: KEY#1, # ops: #old"), []);
 });
 
+t.test("an unresolved placeholder stays a key, and is reported", async (t) => {
+  const file = join(t.testdir(), "keys");
+  const placeholders = `$(OPS_KEY) \${OPS_KEY} \${KEY:-} $OPS_KEY {{.Values.key}} %KEY% <your-key> null None undefined`;
+  for (const [keys, expected] of [
+    [placeholders, ["key_placeholder"]],
+    ["$x7Kq9Lm2 a$(b)Zq81 nullable-7 %7f!Qz% <k9$Zq> folio_dEX6U__9SJ", []],
+  ] as const) {
+    for (const key of keys.split(" ")) {
+      writeFileSync(file, `ops: "${key}"`);
+      for (const env of [{ API_KEYS: key }, { API_KEYS: `ops: ${key}` }, { API_KEYS_FILE: file }]) {
+        const { apiKeys, keySources } = read(env);
+        const causes = keySources.flatMap(({ problems }) => problems.map(({ cause }) => cause));
+        t.strictSame([secretsOf(apiKeys)[0], causes], [key, expected], key);
+      }
+    }
+  }
+});
+
 for (const [where, spellings, separators] of [
   ["variable", [...ENTRIES, ["ops: \nerp: "]], [",", ", ", ",\n"]],
   ["file", LINES, ["\n", "\r\n", "\n\n"]],

@@ -22,7 +22,7 @@ t.test("a running node follows its key files on every port", async (t) => {
     DATA_DIR: join(folder, "data"),
     API_KEYS_FILE: clients,
     MONITORING_KEYS_FILE: monitors,
-    ADMIN_API_KEYS: "ops: , boss-key",
+    ADMIN_API_KEYS: "ops: , boss-key, ci: $(CI_KEY)",
   });
   const log: string[] = [];
   const logger = pino({}, { write: (line) => void log.push(line) });
@@ -45,7 +45,11 @@ t.test("a running node follows its key files on every port", async (t) => {
 
   t.same(await statuses("old-key"), ACCEPTED);
   for (const slip of ["ops:", "#production"]) t.same(await statuses(slip), REJECTED, slip);
-  for (const text of [log.join(), await doctor()]) t.match(text, "key 1 of ADMIN_API_KEYS has a name but no secret");
+  for (const text of [log.join(), await doctor()]) {
+    t.match(text, "key 1 of ADMIN_API_KEYS has a name but no secret");
+    t.match(text, "key 3 of ADMIN_API_KEYS looks like an unresolved placeholder");
+    t.notMatch(text, "CI_KEY");
+  }
 
   write("# shop: old-key\nshop = typo-key\nshop: new-key\n#generated-key-123\n");
   t.same([await statuses("old-key"), await statuses("new-key")], [REJECTED, ACCEPTED]);
