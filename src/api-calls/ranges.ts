@@ -32,12 +32,7 @@ function withRange(ranges: readonly Range[], added: Range): readonly Range[] {
 /** If adding the range would turn its numbers into gaps, returns a warning for the user to confirm first. */
 export async function addedGapsWarning(api: Api, prefix: string, added: Range): Promise<string | undefined> {
   const ranges = withRange(rangesOf(await api.call("getDefinition", orShared(prefix))), added);
-  return gapsWarning(api, prefix, { ranges });
-}
-
-/** Like `addedGapsWarning`, for any change of settings. */
-export async function gapsWarning(api: Api, prefix: string, settings: object): Promise<string | undefined> {
-  const plan = api.call("planSequences", { sequences: [{ ...settings, prefix }] }, { repeatability: "read" });
+  const plan = api.call("planSequences", { sequences: [{ prefix, ranges }] }, { repeatability: "read" });
   // Ignore invalid values here. The real request will report them, with a clearer field name.
   const [planned] = (await unless(["VALIDATION_ERROR"], plan))?.sequences ?? [];
   return planned?.creates_gaps ? planned.warning : undefined;

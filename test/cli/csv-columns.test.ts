@@ -34,7 +34,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["config list", DEFINITIONS],
   ["config refresh-zones", "prefix,time_zone,version"],
   ["config set *:CSV --description any", "prefix,outcome,detail,notes"],
-  ["apply sequences.yaml --dry-run", "prefix,outcome,setting,from,to"],
+  ["apply sequences.yaml --dry-run", "prefix,outcome,setting,from,to,next_full_number"],
   ["next CSV --document-ref a", DRAWN],
   ["next CSV --document-ref a", `${DRAWN},replayed`],
   ["next NEW", `${DRAWN},created`],
@@ -81,7 +81,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["periods close CSV 2020-01 --reason done", "message,period,mode,first_day,last_day"],
   ["periods list CSV", "first_day,last_day,mode"],
   ["checkpoints", "prefix,record,time,link,public_key"],
-  ["reset CSV 20000 --reason skip", "success,message,old_value,new_value,reset_id"],
+  ["reset CSV 20000 --reason skip", "success,message,old_value,new_value,reset_id,next_full_number"],
   ["config delete NEW --force --reason typo", "message,version,issued"],
   ["change-settings --auto-create --reason trial", "message,auto_create,idempotency_keys_max"],
   ["clock set-back --reason fast", "message,previous_time,time"],
@@ -161,7 +161,10 @@ t.test("a response's order of fields doesn't move a column, and unknown fields c
   await once(server, "listening");
   const env = { FOLIO_SERVER: `127.0.0.1:${(server.address() as AddressInfo).port}` };
   const { stdout } = await folio("reset CSV 5 --reason skip -o csv", env);
-  t.equal(stdout, "\ufeffsuccess,message,old_value,new_value,reset_id,newer\r\ntrue,done,2,5,r,1\r\n");
+  t.equal(
+    stdout,
+    "\ufeffsuccess,message,old_value,new_value,reset_id,next_full_number,newer\r\ntrue,done,2,5,r,,1\r\n",
+  );
 });
 
 t.test("every audit field, setting and product field has a column", async (t) => {

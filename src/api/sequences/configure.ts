@@ -11,8 +11,10 @@ import {
   floorWarning,
   passedRangeWarning,
 } from "../../sequence/definition/warnings.js";
+import { typoWarning } from "../../sequence/format/typos.js";
 import { rulesAt } from "../../sequence/levels.js";
 import type { ConfigureDryRun } from "../../sequence/queries/dry-runs.js";
+import type { Found } from "../../sequence/query.js";
 import type { Configured } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { Backend, ProposeOptions } from "../backend.js";
@@ -188,7 +190,15 @@ export function configureCommand(
 /**
  * Changing one of these settings may need a warning that depends on the previous state, so a dry run reads that first.
  */
-const WARNED_SETTINGS = ["ranges", "resetRule", "scope", "fiscalYearStart", "fiscalYearStartDay", "template"] as const;
+const WARNED_SETTINGS = [
+  "ranges",
+  "resetRule",
+  "scope",
+  "fiscalYearStart",
+  "fiscalYearStartDay",
+  "template",
+  "separator",
+] as const;
 
 async function configure(
   command: ConfigureCommand,
@@ -209,19 +219,27 @@ async function configure(
     context,
     fieldName,
   );
-  const hint = await startHint(context.backend, command, configured, context.writeOptions);
-  const warning = planned ? await changeWarning(context.backend, configured, planned) : "";
-  return { definition: configured.definition, message: describeConfigured(configured, warning) + hint, warning };
+  const hint = await startHint(context.backend, command, configured, { options: context.writeOptions });
+  const warning = await changeWarning(context.backend, configured, planned);
+  const message = describeConfigured(configured, warning) + (hint && `; ${hint}`);
+  return { definition: configured.definition, message, warning };
 }
 
 /** Warns about a change that was just made or planned; "" if it needs no warning. */
 export async function changeWarning(
   backend: Backend,
-  { definition, unused }: Configured,
-  { before, floor }: ConfigureDryRun,
+  configured: Configured,
+  planned: ConfigureDryRun | undefined,
 ): Promise<string> {
+  const { definition, unused } = configured;
+  const isRestart = await repeatsNumbers(backend, configured);
+  const restart = isRestart ? `${definition.prefix} was deleted, and can repeat its earlier numbers` : "";
+  if (planned === undefined) return restart;
+  const { before, floor, nextNumbers } = planned;
   // The change may raise the floor, grant a range that the counter has passed (`unused`), or grant an expired one.
   const warnings = [
+    restart,
+    typoWarning(definition, before, nextNumbers[0]),
     floorWarning(definition, floor),
     passedRangeWarning(definition, unused?.ranges ?? []),
     expiredRangeWarning(definition, before),
@@ -235,6 +253,19 @@ export async function changeWarning(
     warnings.push(droppedRangeWarning(definition, before, counter));
   }
   return warnings.filter((warning) => warning !== "").join("; ");
+}
+
+/** A deletion is the last record of its sequence, but the prefix may have been defined and deleted again since. */
+const RECORDS_SEARCHED = 100;
+
+/** Whether the change creates a sequence again that was deleted by force, as one with numbers has to be. */
+export async function repeatsNumbers(backend: Backend, { created, definition }: Configured): Promise<boolean> {
+  const { prefix, version } = definition;
+  // A new sequence continues the versions of a deleted one.
+  if (!created || version === 1) return false;
+  const query = { kind: "audit", prefix, newestFirst: true, after: "", limit: RECORDS_SEARCHED, filter: {} } as const;
+  const { answer } = await backend.query(query, "local");
+  return answer.kind === "audit" && answer.records.some(({ kind, force }) => kind === "deleted" && force);
 }
 
 /**
@@ -306,19 +337,33 @@ function configToCommand(
 /**
  * A new `start` only applies to new counters. For a sequence in use, this hint says so and how to move the counter now; "" if
  * `start` is the next number anyway.
+ * @param planned the dry run, if the change hasn't been made. A file repeats its `start` on every run, so an unchanged
+ *   one only gets a hint while the counter is below it.
  */
-async function startHint(
+export async function startHint(
   backend: Backend,
   { change: { start }, prefix }: Pick<Configure, "change" | "prefix">,
   { created, definition }: Configured,
-  options: ProposeOptions | undefined,
+  { options, planned }: { readonly options?: ProposeOptions | undefined; readonly planned?: ConfigureDryRun },
 ): Promise<string> {
   if (start === undefined || definition.ranges.length > 0) return "";
   if (created) return restartHint(definition);
-  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "linearizable", options);
-  if (answer.kind !== "status" || answer.totalGenerated === 0) return restartHint(definition);
-  const { scope, step } = definition;
-  const { nextCounter = 0, nextFullNumber = `number ${nextCounter}`, refusal } = answer;
+  const isRepeated = planned?.before?.start === start;
+  // A dry run has just caught up with the leader.
+  const consistency = planned ? "local" : "linearizable";
+  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, consistency, options);
+  if (answer.kind !== "status" || answer.totalGenerated === 0) return isRepeated ? "" : restartHint(definition);
+  if (isRepeated && (definition.scope !== "global" || answer.currentCounter >= start)) return "";
+  return continuationHint(definition, answer, planned?.nextNumbers[0]);
+}
+
+function continuationHint(
+  { prefix, start, scope, step }: Definition,
+  status: Found<"status">,
+  plannedNumber?: string,
+): string {
+  const { nextCounter = 0, refusal } = status;
+  const nextFullNumber = plannedNumber ?? status.nextFullNumber ?? `number ${nextCounter}`;
   const hasOneCounter = scope === "global";
   if (hasOneCounter && nextCounter === start) return "";
   // The status was read without a site or tenant. A VALIDATION_ERROR may only mean that one is required, which a real
@@ -326,7 +371,7 @@ async function startHint(
   const isRefused = refusal !== undefined && refusal.code !== "VALIDATION_ERROR";
   const outcome = isRefused ? `refuses draws (${refusal.detail})` : `continues with ${nextFullNumber}`;
   const continuation = hasOneCounter ? `${prefix} ${outcome}` : "existing counters continue from their current values";
-  const hint = `; start applies from the next series, and ${continuation}`;
+  const hint = `start applies from the next series, and ${continuation}`;
   if (hasOneCounter && start < nextCounter) return hint;
   const which = hasOneCounter ? "" : ` --${scope.replace("_", "-")} NAME`;
   return `${hint}. To continue from ${start} now, run: folio reset ${prefix} ${start - step}${which} --reason WHY`;
@@ -339,5 +384,5 @@ async function startHint(
 function restartHint({ prefix, start, step, resetRule, scope }: Definition): string {
   if (resetRule === "never" || start <= step) return "";
   const which = scope === "global" ? "" : ` --${scope.replace("_", "-")} NAME`;
-  return `; it restarts ${resetRule} at ${start}. To start there only once, set start to 1 and run: folio reset ${prefix} ${start - step}${which} --reason WHY`;
+  return `it restarts ${resetRule} at ${start}. To start there only once, set start to 1 and run: folio reset ${prefix} ${start - step}${which} --reason WHY`;
 }

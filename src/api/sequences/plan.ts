@@ -20,7 +20,7 @@ import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
-import { changeWarning, configureCommand, currentLevel } from "./configure.js";
+import { changeWarning, configureCommand, currentLevel, repeatsNumbers, startHint } from "./configure.js";
 import { definitionJson, settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
@@ -48,6 +48,10 @@ const planned = Type.Object({
   creates_gaps: Type.Optional(
     Type.Boolean({ description: "True if the change would grant numbers that the counter has already passed" }),
   ),
+  repeats_numbers: Type.Optional(
+    Type.Boolean({ description: "True if the change would create a sequence again that was deleted by force" }),
+  ),
+  note: Type.Optional(Type.String({ description: "What start would do, if it doesn't just set the next number" })),
 });
 
 const sequence = Type.Object(
@@ -124,6 +128,11 @@ export const PLAN_SEQUENCES = defineEndpoint({
       if (warning) one.warning = warning;
       // `unused`: the change grants numbers that the counter has already passed, so they become gaps.
       if (result.unused) one.creates_gaps = true;
+      if (await repeatsNumbers(backend, result)) one.repeats_numbers = true;
+      const note = await startHint(backend, commands[index] as Configure, result, { planned: outcome });
+      if (note) one.note = note;
+      // Local reads don't yield to the event loop by themselves.
+      if (index > 0) await setImmediate();
     }
     return { sequences };
   },

@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { FolioError } from "../../client/error.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, period, withDates } from "../base/dates.js";
-import { count, counter, seconds } from "../base/option-values.js";
+import { count, seconds } from "../base/option-values.js";
 import {
   type AuthorOptions,
   addScopeOptions,
@@ -10,9 +10,11 @@ import {
   type ScopeOptions,
   scopeFields,
 } from "../base/scope-options.js";
+import { COUNTER_HELP, counterOrText, withTyped } from "../base/typed-counters.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix, YES_OPTION } from "./confirm-new-prefix.js";
+import { typedNumber, type WhichNumber } from "./typed-number.js";
 
 interface ReserveOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
   readonly ttl: number;
@@ -23,7 +25,8 @@ interface ReserveOptions extends ConnectionOptions, AuthorOptions, ScopeOptions 
 }
 
 interface SettleOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
-  readonly counter?: number;
+  readonly counter?: string;
+  readonly yes?: true;
   readonly period?: string;
   readonly messageId?: string;
   readonly reason?: string;
@@ -96,7 +99,8 @@ function settleCommand(verb: "confirm" | "release" | "void", description: string
     .description(description)
     .argument(acceptsReservations ? "<prefix-or-reservation>" : "<prefix>", what)
     .argument("[number]", "the full number; omit it if you pass --counter")
-    .option("--counter <counter>", "the number's counter", counter)
+    .option("--counter <counter>", `the number's counter: ${COUNTER_HELP}`, counterOrText)
+    .option("-y, --yes", "skip the confirmation prompt for digits with two readings")
     .option(
       "--period <period>",
       "the counter's period, such as 2026 or 2026-11; default: that of --message-id, or the current one",
@@ -110,7 +114,6 @@ function settleCommand(verb: "confirm" | "release" | "void", description: string
     acceptsReservations ? [`folio ${verb} INV~31-0`, ...examples] : examples,
   ).action(async (subject: string, number: string | undefined, options: SettleOptions) => {
     const { reason, documentRef, counter, messageId } = options;
-    const which = { counter, full_number: number };
     const audit = { reason, document_ref: documentRef, ...authorFields(options) };
     // A reservation's id looks like INV~31-0, and no prefix contains a tilde.
     const isReservation = verb !== "void" && subject.includes("~");
@@ -119,12 +122,23 @@ function settleCommand(verb: "confirm" | "release" | "void", description: string
     }
     const client = connect(options);
     const { period } = isReservation ? options : await withDates(subject, options);
-    const inSequence = { prefix: subject, ...which, period, message_id: messageId, ...scopeFields(options), ...audit };
-    // A retry is safe if a reservation or message id names the draw. Without one, a retry
-    // could settle a number that was released and has since been drawn for another document.
-    const body = isReservation
-      ? await client.call(`${verb}Reservation`, { id: subject, ...which, ...audit }, { repeatability: "idempotent" })
-      : await client.call(verb, inSequence, { repeatability: messageId === undefined ? "once" : "idempotent" });
-    writeRecord(options.output, body, CSV_COLUMNS.settled, ["full_numbers"]);
+    const settle = async (which: WhichNumber) => {
+      const inSequence = {
+        prefix: subject,
+        ...which,
+        period,
+        message_id: messageId,
+        ...scopeFields(options),
+        ...audit,
+      };
+      // A retry is safe if a reservation or message id names the draw. Without one, a retry
+      // could settle a number that was released and has since been drawn for another document.
+      const body = isReservation
+        ? await client.call(`${verb}Reservation`, { id: subject, ...which, ...audit }, { repeatability: "idempotent" })
+        : await client.call(verb, inSequence, { repeatability: messageId === undefined ? "once" : "idempotent" });
+      writeRecord(options.output, body, CSV_COLUMNS.settled, ["full_numbers"]);
+    };
+    if (counter === undefined) return settle({ full_number: number });
+    await withTyped(typedNumber(client, subject.replace(/~.*/, ""), counter, number), options, settle);
   });
 }

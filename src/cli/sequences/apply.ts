@@ -1,81 +1,124 @@
-import { Command } from "commander";
-import type { Api } from "../../api-calls/calls.js";
+import { Command, Option } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
+import { localDayReader } from "../../api-calls/local-day.js";
 import type { Planned } from "../../api-calls/responses.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { SequencesFileError } from "../../node/bootstrap/read-text.js";
-import { type FileSequence, readSequencesFile } from "../../node/bootstrap/sequences-file.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { abridge } from "../../imports/spreadsheet/rows.js";
+import { readTextFile, SequencesFileError } from "../../node/bootstrap/read-text.js";
+import { type FileEntry, parseEntries } from "../../node/bootstrap/sequences-file.js";
+import { localName } from "../../sequence/tenants.js";
+import { addServerOptions, connect } from "../base/connection.js";
+import { requireYes } from "../base/prompt.js";
+import { confirmReading, mayAsk, writeWarnings } from "../base/typed-counters.js";
 import { writeCsv, writeJson, writeLine } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
-import { planFor } from "./config.js";
+import { type FilePlan, planFile } from "./apply-plan.js";
+import { type ChangeOptions, confirmPlan, makeChange, planWarnings } from "./changes.js";
 
-interface ApplyOptions extends ConnectionOptions {
-  readonly dryRun?: true;
-  readonly clientId?: string;
+interface ApplyOptions extends ChangeOptions {
+  readonly check?: true;
 }
 
 /** `folio apply FILE`: updates a running cluster's definitions to match the file. */
 export function applyCommand(): Command {
   const command = new Command("apply")
     .description("update a cluster's sequences from a file (operators); sequences not in the file are unchanged")
-    .argument("<file>", "a YAML or JSON file in the format of SEQUENCES_FILE")
+    .argument("<file>", "a YAML or JSON file in the format of SEQUENCES_FILE, as from folio config export")
     .option("--dry-run", "only show what would change")
+    .addOption(new Option("--check", "like --dry-run, but exit with 4 if a setting differs").implies({ dryRun: true }))
+    .option("--update-copies", "pass a shared definition's changes on to the copies that still have its old values")
+    .option("-y, --yes", "skip the confirmation prompts; scripts only get the warnings")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml --dry-run",
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml",
-  ]).action(apply);
-}
-
-async function apply(path: string, options: ApplyOptions): Promise<void> {
-  const sequences = await readSequences(path);
-  const client = connect(options);
-  const plan = await planFor(client, sequences);
-  const rejected = plan.find(({ outcome }) => outcome === "refused");
-  const isApplied = rejected === undefined && options.dryRun !== true;
-  for (const { warning } of plan) if (warning) process.stderr.write(`Warning: ${escapeInvisible(warning)}\n`);
-  if (isApplied) await applyChanges(client, plan, { sequences, clientId: options.clientId });
-  if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
-  else if (options.output === "csv") writeCsv(planRows(plan), ["prefix", "outcome", "setting", "from", "to"]);
-  else writePlan(plan, isApplied);
-  if (rejected === undefined) return;
-  const line = sequences.find(({ prefix }) => prefix === rejected.prefix)?.line;
-  throw new CommandFailure(
-    exitCodeOf((rejected.code as FolioErrorCode | null) ?? "CONFLICT"),
-    `nothing was changed: ${path}, line ${line}: ${rejected.prefix}: ${rejected.detail}`,
+  ]).action((path: string, options: ApplyOptions) =>
+    apply(path, options).catch((error: unknown) => {
+      throw error instanceof SequencesFileError
+        ? new CommandFailure(exitCode.usage, `${path}: ${error.message}`)
+        : error;
+    }),
   );
 }
 
-async function readSequences(path: string): Promise<readonly FileSequence[]> {
-  try {
-    return (await readSequencesFile(path)).sequences;
-  } catch (error) {
-    if (!(error instanceof SequencesFileError)) throw error;
-    throw new CommandFailure(exitCode.usage, `${path}: ${error.message}`);
+async function apply(path: string, options: ApplyOptions): Promise<void> {
+  const entries = parseEntries(await readTextFile(path));
+  const filePlan = await planFile(entries, options).catch((error: unknown) => {
+    throw zoneError(error, entries) ?? error;
+  });
+  // The output keeps the file's order. The copies that the file doesn't list come last.
+  const places = new Map(entries.map(({ prefix }, index) => [prefix, index]));
+  const placeOf = (prefix: string) => places.get(prefix) ?? entries.length;
+  const plan = filePlan.steps.map(({ planned }) => planned).sort((a, b) => placeOf(a.prefix) - placeOf(b.prefix));
+  const rejected = plan.find(({ outcome }) => outcome === "refused");
+  const isApplied = rejected === undefined && options.dryRun !== true;
+  const client = connect(options);
+  writeWarnings(filePlan.warnings);
+  for (const planned of plan) writeWarnings(await planWarnings(client, planned));
+  if (isApplied && mayAsk(options)) await confirm(filePlan, plan, options);
+  if (isApplied) await applyChanges(filePlan, options);
+  if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
+  else if (options.output === "csv")
+    writeCsv(
+      planRows(plan),
+      COLUMNS.map(([, name]) => name),
+    );
+  else writePlan(plan, isApplied);
+  if (rejected !== undefined) {
+    const { prefix, code, detail } = rejected;
+    const line = (entries[placeOf(prefix)] ?? entries[placeOf(localName(prefix))])?.line;
+    throw new CommandFailure(
+      exitCodeOf((code as FolioErrorCode | null) ?? "CONFLICT"),
+      `nothing was changed: ${path}, line ${line}: ${prefix}: ${detail}`,
+    );
   }
+  const different = differing(plan);
+  if (options.check && different.length > 0)
+    throw new CommandFailure(exitCode.conflict, `the cluster differs from ${path}: ${abridge(different)}`);
+}
+
+/** Leaves out a change that only confirms defaults, such as those of a sequence that a draw created. */
+function differing(plan: readonly Planned[]): readonly string[] {
+  return plan.filter(({ outcome, changes }) => outcome === "created" || changes.length > 0).map(({ prefix }) => prefix);
+}
+
+/** A node rejects the whole plan for an unknown time zone, and doesn't say whose it is. */
+function zoneError(error: unknown, entries: readonly FileEntry[]): SequencesFileError | undefined {
+  if (!(error instanceof FolioError) || error.field !== "time_zone") return undefined;
+  for (const { prefix, settings, lineOf } of entries) {
+    try {
+      localDayReader(String(settings["time_zone"] ?? "UTC"));
+    } catch {
+      return new SequencesFileError(`${prefix}: ${error.message}`, lineOf("time_zone"));
+    }
+  }
+  return undefined;
+}
+
+/** @throws CommandFailure if declined */
+async function confirm({ isAmbiguous, copies }: FilePlan, plan: readonly Planned[], options: ApplyOptions) {
+  if (isAmbiguous) await confirmReading(options);
+  await confirmPlan(plan);
+  if (![...copies.values()].some((shared) => shared.copies.length > 0)) return;
+  const changed = differing(plan);
+  await requireYes(`Change ${changed.length} sequences (${abridge(changed)})?`, "nothing was changed");
 }
 
 /** Applies each change only to the version that was previewed. */
-async function applyChanges(
-  client: Api,
-  plan: readonly Planned[],
-  { sequences, clientId }: { readonly sequences: readonly FileSequence[]; readonly clientId: string | undefined },
-): Promise<void> {
-  for (const [index, { prefix, outcome, version }] of plan.entries()) {
+async function applyChanges({ steps, copies }: FilePlan, options: ApplyOptions): Promise<void> {
+  for (const step of steps) {
+    const { prefix, outcome, version } = step.planned;
     if (outcome === "unchanged") continue;
-    // Version 0 means that the sequence didn't exist at the preview.
-    const headers = version === 0 ? { "if-none-match": "*" } : { "if-match": `"${version}"` };
-    const request = { ...sequences[index]?.settings, prefix, client_id: clientId };
+    await copies.get(prefix)?.beforeSharedChange();
     try {
-      await client.call("setDefinition", request, { headers });
+      await makeChange(step, version, options);
     } catch (error) {
       if (!(error instanceof FolioError)) throw error;
-      const sentence = `${prefix}: ${error.message}; earlier sequences in the file were updated, so run the command again to finish`;
+      const sentence = `${prefix}: ${error.message}; other sequences may have been updated, so run the command again to finish`;
       throw new CommandFailure(exitCodeOf(error.code), sentence);
     }
+    await copies.get(prefix)?.afterSharedChange();
   }
 }
 
@@ -85,13 +128,15 @@ const COLUMNS = [
   ["SETTING", "setting"],
   ["FROM", "from"],
   ["TO", "to"],
+  ["NEXT NUMBER", "next_full_number"],
 ] as const;
 
 /** One row for each changed setting. */
 function planRows(plan: readonly Planned[]): readonly object[] {
-  return plan.flatMap(({ prefix, outcome, changes }): readonly object[] => {
+  return plan.flatMap(({ prefix, outcome, changes, next_full_numbers: [next] }): readonly object[] => {
     if (outcome === "unchanged") return [];
-    return changes.length === 0 ? [{ prefix, outcome }] : changes.map((change) => ({ prefix, outcome, ...change }));
+    const row = { prefix, outcome, next_full_number: next };
+    return changes.length === 0 ? [row] : changes.map((change) => ({ ...row, ...change }));
   });
 }
 

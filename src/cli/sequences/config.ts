@@ -1,48 +1,41 @@
 import { Command, Option } from "commander";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
-import type { Api } from "../../api-calls/calls.js";
-import { CommandFailure } from "../../api-calls/errors.js";
+import { CommandFailure, unless } from "../../api-calls/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../../api-calls/exit-code.js";
 import { property } from "../../api-calls/json.js";
 import { items, pages } from "../../api-calls/pages.js";
-import { gapsWarning } from "../../api-calls/ranges.js";
 import type { Definition, Planned } from "../../api-calls/responses.js";
+import { resolveSettings, type Settings } from "../../api-calls/typed-counters.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import {
   DEFINITION_SETTINGS,
-  isSameValue,
   PROFILE_NAMES,
   SETTING_NAMES,
   type SettingName,
 } from "../../sequence/definition/definition.js";
-import { ANY, isPattern, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
+import { lettersOf } from "../../sequence/definition/definition-template.js";
+import { writeLetters } from "../../sequence/definition/template/letters.js";
+import { COUNTER_SETTINGS, typedCounters } from "../../sequence/format/typed-counter.js";
+import { ANY, isPattern, localName, tenantOf } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { type Dated, dayOrNone, isRelative, withDates } from "../base/dates.js";
-import {
-  addDryRun,
-  forEach,
-  forEachSequence,
-  listSequences,
-  type ManyOptions,
-  type Note,
-  PATTERN_HELP,
-  previewOne,
-} from "../base/many-sequences.js";
+import { addDryRun, forEach, forEachSequence, type Note, PATTERN_HELP, previewOne } from "../base/many-sequences.js";
 import { counter, version } from "../base/option-values.js";
-import { isInteractive } from "../base/prompt.js";
+import { COUNTER_HELP, counterOrText, mayAsk, withTypedSettings, writeWarnings } from "../base/typed-counters.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
-import { addRangeCommand, confirmGaps, rangeList, removeRangeCommand } from "./ranges.js";
+import { type ChangeOptions, confirmPlan, makeChange, planFor, planWarnings, questionFor } from "./changes.js";
+import { describeLeftAlone, readCopies } from "./copies.js";
+import { exportDefinitionsCommand } from "./export-definitions.js";
+import { readNextNumber } from "./next-number.js";
+import { addRangeCommand, rangeList, removeRangeCommand } from "./ranges.js";
 
-interface SetOptions extends ManyOptions, Pick<Dated, "validFrom" | "validUntil"> {
+interface SetOptions extends ChangeOptions, Pick<Dated, "validFrom" | "validUntil"> {
   readonly timeZone?: string;
   readonly allowOverlap?: true;
-  readonly updateCopies?: true;
   readonly ifVersion?: number;
-  readonly clientId?: string;
 }
 
 /** The allowed values of settings whose rules don't list them. */
@@ -61,6 +54,8 @@ function optionsForSetting(name: SettingName): readonly Option[] {
     .toLowerCase();
   const purpose = `${rule.purpose.charAt(0).toLowerCase()}${rule.purpose.slice(1)}`;
   if (rule.kind === "flag") return [new Option(`--${flag}`, purpose), new Option(`--no-${flag}`, `turn --${flag} off`)];
+  if (COUNTER_SETTINGS.includes(name))
+    return [new Option(`--${flag} <number>`, `${purpose}: ${COUNTER_HELP}`).argParser(counterOrText)];
   if (rule.kind === "integer") return [new Option(`--${flag} <number>`, purpose).argParser(counter)];
   if (rule.kind === "ranges") return [new Option(`--${flag} <json>`, purpose).argParser(rangeList)];
   const option = new Option(`--${flag} <text>`, purpose);
@@ -77,6 +72,7 @@ export function configCommand(): Command {
     .addCommand(addRangeCommand())
     .addCommand(removeRangeCommand())
     .addCommand(listCommand())
+    .addCommand(exportDefinitionsCommand())
     .addCommand(deleteCommand())
     .addCommand(refreshZonesCommand())
     .addHelpText("after", exitCodeHelp);
@@ -87,9 +83,20 @@ function getCommand(): Command {
   return addServerOptions(command, ["folio config get INV", "folio config get INV -o json"]).action(
     async (prefix: string, options: ConnectionOptions) => {
       const body = await connect(options).call("getDefinition", { prefix });
-      writeRecord(options.output, body, CSV_COLUMNS.definition);
+      writeRecord(options.output, withCounterTexts(body), CSV_COLUMNS.definition);
     },
   );
+}
+
+/** Adds the texts of `start` and `maximum` if the counter has letters. */
+function withCounterTexts(config: Definition): object {
+  const letters = lettersOf({ prefix: config.prefix, template: config.format_template });
+  if (letters === undefined) return config;
+  return {
+    ...config,
+    start_text: writeLetters(letters, config.start),
+    maximum_text: writeLetters(letters, config.maximum),
+  };
 }
 
 function setCommand(): Command {
@@ -101,7 +108,7 @@ function setCommand(): Command {
     .option("--update-copies", "also change the tenants' copies that still have this definition's old values")
     .option(
       "-y, --yes",
-      "skip the confirmation prompt that is shown for a pattern, --update-copies, or a range below the counter",
+      "skip the confirmation prompts: for a pattern, --update-copies, a range below the counter, a deleted sequence, or digits with two readings",
     )
     .option("--allow-overlap", "allow a format whose numbers could collide with another sequence's")
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
@@ -119,15 +126,29 @@ function setCommand(): Command {
         "nothing to change: specify at least one setting; see folio config set --help",
       );
     }
-    const settings = { ...changes, allow_overlap: options.allowOverlap };
-    if (options.updateCopies) return setWithCopies(prefix, settings, options);
-    if (isPattern(prefix)) return setMany(prefix, settings, options);
-    if (options.dryRun) return previewSet(prefix, settings, options);
-    if (changes["ranges"] !== undefined && isInteractive() && !options.yes)
-      await confirmGaps(await gapsWarning(connect(options), prefix, settings));
-    writeRecord(options.output, await set(prefix, settings, options), CSV_COLUMNS.definition);
+    const typed = { ...changes, allow_overlap: options.allowOverlap };
+    if (isPattern(prefix) && !options.updateCopies) return setMany(prefix, typed, options);
+    const run = options.updateCopies ? setWithCopies : options.dryRun ? previewSet : setOne;
+    await withTypedSettings(prefix, typed, options, (settings) => run(prefix, settings, options));
   });
 }
+
+async function setOne(prefix: string, settings: Settings, options: SetOptions): Promise<void> {
+  const client = connect(options);
+  if (mayAsk(options)) {
+    // Ignore invalid values here. The real request will report them, with a clearer field name.
+    const plan = (await unless(["VALIDATION_ERROR", "FORBIDDEN"], planFor(client, [{ prefix, settings }]))) ?? [];
+    for (const planned of plan.filter(questionFor)) writeWarnings(await planWarnings(client, planned));
+    await confirmPlan(plan);
+  }
+  const body = withCounterTexts(await makeChange({ prefix, settings }, options.ifVersion, options));
+  const mayMove = MOVING_SETTINGS.some((name) => settings[name] !== undefined);
+  const next = mayMove && { next_full_number: await readNextNumber(client, prefix, {}) };
+  writeRecord(options.output, { ...body, ...next }, CSV_COLUMNS.definition);
+}
+
+/** The settings that can change which counter comes next. */
+const MOVING_SETTINGS = ["start", "step", "ranges"];
 
 /** Resolves a relative --valid-from or --valid-until. */
 function withValidity(prefix: string, options: SetOptions): Promise<SetOptions> {
@@ -137,11 +158,6 @@ function withValidity(prefix: string, options: SetOptions): Promise<SetOptions> 
     throw new CommandFailure(exitCode.usage, message);
   }
   return withDates(prefix, options);
-}
-
-function set(prefix: string, settings: object, options: SetOptions): Promise<Definition> {
-  const headers = options.ifVersion === undefined ? {} : { "if-match": `"${options.ifVersion}"` };
-  return connect(options).call("setDefinition", { ...settings, prefix, client_id: options.clientId }, { headers });
 }
 
 function previewSet(prefix: string, settings: object, options: SetOptions): Promise<void> {
@@ -157,15 +173,22 @@ function requireVersion(prefix: string, current: number, { ifVersion = current }
     throw new CommandFailure(exitCode.conflict, `${prefix} has version ${current}, not ${ifVersion}`);
 }
 
-function setMany(pattern: string, settings: object, options: SetOptions): Promise<void> {
+function setMany(pattern: string, settings: Settings, options: SetOptions): Promise<void> {
   if (options.ifVersion !== undefined)
     throw new CommandFailure(exitCode.usage, "--if-version can't be used with a pattern");
   const hint = patternHint(pattern, settings);
   if (hint !== undefined) process.stderr.write(`${escapeInvisible(hint)}\n`);
+  // Each sequence has its own format, so a text may mean another counter in each.
+  const settingsFor = async (sequence: Definition, note: Note) => {
+    if (typedCounters(settings).length === 0) return settings;
+    const { value, warnings } = await resolveSettings(connect(options), sequence.prefix, sequence, settings);
+    note(warnings);
+    return value;
+  };
   return forEachSequence(pattern, options, {
     question: (count) => `Change ${count} sequences?`,
-    preview: ({ prefix }, note) => previewChange(prefix, settings, options, note),
-    run: (sequence, note) => setListed(sequence, settings, options, note),
+    preview: async (sequence, note) => previewChange(sequence.prefix, await settingsFor(sequence, note), options, note),
+    run: async (sequence, note) => setListed(sequence, await settingsFor(sequence, note), options, note),
   });
 }
 
@@ -179,18 +202,21 @@ function patternHint(pattern: string, settings: object): string | undefined {
   return `${tenant} can still draw from shared sequences that it hasn't used yet. To stop all of its draws: folio tenants suspend ${tenant} --reason TEXT`;
 }
 
-/** Asks the cluster which changes these settings would make. It writes nothing. */
-export async function planFor(client: Api, sequences: readonly { prefix: string; settings: object }[]) {
-  const request = { sequences: sequences.map(({ prefix, settings }) => ({ prefix, ...settings })) };
-  return (await client.call("planSequences", request, { repeatability: "read" })).sequences;
-}
-
 async function previewChange(prefix: string, settings: object, options: SetOptions, note?: Note) {
-  const [{ outcome, version, changes, code, detail, warning }] = (await planFor(connect(options), [
-    { prefix, settings },
-  ])) as [Planned];
+  const client = connect(options);
+  const [planned] = (await planFor(client, [{ prefix, settings }])) as [Planned];
+  const {
+    outcome,
+    version,
+    changes,
+    code,
+    detail,
+    next_full_numbers: [next],
+  } = planned;
   if (outcome === "refused") throw new CommandFailure(exitCodeOf(code as FolioErrorCode), detail ?? "");
-  if (warning && outcome !== "unchanged") note?.([warning]);
+  if (outcome !== "unchanged") note?.(await planWarnings(client, planned));
+  if (next !== undefined && changes.some(({ setting }) => MOVING_SETTINGS.includes(setting)))
+    note?.([`the next number will be ${next}`]);
   const steps = changes.map(({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`);
   return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", version, changes };
 }
@@ -205,15 +231,12 @@ async function setListed(
   options: SetOptions,
   note?: Note,
 ) {
-  const { version, warning } = await set(prefix, settings, { ...options, ifVersion });
+  const { version, warning } = await makeChange({ prefix, settings }, ifVersion, options);
   if (warning) note?.([warning]);
   return `version ${version}`;
 }
 
-/**
- * Changes a shared definition, and the tenants' copies that still have its old values. The shared definition is changed
- * last, so that a rerun after a failure can still compare the copies with those values.
- */
+/** Changes a shared definition, and the tenants' copies that still have its old values. */
 async function setWithCopies(prefix: string, settings: object, options: SetOptions): Promise<void> {
   const isPlain = !isPattern(prefix) && tenantOf(prefix) === "";
   const shared = isPlain ? await connect(options).call("getDefinition", { prefix }) : undefined;
@@ -225,38 +248,13 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
   }
   requireVersion(prefix, shared.version, options);
   const { changes } = await previewChange(prefix, settings, options);
-  // The settings to give to the copies: all but `per_tenant` and `tenant_required`, which only apply to the shared one.
-  const inherited = { ...settings, per_tenant: undefined, tenant_required: undefined };
-  const names = Object.keys(inherited).filter((name) => property(inherited, name) !== undefined);
-  // A copy follows the shared definition if it has the old value, or already the new one from an earlier run. Any other
-  // value is the tenant's own choice, and that copy is left alone.
-  const isDefault = (name: string, value: unknown) =>
-    isSameValue(value, property(shared, name)) ||
-    changes.some(({ setting, to }) => setting === name && isSameValue(to, value));
-  const ownSettings = (copy: Definition) => names.filter((name) => !isDefault(name, property(copy, name)));
-  const listCopies = async () => (names.length === 0 ? [] : listSequences(withTenant(ANY, prefix), options));
-  const copies = await listCopies();
+  const { copies, inherited, ownSettings, beforeSharedChange, afterSharedChange } = await readCopies(
+    shared,
+    settings,
+    changes,
+    options,
+  );
   const leftAlone = copies.filter((copy) => ownSettings(copy).length > 0).map((copy) => tenantOf(copy.prefix));
-  const known = new Set(copies.map((copy) => copy.prefix));
-  // A tenant that is added while this command runs still copies the old values. So this runs both before and after the
-  // shared definition is changed.
-  const updateNewCopies = async (outcome: string, remedy: string) => {
-    const failures = new Map<string, FolioError>();
-    const fail = (name: string, error: unknown) => {
-      if (!(error instanceof FolioError)) throw error;
-      process.stderr.write(`${escapeInvisible(`${name}: ${error.message}`)}\n`);
-      failures.set(name, error);
-    };
-    for (const copy of (await listCopies().catch((error) => fail(withTenant(ANY, prefix), error))) ?? []) {
-      if (known.has(copy.prefix) || ownSettings(copy).length > 0) continue;
-      known.add(copy.prefix);
-      await setListed(copy, inherited, options).catch((error) => fail(copy.prefix, error));
-    }
-    const [first] = failures.values();
-    if (first === undefined) return;
-    const failed = `new copies may still have the old values (${abridge([...failures.keys()])})`;
-    throw new CommandFailure(exitCodeOf(first.code), `${prefix} ${outcome} ${failed}: ${remedy}`);
-  };
   let isChanged = false;
   await forEach([...copies, shared], options, {
     question: (count) => `Change ${count} sequences?`,
@@ -267,20 +265,19 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
         : undefined,
     report: () => ({ left_alone: leftAlone }),
     preview: async (sequence, note) => {
-      const own = ownSettings(sequence).map((name) => `${name} is ${JSON.stringify(property(sequence, name))}`);
-      if (own.length > 0) return { detail: `left alone: its ${own.join(", ")}`, isDone: true };
+      const own = ownSettings(sequence);
+      if (own.length > 0) return { detail: describeLeftAlone(sequence, own), isDone: true };
       return previewChange(sequence.prefix, sequence === shared ? settings : inherited, options, note);
     },
     run: async (sequence, note) => {
       if (sequence !== shared) return setListed(sequence, inherited, options, note);
-      await updateNewCopies("wasn't changed, because", "run this again");
+      await beforeSharedChange();
       const detail = await setListed(shared, settings, options, note);
       isChanged = true;
       return detail;
     },
   });
-  // A rerun no longer knows the old values, so it would leave these copies alone.
-  if (isChanged) await updateNewCopies("was changed, but", "change each one with folio config set");
+  if (isChanged) await afterSharedChange();
 }
 
 /** Collects the given settings under their REST names. */
@@ -375,7 +372,7 @@ function refreshZonesCommand(): Command {
         if (definition.time_zone === "UTC") continue;
         const { prefix, version, time_zone } = definition;
         // Don't overwrite a zone that another operator has just changed.
-        const body = await set(prefix, { time_zone }, { ...options, ifVersion: version });
+        const body = await makeChange({ prefix, settings: { time_zone } }, version, options);
         if (body.version !== version) renewed.push(body);
       }
       writeListing(options.output, { renewed }, RENEWED, (rows) => {

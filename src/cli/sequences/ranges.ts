@@ -4,8 +4,8 @@ import type { Definition } from "../../api-calls/responses.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { dayOrNone, withDates } from "../base/dates.js";
-import { counter } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
+import { counterOrText, withTypedSettings } from "../base/typed-counters.js";
 import { type Listing, writeListing } from "../output/output.js";
 
 interface RangeOptions extends ConnectionOptions {
@@ -31,18 +31,25 @@ export function addRangeCommand(): Command {
   const command = new Command("add-range")
     .description("add a granted range of numbers to a sequence, and keep its other ranges (operators)")
     .argument("<prefix>", "the sequence")
-    .argument("<start>", "the range's first number", counter)
-    .argument("<maximum>", "the range's last number", counter)
+    .argument("<start>", "the range's first number, as a counter or in full", counterOrText)
+    .argument("<maximum>", "the range's last number, as a counter or in full", counterOrText)
     .option("--valid-from <date>", "the first valid document date, such as 2027-01-01 or tomorrow", dayOrNone)
     .option("--valid-until <date>", "the last valid document date, such as 2027-06-30 or 30.06.2027", dayOrNone)
-    .option("-y, --yes", "skip the confirmation prompt for a range below the counter")
+    .option("-y, --yes", "skip the confirmation prompt for a range below the counter, or digits with two readings")
     .option(...CLIENT_ID);
   return addServerOptions(command, ["folio config add-range FE 501 600 --valid-until 2027-06-30"]).action(
-    async (prefix: string, start: number, maximum: number, options: RangeOptions) => {
+    async (prefix: string, start: string, maximum: string, options: RangeOptions) => {
       const { validFrom = "", validUntil = "" } = await withDates(prefix, options);
-      const range = { start, maximum, valid_from: validFrom, valid_until: validUntil };
-      if (isInteractive() && !options.yes) await confirmGaps(await addedGapsWarning(connect(options), prefix, range));
-      writeRanges(options, await addRange(connect(options), prefix, range, options.clientId));
+      await withTypedSettings(prefix, { start, maximum }, options, async (ends) => {
+        const range = {
+          start: Number(ends["start"]),
+          maximum: Number(ends["maximum"]),
+          valid_from: validFrom,
+          valid_until: validUntil,
+        };
+        if (isInteractive() && !options.yes) await confirmGaps(await addedGapsWarning(connect(options), prefix, range));
+        writeRanges(options, await addRange(connect(options), prefix, range, options.clientId));
+      });
     },
   );
 }
@@ -51,17 +58,20 @@ export function removeRangeCommand(): Command {
   const command = new Command("remove-range")
     .description("remove a range that is used up or was added by mistake (operators)")
     .argument("<prefix>", "the sequence")
-    .argument("<start>", "the range's first number", counter)
+    .argument("<start>", "the range's first number, as a counter or in full", counterOrText)
+    .option("-y, --yes", "skip the confirmation prompt for digits with two readings")
     .option(...CLIENT_ID);
   return addServerOptions(command, ["folio config remove-range FE 101"]).action(
-    async (prefix: string, start: number, options: RangeOptions) => {
-      writeRanges(options, await removeRange(connect(options), prefix, start, options.clientId));
+    async (prefix: string, start: string, options: RangeOptions) => {
+      await withTypedSettings(prefix, { start }, options, async (ends) => {
+        writeRanges(options, await removeRange(connect(options), prefix, Number(ends["start"]), options.clientId));
+      });
     },
   );
 }
 
 /** Asks for confirmation if a new range would create gaps, because removing the range again wouldn't undo them. */
-export async function confirmGaps(warning: string | undefined): Promise<void> {
+async function confirmGaps(warning: string | undefined): Promise<void> {
   if (warning) await requireYes(`Warning: ${escapeInvisible(warning)}.\nAdd it anyway?`, "nothing was changed");
 }
 

@@ -2,19 +2,24 @@ import { Command } from "commander";
 import { orShared } from "../../api-calls/audit-reader.js";
 import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
-import { readConfig } from "../../api-calls/format-history.js";
+import { parseDefinition, readConfig } from "../../api-calls/format-history.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
 import type { Body } from "../../api-calls/responses.js";
+import { currentPeriod, type Resolved, requireCounter } from "../../api-calls/typed-counters.js";
 import { checkNewSequence } from "../../imports/target.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { plainCounter } from "../../sequence/format/typed-counter.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { tenantOf } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period, withDates } from "../base/dates.js";
-import { counter, version } from "../base/option-values.js";
+import { version } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
+import { COUNTER_HELP, counterOrText, withTyped } from "../base/typed-counters.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeRecord } from "../output/output.js";
+import { plainPeriod, readNextNumber } from "./next-number.js";
 
 interface ResetOptions extends ConnectionOptions, ScopeOptions {
   readonly reason: string;
@@ -29,34 +34,67 @@ export function resetCommand(): Command {
   const command = new Command("reset")
     .description("set a counter (operators); the next number is NEW_VALUE + step")
     .argument("<prefix>", "the sequence")
-    .argument("<new-value>", "the counter's new value", counter)
+    .argument("<new-value>", `the last used number: ${COUNTER_HELP}`, counterOrText)
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option("--force", "allow repeating issued numbers, which forgets all of the series' documents")
-    .option("-y, --yes", "skip the confirmation prompt for a value with more digits than the format has")
+    .option(
+      "-y, --yes",
+      "skip the confirmation prompt for a value with more digits than the format has, or with two readings",
+    )
     .option("--expected-version <version>", "fail unless this is the definition's current version", version)
     .option("--period <period>", "the period to reset, such as 2026 or 2026-11; default: the current one", period);
   addScopeOptions(command).option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio reset SG 1000 --reason "numbers up to 1000 were issued by the old system"',
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
-  ]).action(async (prefix: string, newValue: number, options: ResetOptions) => {
+  ]).action(async (prefix: string, text: string, options: ResetOptions) => {
     const client = connect(options);
     const { period } = await withDates(prefix, options);
     await checkTenant(client, prefix);
-    if (isInteractive()) await confirm(client, { prefix, newValue, period }, options);
-    const body = await client.call("resetCounter", {
-      prefix,
-      new_value: newValue,
-      reason: options.reason,
-      force: options.force,
-      expected_version: options.expectedVersion,
-      period,
-      ...scopeFields(options),
-      client_id: options.clientId,
-    });
-    writeRecord(options.output, body, CSV_COLUMNS.reset);
-    if (!isInteractive()) await warnScript(client, prefix, body, options);
+    const newValue = plainCounter(text);
+    const typed = {
+      plain: newValue === undefined ? undefined : { prefix, newValue, period },
+      resolve: () => resolveMove(client, { prefix, period }, text, options),
+      confirm: (move: Move, isAmbiguous: boolean) => confirm(client, move, isAmbiguous, options),
+    };
+    await withTyped(typed, options, (move) => reset(client, move, options));
   });
+}
+
+async function reset(client: Api, { prefix, newValue, period }: Move, options: ResetOptions): Promise<void> {
+  const body = await client.call("resetCounter", {
+    prefix,
+    new_value: newValue,
+    reason: options.reason,
+    force: options.force,
+    expected_version: options.expectedVersion,
+    period,
+    ...scopeFields(options),
+    client_id: options.clientId,
+  });
+  const next = await readNextNumber(client, prefix, options, period);
+  writeRecord(options.output, { ...body, next_full_number: next }, CSV_COLUMNS.reset);
+  if (!isInteractive()) await warnScript(client, prefix, body, options);
+}
+
+/** @throws CommandFailure unless the text names a counter of the series that is reset */
+async function resolveMove(
+  client: Api,
+  { prefix, period }: Omit<Move, "newValue">,
+  text: string,
+  { site = "", partition = "", documentType = "" }: ScopeOptions,
+): Promise<Resolved<Move>> {
+  const config = await readConfig(client, prefix);
+  const definition = parseDefinition(prefix, config);
+  const scopeKey = scopeKeyOf(definition.scope, { site, partition, documentType });
+  const { counter, warning, slot } = requireCounter("the new value", definition, text, {
+    period: period ? plainPeriod(period) : await currentPeriod(client, definition, [text], config.time_zone),
+    // The reset itself reports a missing scope.
+    ...(scopeKey !== `${definition.scope}=` && { scopeKey }),
+  });
+  // Name the number's period, in case it ends before the reset arrives.
+  const value = { prefix, newValue: counter, period: period || slot?.period || undefined };
+  return { value, warnings: warning ? [warning] : [] };
 }
 
 interface Move {
@@ -75,7 +113,12 @@ async function checkTenant(client: Api, prefix: string): Promise<void> {
 }
 
 /** Says what the reset would cost, and asks about a value that looks mistyped. @throws CommandFailure if declined */
-async function confirm(client: Api, { prefix, newValue, period }: Move, options: ResetOptions): Promise<void> {
+async function confirm(
+  client: Api,
+  { prefix, newValue, period }: Move,
+  isAmbiguous: boolean,
+  options: ResetOptions,
+): Promise<void> {
   const config = await unless(LEFT_TO_THE_RESET, readConfig(client, prefix));
   if (config === undefined) return;
   const request = { ...orShared(prefix), ...scopeFields(options) };
@@ -85,9 +128,10 @@ async function confirm(client: Api, { prefix, newValue, period }: Move, options:
   if (options.force && (current === undefined || newValue < current)) warn(`Warning: ${FORCED_RESET_WARNING}`);
 
   const tooWide = widthWarning(config, newValue, current);
-  if (tooWide === undefined) return;
-  warn(`Warning: ${tooWide}`);
-  if (!options.yes && !options.force) await requireYes("Reset it anyway?", "nothing was changed");
+  if (tooWide !== undefined) warn(`Warning: ${tooWide}`);
+  const isDoubtful = isAmbiguous || (tooWide !== undefined && !options.force);
+  if (isDoubtful && !options.yes)
+    await requireYes(`Reset it anyway, to the counter ${newValue}?`, "nothing was changed");
 }
 
 /** A script gets the warnings afterwards, so that a failed read can't prevent its reset or change its exit code. */

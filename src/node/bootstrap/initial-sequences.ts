@@ -9,8 +9,10 @@ import { ConfigError } from "../../config/parsers.js";
 import { systemPause } from "../../lib/system-clock.js";
 import type { Configure } from "../../sequence/command.js";
 import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
+import { typoWarning } from "../../sequence/format/typos.js";
 import { NEWEST_RULES } from "../../sequence/levels.js";
 import { dryRun, NO_ROWS } from "../../sequence/machine/dry-run.js";
+import { localName } from "../../sequence/tenants.js";
 import { SequencesFileError } from "./read-text.js";
 import type { FileSequence } from "./sequences-file.js";
 
@@ -20,12 +22,14 @@ export interface InitialSequences {
   readonly definitions: readonly Configure[];
   /** All initial members must have the same hash to create a cluster; "" if there are no sequences. */
   readonly hash: string;
+  /** What is valid, but probably not intended. */
+  readonly warnings: readonly string[];
 }
 
 /** The caller that the audit trail records for these definitions. */
 const NODE = { principal: "node", requestId: "" };
 
-export const NO_INITIAL_SEQUENCES: InitialSequences = { definitions: [], hash: "" };
+export const NO_INITIAL_SEQUENCES: InitialSequences = { definitions: [], hash: "", warnings: [] };
 
 /**
  * Reads SEQUENCES_FILE and dry-runs its definitions, so that a mistake stops the node before it creates a cluster.
@@ -40,6 +44,7 @@ export async function readInitialSequences(
     const { readSequencesFile } = await import("./sequences-file.js");
     const { sequences, hash } = await readSequencesFile(path);
     const definitions = toCommands(sequences, timeZone);
+    const warnings = [...sequences.flatMap((sequence) => sequence.warnings), ...orderWarnings(sequences)];
     // Collects the definitions so far, to detect two sequences that could issue the same full number.
     const numbers = new NumbersInUse();
     for (const [place, { prefix, result }] of dryRun(NO_ROWS, definitions, { time, rules: NEWEST_RULES }).entries()) {
@@ -51,12 +56,27 @@ export async function readInitialSequences(
       const shared = allowsOverlap ? undefined : await numbers.sharedBy(result.definition, systemPause);
       if (shared !== undefined) throw new SequencesFileError(overlapMessage(prefix, shared), line);
       numbers.add(result.definition);
+      const typo = typoWarning(result.definition);
+      if (typo !== "") warnings.push(`line ${line}: ${typo}`);
     }
-    return { definitions, hash };
+    return { definitions, hash, warnings };
   } catch (error) {
     if (!(error instanceof SequencesFileError)) throw error;
     throw new ConfigError("SEQUENCES_FILE", `SEQUENCES_FILE is ${path}: ${error.message}.`);
   }
+}
+
+/**
+ * Warns about each tenant's sequence that is listed above its shared definition. The order can't be corrected here,
+ * because nodes of an earlier version may seed the same cluster, and all must propose the same commands.
+ */
+function orderWarnings(sequences: readonly FileSequence[]): readonly string[] {
+  const shared = new Map(sequences.flatMap(({ prefix, change }, place) => (change.perTenant ? [[prefix, place]] : [])));
+  return sequences.flatMap(({ prefix, line }, place) => {
+    const name = localName(prefix);
+    if ((shared.get(name) ?? place) <= place) return [];
+    return `line ${line}: ${prefix} doesn't get the settings of ${name}, which is listed after it: move it below ${name}, and correct a running cluster with folio config set`;
+  });
 }
 
 /**
@@ -66,14 +86,14 @@ function toCommands(sequences: readonly FileSequence[], timeZone: string): reado
   const zones = new ZoneCache();
   const author = provenance({ clientId: "SEQUENCES_FILE" }, NODE);
   const common = timeZone === "" ? {} : { timeZone };
-  return sequences.map(({ prefix, change: fromFile, line, settings }) => {
+  return sequences.map(({ prefix, change: fromFile, lineOf, settings }) => {
     const change = { ...common, ...fromFile };
     try {
       const overlap = settings["allow_overlap"] === true && { allowsOverlap: true };
       return { ...configureCommand({ prefix, change, ifAbsent: true }, zones), ...overlap, provenance: author };
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
-      throw new SequencesFileError(`${prefix}: ${error.message}`, line);
+      throw new SequencesFileError(`${prefix}: ${error.message}`, lineOf("time_zone"));
     }
   });
 }

@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
 
 export const FILE_BYTES_MAX = 1_048_576;
+export const SEQUENCES_MAX = 1000;
 const NEWLINE = 0x0a;
 
 /** The byte-order marks of UTF-16, which Notepad and `>` in older PowerShells write. */

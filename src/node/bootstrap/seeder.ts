@@ -40,10 +40,12 @@ export class Seeder {
 
   /** Resolves when the cluster is seeded, by whichever node, or when the seeder is stopped. */
   async run(): Promise<void> {
+    const { initial, logger } = this.#options;
+    for (const warning of initial.warnings) logger.warn(`SEQUENCES_FILE, ${warning}.`);
     while (!this.#isDone) {
       const obstacle = await this.#attempt();
       if (this.#isDone) return;
-      if (obstacle !== undefined && obstacle !== this.#reported) this.#options.logger.info(obstacle);
+      if (obstacle !== undefined && obstacle !== this.#reported) logger.info(obstacle);
       this.#reported = obstacle ?? this.#reported;
       await pause(RETRY_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => undefined);
     }

@@ -7,12 +7,21 @@ import { fieldCheck } from "../../api/schema/validator.js";
 import { settingProperties } from "../../api/sequences/definition-schema.js";
 import {
   DEFINITION_SETTINGS,
+  type Definition,
+  defaultDefinition,
   SETTING_NAMES,
   type SettingChange,
   type SettingName,
 } from "../../sequence/definition/definition.js";
+import {
+  COUNTER_SETTINGS,
+  draftDefinition,
+  mapCounters,
+  readTypedCounter,
+} from "../../sequence/format/typed-counter.js";
 import { prefixRefusal } from "../../sequence/state/draw-request.js";
-import { readTextFile, SequencesFileError } from "./read-text.js";
+import { localName } from "../../sequence/tenants.js";
+import { readTextFile, SEQUENCES_MAX, SequencesFileError } from "./read-text.js";
 
 /** A parsed YAML document that can locate its values' lines. */
 export interface YamlText {
@@ -97,12 +106,22 @@ function describeYamlError({ code, message }: YAMLError): string {
   }
 }
 
-export interface FileSequence {
+export interface FileEntry {
   readonly prefix: string;
-  /** The settings that the file gives, by their REST names. */
+  /** The settings that the file gives, by their REST names. Counters are strings, because they depend on the format. */
   readonly settings: Readonly<Record<string, unknown>>;
-  readonly change: SettingChange;
+  /** The settings that are `null`, which is the same as leaving them out. */
+  readonly nulls: readonly string[];
   readonly line: number;
+  /** The line of the setting that holds this field, such as ranges.0.start. */
+  lineOf(field: string): number;
+}
+
+/** An entry whose counters have been converted to integers. */
+export interface FileSequence extends FileEntry {
+  readonly change: SettingChange;
+  /** One for each counter whose digits have two readings. */
+  readonly warnings: readonly string[];
 }
 
 export interface SequencesFile {
@@ -112,7 +131,6 @@ export interface SequencesFile {
   readonly hash: string;
 }
 
-const SEQUENCES_MAX = 1000;
 const HASH_LENGTH = 12;
 
 type Kind = (typeof DEFINITION_SETTINGS)[SettingName]["kind"];
@@ -124,6 +142,7 @@ const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
 ]);
 const checkSettings = fieldCheck(Type.Object({ ...settingProperties, allow_overlap: Type.Optional(flagField) }));
 const WHOLE_NUMBER = /^-?\d{1,16}$/;
+const NEGATIVE = /^-\d+$/;
 /** YAML's spellings of booleans. */
 const FLAG = /^(?:true|True|TRUE|false|False|FALSE)$/;
 
@@ -137,13 +156,46 @@ export async function readSequencesFile(path: string): Promise<SequencesFile> {
  * @throws SequencesFileError for the first error; it names the line, sequence and field, and what was expected
  */
 export function parseSequences(text: string): SequencesFile {
+  const sequences = resolveEntries(parseEntries(text), []);
+  return { sequences, hash: computeHash(sequences) };
+}
+
+/** The first step of `parseSequences`, which needs no cluster. @throws SequencesFileError */
+export function parseEntries(text: string): readonly FileEntry[] {
   try {
     const yaml = readYaml(text);
-    const sequences = [...sequencesIn(yaml)].map(([prefix, given]) => parseSequence(prefix, given, yaml));
-    return { sequences, hash: computeHash(sequences) };
+    return [...sequencesIn(yaml)].map(([prefix, given]) => parseEntry(prefix, given, yaml));
   } catch (error) {
     throw falseSpaceError(text) ?? error;
   }
+}
+
+/** A file is read in any period, and must mean the same each time. */
+const EVERY_SERIES = { period: "", scopeKey: "" };
+
+/**
+ * Reads each entry's counters in the format that its sequence gets if the entries are applied in this order.
+ * @param stored the definitions that the cluster already has
+ * @throws SequencesFileError
+ */
+export function resolveEntries(entries: readonly FileEntry[], stored: readonly Definition[]): FileSequence[] {
+  const drafts = new Map(stored.map((definition) => [definition.prefix, definition]));
+  return entries.map((entry) => {
+    const { prefix, lineOf } = entry;
+    const shared = drafts.get(localName(prefix));
+    const base = drafts.get(prefix) ?? (shared?.perTenant ? { ...shared, prefix } : defaultDefinition(prefix, 0));
+    const draft = draftDefinition(base, toSettingChange(entry.settings));
+    drafts.set(prefix, draft);
+    const warnings: string[] = [];
+    const settings = mapCounters(entry.settings, (text, name) => {
+      const read = readTypedCounter(draft, text, EVERY_SERIES);
+      if ("problem" in read) throw new SequencesFileError(`${prefix}: ${name} ${read.problem}`, lineOf(name));
+      if (read.warning) warnings.push(`line ${lineOf(name)}: ${prefix}: ${name} ${read.warning}`);
+      return read.counter;
+    });
+    requireValid({ ...entry, settings });
+    return { ...entry, settings, change: toSettingChange(settings), warnings };
+  });
 }
 
 /** Matches a no-break or other special space in a line's indentation, or next to its key's colon. */
@@ -178,7 +230,7 @@ function sequencesIn({ value, lineOf }: YamlText): ReadonlyMap<string, unknown> 
   return sequences;
 }
 
-function parseSequence(prefix: unknown, given: unknown, { lineOf }: YamlText): FileSequence {
+function parseEntry(prefix: unknown, given: unknown, { lineOf }: YamlText): FileEntry {
   const line = lineOf("sequences", String(prefix));
   const problem = typeof prefix === "string" ? prefixRefusal(prefix) : undefined;
   if (typeof prefix !== "string" || problem !== undefined) {
@@ -193,6 +245,7 @@ function parseSequence(prefix: unknown, given: unknown, { lineOf }: YamlText): F
     throw new SequencesFileError(`${prefix}: expected settings below it, such as format_template: "%s%06d"`, line);
   }
   const settings: Record<string, unknown> = {};
+  const nulls: string[] = [];
   for (const [name, value] of (given ?? new Map()) as ReadonlyMap<unknown, unknown>) {
     const kind = typeof name === "string" ? kinds.get(name) : undefined;
     if (typeof name !== "string" || kind === undefined) {
@@ -202,19 +255,40 @@ function parseSequence(prefix: unknown, given: unknown, { lineOf }: YamlText): F
       );
     }
     if (value === undefined) throw fault(name, `${name} has no value; write "" for an empty string`);
-    if (value !== null) settings[name] = typed(kind, value);
+    if (value === null) nulls.push(name);
+    else settings[name] = typed(name, value);
   }
+  const entry = {
+    prefix,
+    settings,
+    nulls,
+    line,
+    lineOf: (field: string) => lineOf("sequences", prefix, field.replace(/[./].*/, "")),
+  };
+  requireValid({ ...entry, settings: mapCounters(settings, standIn) });
+  return entry;
+}
+
+/** The value to validate while a counter's format is unknown. A special space fails now, so that the error names it. */
+function standIn(text: string): number {
+  if (WHOLE_NUMBER.test(text)) return Number(text);
+  return /^[\u00a0\u2000-\u200b\u202f\u3000]+\d+$/.test(text) ? Number.NaN : 1;
+}
+
+function requireValid({ prefix, settings, lineOf }: FileEntry): void {
   const [error] = checkSettings(settings);
-  if (error !== undefined)
-    throw fault(error.field.replace(/[./].*/, ""), `${error.message}${hintFor(settings[error.field])}`);
-  return { prefix, settings, change: toSettingChange(settings), line };
+  if (error === undefined) return;
+  const what = `${prefix}: ${error.message}${hintFor(settings[error.field])}`;
+  throw new SequencesFileError(what, lineOf(error.field));
 }
 
 /** Converts a string to its setting's type. A value that doesn't fit is left for validation to reject. */
-function typed(kind: Kind, value: unknown): unknown {
+function typed(name: string, value: unknown): unknown {
+  const kind = kinds.get(name);
   if (kind === "ranges" && Array.isArray(value)) return value.map(typedRange);
   // A map or a list where a single value belongs. Validation rejects `{}`, and `hintFor` then suggests quotes.
   if (typeof value !== "string") return {};
+  if (COUNTER_SETTINGS.includes(name) && !NEGATIVE.test(value)) return value;
   if (kind === "integer" && WHOLE_NUMBER.test(value)) return Number(value);
   if (kind === "flag" && FLAG.test(value)) return value.toLowerCase() === "true";
   return value;
@@ -222,7 +296,7 @@ function typed(kind: Kind, value: unknown): unknown {
 
 function typedRange(range: unknown): unknown {
   if (!(range instanceof Map)) return range;
-  const fields = [...range].map(([name, value]) => [String(name), typed(kinds.get(name) ?? "text", value)] as const);
+  const fields = [...range].map(([name, value]) => [String(name), typed(name, value)] as const);
   return Object.fromEntries(fields.sort(byName));
 }
 

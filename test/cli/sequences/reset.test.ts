@@ -23,13 +23,15 @@ t.test("a terminal asks before a reset outgrows the width, and a script gets a w
   for (const run of [
     () => atTerminal(line, "y\n"),
     () => atTerminal(`${line} --yes`),
-    () => atTerminal(`${line} --force`),
+    () => atTerminal(`${line} --force`, "y\n"),
     () => script(line),
   ]) {
     t.match(await run(), { code: 0, stderr: TOO_WIDE });
     t.equal(await counter(), 260120);
     t.has(await atTerminal("reset A 3 --reason typo"), { code: 0, stderr: "" });
   }
+  const forced = await atTerminal("reset A 20000 --reason old --force");
+  t.match(forced, { code: 0, stderr: /has 5 digits/ }, "--force skips the question if the digits have one reading");
 });
 
 t.test("the width is judged for the counter that is reset", async (t) => {

@@ -164,7 +164,7 @@ t.test("an invalid command line never reaches the server", async (t) => {
     "batch SG 1000001",
     "batch SG 1e3",
     "reset SG -1 --reason r",
-    "reset SG 9007199254740992 --reason r",
+    "config set SG --step 9007199254740992",
     "reset SG 1",
     "status SG --consistency eventual",
     "next SG -o xml",
@@ -197,7 +197,7 @@ t.test("every command's help has examples and exit codes", async (t) => {
   const names = [
     ...["next", "batch", "status", "config get", "config set", "config list", "reset", "audit", "events", "backup"],
     ...["members list", "members add", "members promote", "members remove", "members transfer"],
-    ...["clock set-back", "config refresh-zones"],
+    ...["clock set-back", "config refresh-zones", "config export"],
   ];
   const outcomes = await Promise.all(names.map((name) => folio([...name.split(" "), "--help"])));
   for (const [index, { code, stdout }] of outcomes.entries()) {

@@ -1,3 +1,4 @@
+import type { Definition } from "../../definition/definition.js";
 import type { NumberFormat } from "../../definition/definition-template.js";
 import { formatPattern, isSameFormat, NumbersInUse, type SharedNumber } from "../../definition/overlap-index.js";
 import { type Cell, commonText, mayBegin } from "../../definition/template/overlap.js";
@@ -37,6 +38,8 @@ export class OverlapSearch {
     const formatChanges = tables.formatChanges();
     const byTenant = new Map<string, { readonly known: KnownNumbers; readonly numbers: NumbersInUse }>();
     const shared: (SharedNumber | undefined)[] = [];
+    // The definitions so far that have no tenant. Later ones are checked as if these were stored.
+    const planned = new Map<string, Definition>();
     for (const definition of definitions) {
       const tenant = tenantOf(definition.prefix);
       const known = byTenant.get(tenant)?.known ?? knownNumbers.of(tenant);
@@ -46,10 +49,15 @@ export class OverlapSearch {
       const isNew = before === undefined || !isSameFormat(before, definition);
       let found = await numbers.sharedBy(definition, this.#pause);
       if (isNew) found ??= await this.#issuedElsewhere(definition, known, numbers);
-      if (isNew && tenant !== "") found ??= await this.#sharedWithFutureCopy(definition, numbers);
+      if (isNew && tenant !== "") {
+        const originals = byTenant.get("")?.numbers ?? (await knownNumbers.read(this.#pause));
+        found ??= await this.#sharedWithFutureCopy(definition, numbers, originals, planned);
+      }
       if (definition.perTenant && (isNew || tables.sequence(definition.prefix)?.definition.perTenant !== true)) {
         found ??= await this.#sharedWithTenant(definition);
+        found ??= await this.#sharedWithPlannedTenant(definition, byTenant);
       }
+      if (tenant === "") planned.set(definition.prefix, definition);
       shared.push(found);
       numbers.add(definition);
       // Comparing each definition with all others takes a while, so yield in between.
@@ -62,13 +70,18 @@ export class OverlapSearch {
    * Compares a tenant's new format with the `perTenant` definitions that the tenant hasn't copied yet. Its first draw
    * will copy them without any check, so an overlap must be caught now.
    */
-  async #sharedWithFutureCopy(format: NumberFormat, existing: NumbersInUse): Promise<SharedNumber | undefined> {
-    const { knownNumbers, tables } = this.#machine;
+  async #sharedWithFutureCopy(
+    format: NumberFormat,
+    existing: NumbersInUse,
+    originals: NumbersInUse,
+    planned: ReadonlyMap<string, Definition>,
+  ): Promise<SharedNumber | undefined> {
+    const { tables } = this.#machine;
     const copyOf = (name: string) => withTenant(tenantOf(format.prefix), name);
     const isUncopied = (name: string) =>
-      existing.formatOf(copyOf(name)) === undefined && tables.sequence(name)?.definition.perTenant === true;
-    const shared = await knownNumbers.read(this.#pause);
-    const found = await shared.sharedBy({ ...format, prefix: localName(format.prefix) }, this.#pause, isUncopied);
+      existing.formatOf(copyOf(name)) === undefined &&
+      (planned.get(name) ?? tables.sequence(name)?.definition)?.perTenant === true;
+    const found = await originals.sharedBy({ ...format, prefix: localName(format.prefix) }, this.#pause, isUncopied);
     return found && { ...found, prefix: copyOf(found.prefix) };
   }
 
@@ -84,6 +97,21 @@ export class OverlapSearch {
       const shared = mayShare ? firstShared(ours, this.#patterns(known, numbers, prefix), numbers) : undefined;
       if (shared !== undefined) return shared;
       if (this.#isSliceOver(mayShare ? HEADS_PER_PATTERN : heads.length)) await this.#pause();
+    }
+    return undefined;
+  }
+
+  /** The same, for the tenants' sequences that this query has already checked. */
+  async #sharedWithPlannedTenant(
+    format: NumberFormat,
+    byTenant: ReadonlyMap<string, { readonly numbers: NumbersInUse }>,
+  ): Promise<SharedNumber | undefined> {
+    for (const [tenant, { numbers }] of byTenant) {
+      const prefix = withTenant(tenant, format.prefix);
+      if (tenant === "" || numbers.formatOf(prefix) !== undefined) continue;
+      const shared = await numbers.sharedBy({ ...format, prefix }, this.#pause, (other) => numbers.has(other));
+      if (shared !== undefined) return shared;
+      if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
     }
     return undefined;
   }

@@ -1,0 +1,78 @@
+import { toSettingChange } from "../api/schema/setting-names.js";
+import { type CivilDate, parseCivilDate } from "../sequence/definition/civil-date.js";
+import { type Definition, defaultDefinition } from "../sequence/definition/definition.js";
+import { readTemplate } from "../sequence/definition/definition-template.js";
+import { periodOf } from "../sequence/definition/period.js";
+import { readNumber } from "../sequence/format/parse.js";
+import {
+  draftDefinition,
+  mapCounters,
+  readTypedCounter,
+  type TargetSeries,
+  type TypedCounter,
+  typedCounters,
+} from "../sequence/format/typed-counter.js";
+import type { Api } from "./calls.js";
+import { CommandFailure } from "./errors.js";
+import { exitCode } from "./exit-code.js";
+import { parseDefinition } from "./format-history.js";
+import type { Definition as Config } from "./responses.js";
+import { readToday } from "./today.js";
+
+// Reads the counters that people type into commands and forms (sequence/format/typed-counter.ts).
+
+export type Settings = Readonly<Record<string, unknown>>;
+
+/** What was typed, with integers for its counters, and a warning for each one that has two readings. */
+export interface Resolved<Value> {
+  readonly value: Value;
+  readonly warnings: readonly string[];
+}
+
+/** @throws CommandFailure that names the field */
+export function requireCounter(
+  field: string,
+  definition: Definition,
+  text: string,
+  target: TargetSeries,
+): TypedCounter {
+  const read = readTypedCounter(definition, text, target);
+  if ("problem" in read) throw new CommandFailure(exitCode.usage, `${field} ${read.problem}`);
+  return read;
+}
+
+/**
+ * The current period, as the target for these texts. The cluster is only asked for the day if one of them shows a period.
+ * @param timeZone default: the cluster's
+ */
+export async function currentPeriod(client: Api, definition: Definition, texts: readonly string[], timeZone = "") {
+  const isValid = !("problem" in readTemplate(definition));
+  if (!texts.some((text) => isValid && readNumber(definition, text)?.period)) return "";
+  const { day } = await readToday(client, { time_zone: timeZone }).catch((error: unknown) => {
+    if (!(error instanceof RangeError)) throw error;
+    throw new CommandFailure(exitCode.usage, "time_zone must be the name of an IANA time zone, such as Europe/Berlin");
+  });
+  return periodOf(parseCivilDate(day) as CivilDate, definition);
+}
+
+/**
+ * Reads the counters among a change's settings, in the format that the sequence will have afterwards.
+ * @param config undefined for a new sequence
+ */
+export async function resolveSettings(
+  client: Api,
+  prefix: string,
+  config: Config | undefined,
+  settings: Settings,
+): Promise<Resolved<Settings>> {
+  const change = toSettingChange(Object({ ...settings, ranges: undefined }));
+  const draft = draftDefinition(config ? parseDefinition(prefix, config) : defaultDefinition(prefix, 0), change);
+  const period = await currentPeriod(client, draft, typedCounters(settings), change.timeZone ?? config?.time_zone);
+  const warnings: string[] = [];
+  const value = mapCounters(settings, (text, setting) => {
+    const { counter, warning } = requireCounter(setting, draft, text, { period, scopeKey: "" });
+    if (warning) warnings.push(`${setting} ${warning}`);
+    return counter;
+  });
+  return { value, warnings };
+}

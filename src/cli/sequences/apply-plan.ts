@@ -1,0 +1,152 @@
+import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
+import type { Api } from "../../api-calls/calls.js";
+import { unless } from "../../api-calls/errors.js";
+import { parseDefinition } from "../../api-calls/format-history.js";
+import { property } from "../../api-calls/json.js";
+import type { Definition } from "../../api-calls/responses.js";
+import { abridge } from "../../imports/spreadsheet/rows.js";
+import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
+import { type FileEntry, resolveEntries } from "../../node/bootstrap/sequences-file.js";
+import { DEFINITION_SETTINGS, isSameValue, SETTING_NAMES } from "../../sequence/definition/definition.js";
+import { plainCounter, typedCounters } from "../../sequence/format/typed-counter.js";
+import { localName, tenantOf } from "../../sequence/tenants.js";
+import { connect } from "../base/connection.js";
+import { planInOrder, planSteps, type Step } from "./apply-order.js";
+import type { Change, ChangeOptions } from "./changes.js";
+import { type Copies, describeLeftAlone, readCopies } from "./copies.js";
+
+/** What `folio apply` would do with a file. */
+export interface FilePlan {
+  /** In the order in which to make them. They include the copies that the file doesn't list. */
+  readonly steps: readonly Step[];
+  /** With --update-copies: the copies of each shared definition that changes. */
+  readonly copies: ReadonlyMap<string, Copies>;
+  /** The warnings that the cluster can't give, because they are about how the file is written. */
+  readonly warnings: readonly string[];
+  /** A sequence that changes has digits with two readings. */
+  readonly isAmbiguous: boolean;
+}
+
+/** @throws SequencesFileError */
+export async function planFile(entries: readonly FileEntry[], options: ChangeOptions): Promise<FilePlan> {
+  const client = connect(options);
+  const stored = await readStored(client, entries);
+  const formats = [...stored].map(([prefix, config]) => parseDefinition(prefix, config));
+  const shared = entries.filter(({ prefix }) => tenantOf(prefix) === "");
+  const sharedSteps = options.updateCopies ? await planInOrder(client, resolveEntries(shared, formats)) : [];
+  const copies = await readChangedCopies(sharedSteps, options);
+  const { followers, leftAlone } = findFollowers(copies, entries);
+  const ofTenants = entries
+    .filter(({ prefix }) => tenantOf(prefix) !== "")
+    .map((entry) => ({ ...entry, settings: { ...followers.get(entry.prefix), ...entry.settings } }));
+  const places = new Map(entries.map(({ prefix }, index) => [prefix, index]));
+  const sequences = resolveEntries([...shared, ...ofTenants], formats).sort(
+    (a, b) => (places.get(a.prefix) ?? 0) - (places.get(b.prefix) ?? 0),
+  );
+  const listed = await planInOrder(client, sequences, new Set(followers.keys()));
+  const others = [...followers].flatMap(([prefix, settings]) => (places.has(prefix) ? [] : [{ prefix, settings }]));
+  const changing = new Set(listed.filter(({ planned }) => planned.outcome !== "unchanged").map(({ prefix }) => prefix));
+  return {
+    steps: [...(await planInBatches(client, others)), ...listed],
+    copies,
+    warnings: [
+      ...sequences.flatMap(({ warnings }) => warnings),
+      ...entries.flatMap((entry) => nullWarnings(entry, stored.get(entry.prefix))),
+      ...(options.updateCopies ? leftAlone : await staleCopyWarnings(listed, entries, options)),
+    ],
+    isAmbiguous: sequences.some(({ prefix, warnings }) => warnings.length > 0 && changing.has(prefix)),
+  };
+}
+
+/** A key that is limited to some sequences may be unable to read a shared definition, or its copies. */
+const UNREADABLE = ["NOT_FOUND", "FORBIDDEN"];
+
+/** Reads the definitions that the entries' counters and nulls depend on. */
+async function readStored(client: Api, entries: readonly FileEntry[]): Promise<ReadonlyMap<string, Definition>> {
+  const needed = entries.filter(({ settings, nulls }) => {
+    const needsFormat = (text: string) => settings["format_template"] === undefined || plainCounter(text) === undefined;
+    return nulls.length > 0 || typedCounters(settings).some(needsFormat);
+  });
+  const stored = new Map<string, Definition>();
+  for (const prefix of new Set(needed.flatMap(({ prefix }) => [localName(prefix), prefix]))) {
+    // If the shared definition is unreadable, ask for the copy that the tenant would get.
+    const asCopy = tenantOf(prefix) !== "" && !stored.has(localName(prefix));
+    const config = await unless(UNREADABLE, client.call("getDefinition", { prefix, or_shared: asCopy || undefined }));
+    if (config !== undefined) stored.set(prefix, config);
+  }
+  return stored;
+}
+
+/** Reads the copies of the shared definitions that change. They inherit only the settings that change. */
+async function readChangedCopies(steps: readonly Step[], options: ChangeOptions): Promise<Map<string, Copies>> {
+  const copies = new Map<string, Copies>();
+  for (const { prefix, settings, planned } of steps) {
+    if (tenantOf(prefix) !== "" || planned.outcome !== "changed") continue;
+    const shared = await connect(options).call("getDefinition", { prefix });
+    if (!shared.per_tenant) continue;
+    const names = planned.changes.map(({ setting }) => setting);
+    if (names.some((name) => FORMAT_SETTINGS.includes(name))) names.push("allow_overlap");
+    const changed = Object.fromEntries(names.map((name) => [name, property(settings, name)]));
+    copies.set(prefix, await readCopies(shared, changed, planned.changes, options));
+  }
+  return copies;
+}
+
+const FORMAT_SETTINGS = ["format_template", "padding_length", "separator"];
+
+/** The copies that follow their shared definition, each with the settings that its own entry doesn't give. */
+function findFollowers(all: ReadonlyMap<string, Copies>, entries: readonly FileEntry[]) {
+  const listed = new Map(entries.map(({ prefix, settings }) => [prefix, settings]));
+  const followers = new Map<string, object>();
+  const outdated: string[] = [];
+  const leftAlone: string[] = [];
+  for (const { copies, inherited, ownSettings } of all.values()) {
+    for (const copy of copies) {
+      const entry = listed.get(copy.prefix) ?? {};
+      // A template has its own width, which an inherited padding would contradict.
+      const isOpen = (name: string) => !(name in entry) && !(name === "padding_length" && entry["format_template"]);
+      const own = ownSettings(copy).filter(isOpen);
+      const settings = Object.entries(inherited).filter(([name]) => isOpen(name));
+      if (own.length > 0) {
+        leftAlone.push(`${copy.prefix} is ${describeLeftAlone(copy, own)}`);
+        continue;
+      }
+      followers.set(copy.prefix, Object.fromEntries(settings));
+      if (settings.some(([name, value]) => !isSameValue(property(copy, name) ?? value, value)))
+        outdated.push(copy.prefix);
+    }
+  }
+  return { followers, outdated, leftAlone };
+}
+
+async function staleCopyWarnings(steps: readonly Step[], entries: readonly FileEntry[], options: ChangeOptions) {
+  const copies = await unless(UNREADABLE, readChangedCopies(steps, options));
+  const { outdated } = findFollowers(copies ?? new Map(), entries);
+  if (outdated.length === 0) return [];
+  const pattern = `'*:${localName(outdated[0] ?? "")}'`;
+  return [
+    `without --update-copies, the tenants' copies keep their old settings (${abridge(outdated)}). Once the shared definition has changed, update them with folio config set ${pattern}`,
+  ];
+}
+
+/** There may be more copies than one plan can hold. */
+async function planInBatches(client: Api, changes: readonly Change[]): Promise<readonly Step[]> {
+  const bytesMax = changes.reduce((most, change) => Math.max(most, Buffer.byteLength(JSON.stringify(change))), 1);
+  const size = Math.max(1, Math.min(SEQUENCES_MAX, Math.floor(FILE_BYTES_MAX / bytesMax)));
+  const steps: Step[] = [];
+  for (let at = 0; at < changes.length; at += size)
+    steps.push(...(await planSteps(client, changes.slice(at, at + size))));
+  return steps;
+}
+
+/** `null` is the same as leaving a setting out, although many tools use it to remove one. */
+function nullWarnings({ prefix, nulls, lineOf }: FileEntry, stored: Definition | undefined): readonly string[] {
+  return SETTING_NAMES.flatMap((setting) => {
+    const name = PUBLIC_NAMES[setting].rest;
+    const { initial } = DEFINITION_SETTINGS[setting];
+    const value = stored?.[name] ?? initial;
+    if (!nulls.includes(name) || isSameValue(value, initial)) return [];
+    const remedy = `To remove the setting, write ${name}: ${JSON.stringify(initial)}`;
+    return [`line ${lineOf(name)}: ${prefix}: null leaves ${name} unchanged. ${remedy}`];
+  });
+}

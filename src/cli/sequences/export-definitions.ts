@@ -1,0 +1,115 @@
+import { Command, type Option } from "commander";
+import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
+import { CommandFailure, unless } from "../../api-calls/errors.js";
+import { exitCode } from "../../api-calls/exit-code.js";
+import { parseDefinition } from "../../api-calls/format-history.js";
+import { collect, items } from "../../api-calls/pages.js";
+import type { Definition } from "../../api-calls/responses.js";
+import { systemPause } from "../../lib/system-clock.js";
+import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
+import { SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
+import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
+import { SPAN_SETTINGS } from "../../sequence/definition/ranges.js";
+import { COUNTER_SETTINGS, unambiguousCounter } from "../../sequence/format/typed-counter.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { listSequences, PATTERN_HELP, requireMatch } from "../base/many-sequences.js";
+import { writeLine } from "../output/output.js";
+
+type Entry = readonly [prefix: string, settings: object];
+
+/** `folio config export`: prints a cluster's definitions as a sequences file. */
+export function exportDefinitionsCommand(): Command {
+  const command = new Command("export")
+    .description("print definitions as a file for folio apply, without their current counters")
+    .argument("[pattern]", `${PATTERN_HELP}; default: all sequences`);
+  addServerOptions(command, ["folio config export", "folio config export 'acme:*' -o json"]);
+  // A sequences file has other formats than a response.
+  const output = command.options.find(({ long }) => long === "--output") as Option;
+  output.choices(["yaml", "json"]).default("yaml").description = "the file's format";
+  return command
+    .setOptionValueWithSource("output", "yaml", "default")
+    .action(async (pattern: string | undefined, options: ConnectionOptions) => {
+      const listed = await collect(items(connect(options), "listSequences", { prefix: pattern }), SEQUENCES_MAX);
+      if (!listed.isComplete) throw tooLarge(`${SEQUENCES_MAX} sequences`);
+      const configs = requireMatch(pattern ?? ANY, listed.entries);
+      const overlapping = await findOverlapping(configs, pattern ? await readNeighbours(configs, options) : configs);
+      const entries = configs.map((config): Entry => {
+        return [config.prefix, { ...settingsOf(config), ...(overlapping.has(config) && { allow_overlap: true }) }];
+      });
+      const text =
+        options.output === "json"
+          ? JSON.stringify({ sequences: Object.fromEntries(entries) }, undefined, 2)
+          : toYaml(entries);
+      if (Buffer.byteLength(`${text}\n`) > FILE_BYTES_MAX) throw tooLarge(`${FILE_BYTES_MAX} bytes`);
+      writeLine(text);
+    });
+}
+
+function tooLarge(limit: string): CommandFailure {
+  const remedy = "export them in parts, with a pattern such as '*' (those without a tenant), 'acme:*' or '*:INV'";
+  return new CommandFailure(exitCode.usage, `the definitions exceed a file's limit of ${limit}: ${remedy}`);
+}
+
+/**
+ * Every setting that doesn't follow from another. Defaults are included, because `apply` would otherwise keep the other
+ * cluster's value, or take it from a shared definition.
+ */
+function settingsOf(config: Definition): object {
+  const definition = parseDefinition(config.prefix, config);
+  const derived: readonly SettingName[] = [
+    ...(definition.template === "" ? [] : ["padding" as const]),
+    ...(definition.ranges.length === 0 ? [] : SPAN_SETTINGS),
+  ];
+  const withTexts = (fields: readonly (readonly [string, unknown])[]): object =>
+    Object.fromEntries(
+      fields.map(([name, value]) => {
+        if (Array.isArray(value)) return [name, value.map((range) => withTexts(Object.entries(range)))];
+        const text = COUNTER_SETTINGS.includes(name) ? unambiguousCounter(definition, Number(value)) : String(value);
+        return [name, text === String(value) ? value : text];
+      }),
+    );
+  const names = SETTING_NAMES.filter((name) => !derived.includes(name)).map((name) => PUBLIC_NAMES[name].rest);
+  // An older node lacks the newer settings.
+  return withTexts(names.filter((name) => name in config).map((name) => [name, config[name]]));
+}
+
+/** The sequences that these could overlap with: those of the same tenants, and those without a tenant. */
+async function readNeighbours(configs: readonly Definition[], options: ConnectionOptions): Promise<Definition[]> {
+  const lists: (readonly Definition[])[] = [configs];
+  for (const tenant of new Set(["", ...configs.map(({ prefix }) => tenantOf(prefix))])) {
+    lists.push((await unless(["FORBIDDEN"], listSequences(withTenant(tenant, ANY), options))) ?? []);
+  }
+  return lists.flat();
+}
+
+/** The definitions that another cluster may only accept with `allow_overlap`, which isn't stored as a setting. */
+async function findOverlapping(configs: readonly Definition[], neighbours: readonly Definition[]) {
+  const formatOf = ({ prefix, format_template: template, padding_length: padding, separator }: Definition) => {
+    return { prefix, template, padding, separator };
+  };
+  const overlapping = new Set<Definition>();
+  for (const config of configs) {
+    const tenant = tenantOf(config.prefix);
+    // Until a tenant has its copy of a shared definition, the shared format counts for it.
+    const [existing, uncopied] = [new NumbersInUse(), new NumbersInUse()];
+    for (const other of neighbours) {
+      if (tenantOf(other.prefix) === tenant) existing.add(formatOf(other));
+      else if (other.per_tenant) uncopied.add({ ...formatOf(other), prefix: withTenant(tenant, other.prefix) });
+    }
+    for (const numbers of [existing, uncopied]) {
+      numbers.remove(config.prefix);
+      if (await numbers.sharedBy(formatOf(config), systemPause)) overlapping.add(config);
+    }
+  }
+  return overlapping;
+}
+
+/** JSON's values are valid YAML, and no reader takes a quoted 007 or ~ for anything else. */
+function toYaml(entries: readonly Entry[]): string {
+  const lines = entries.flatMap(([prefix, settings]) => [
+    `  ${JSON.stringify(prefix)}:`,
+    ...Object.entries(settings).map(([name, value]) => `    ${name}: ${JSON.stringify(value)}`),
+  ]);
+  return ["sequences:", ...lines].join("\n");
+}
