@@ -248,6 +248,18 @@
     - confirm: { reservation_id: "${reservation}" }
       gives: { full_number: "${prefix}000003" }
 
+- name: a reservation is only replayed if the caller gives a key
+  steps:
+    - client: {}
+    - reserve: { prefix: "${prefix}", ttl_seconds: 600, idempotency_key: cart-17 }
+      gives: { counter: 1 }
+    - reserve: { prefix: "${prefix}", ttl_seconds: 600, idempotency_key: cart-17 }
+      gives: { counter: 1, replayed: true }
+    - reserve: { prefix: "${prefix}", ttl_seconds: 600, count: 2, idempotency_key: cart-17 }
+      fails: { code: IDEMPOTENCY_MISMATCH, field: idempotency_key }
+    - reserve: { prefix: "${prefix}", ttl_seconds: 600 }
+      gives: { counter: 2 }
+
 - name: every gap is explained, and a released number is reused if the gap policy says so
   steps:
     - client: { api_key: administrator }

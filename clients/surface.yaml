@@ -59,7 +59,7 @@ records:
     # In TypeScript and Python these are undefined or None when empty. Go keeps the zero value.
     absent: next_full_number last_generated leader_id refusal refusal_code
     always: config
-  Reservation: { of: ReserveResponse, later: created }
+  Reservation: { of: ReserveResponse, later: created replayed }
   SettledNumbers: { of: SettledResponse, later: note }
   Gap: { of: Gap, later: epoch prefix }
   GapPage: { of: ListGapsResponse }
@@ -107,7 +107,7 @@ options:
   StatusOptions: { of: GetStatusRequest, fields: where consistency }
   ResetOptions:
     { of: ResetCounterRequest, fields: reason! where period force expected_version client_id correlation_id }
-  ReserveOptions: { of: ReserveRequest, fields: ttl_seconds! count binding document_date where who }
+  ReserveOptions: { of: ReserveRequest, fields: ttl_seconds! count binding document_date where who idempotency_key }
   NumberName:
     of: ConfirmRequest
     fields: reservation_id prefix counter full_number period where message_id

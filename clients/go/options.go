@@ -69,6 +69,9 @@ type ReserveOptions struct {
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string
+	// A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients never
+	// generate one, and don't retry by themselves after an unknown outcome.
+	IdempotencyKey string
 }
 
 // NumberName are all optional. See Ptr.

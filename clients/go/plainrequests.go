@@ -38,17 +38,18 @@ func nextBatchRequest(prefix string, count int32, options BatchOptions) *sequent
 
 func reserveRequest(prefix string, options ReserveOptions) *sequentialid.ReserveRequest {
 	return &sequentialid.ReserveRequest{
-		Prefix:        prefix,
-		TtlSeconds:    options.TTLSeconds,
-		Count:         options.Count,
-		Binding:       options.Binding,
-		DocumentDate:  options.DocumentDate,
-		Site:          options.Site,
-		Partition:     options.Partition,
-		DocumentType:  options.DocumentType,
-		ClientId:      options.ClientID,
-		CorrelationId: options.CorrelationID,
-		GeneratedBy:   options.GeneratedBy,
+		Prefix:         prefix,
+		TtlSeconds:     options.TTLSeconds,
+		Count:          options.Count,
+		Binding:        options.Binding,
+		DocumentDate:   options.DocumentDate,
+		Site:           options.Site,
+		Partition:      options.Partition,
+		DocumentType:   options.DocumentType,
+		ClientId:       options.ClientID,
+		CorrelationId:  options.CorrelationID,
+		GeneratedBy:    options.GeneratedBy,
+		IdempotencyKey: options.IdempotencyKey,
 	}
 }
 

@@ -305,6 +305,8 @@ type Reservation struct {
 	ExpiresAt string
 	// This call created the sequence: check the prefix for a typo.
 	Created *bool
+	// An earlier call with the same idempotency key made this reservation.
+	Replayed *bool
 }
 
 func reservationOf(message *sequentialid.ReserveResponse) Reservation {
@@ -319,6 +321,7 @@ func reservationOf(message *sequentialid.ReserveResponse) Reservation {
 		Period:        message.GetPeriod(),
 		ExpiresAt:     message.GetExpiresAt(),
 		Created:       message.Created,
+		Replayed:      message.Replayed,
 	}
 }
 

@@ -24,6 +24,14 @@ export function errorCause(error: unknown): string | undefined {
   return (body ?? wrapped?.body)?.cause ?? causeInError(message);
 }
 
+/**
+ * Whether a node didn't execute a call because it can't take an idempotency key: it is too old to support one there, or
+ * remembers too many. If this was the key's first use, the call can be sent again without it.
+ */
+export function rejectsKey(error: unknown): boolean {
+  return Object(error).field === "idempotency-key" && ["VALIDATION_ERROR", "NOT_EXECUTED"].includes(errorCode(error));
+}
+
 /** The call's result, or undefined if it fails with one of these error codes. */
 export function unless<Result>(codes: readonly string[], call: Promise<Result>): Promise<Result | undefined> {
   return call.catch((error: unknown) => (codes.includes(errorCode(error)) ? undefined : Promise.reject(error)));

@@ -27,8 +27,12 @@ export function readCall(options: CallOptions): Call {
   return { repeatability: "read", options };
 }
 
-/** A change that must not run twice, so it is retried only if it certainly wasn't executed. */
-export function onceCall(options: CallOptions): Call {
+/**
+ * A change that must not run twice, so it is retried only if it certainly wasn't executed. That includes a reservation
+ * with a key, which older nodes ignore.
+ */
+export function onceCall(options: CallOptions & Pick<DrawOptions, "idempotencyKey">): Call {
+  checkIdentifier(options.idempotencyKey, "idempotencyKey");
   return { repeatability: "once", options };
 }
 

@@ -27,6 +27,8 @@ interface Call {
    * caller disconnects.
    */
   readonly readOptions: ProposeOptions;
+  /** What errors call the idempotency key, if it doesn't travel in the field `idempotency_key`. */
+  readonly keyField?: string;
 }
 
 /** The second argument of every handler. */

@@ -58,6 +58,7 @@ interface RouteDefinition<
   readonly name: Name;
   /** Its messages must have exactly the fields of `request` and `response`, with int64 for integers. */
   readonly rpc?: Rpc;
+  /** Over REST, a field named `idempotency_key` is the header Idempotency-Key. */
   readonly request: Request;
   readonly response: Response;
   /** For /openapi.json. Path parameters are left out. */

@@ -46,7 +46,10 @@ export function admitAs(authorisation: Authorisation, call: Call, control: Acces
   }
   const admitted = requireAdmitted(authorisation);
   if (call.metadata.get("idempotency-key").length > 0) {
-    throw invalidField("idempotency-key", "sent in the idempotency_key field of a draw, not as metadata");
+    throw invalidField(
+      "idempotency-key",
+      "sent in the idempotency_key field of a draw or reservation, not as metadata",
+    );
   }
   // Besides the node's limit above, an API key may have its own.
   const waitsMs = control.access.rateLimitDelay(admitted);

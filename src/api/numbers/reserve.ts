@@ -1,18 +1,24 @@
 import { Type } from "typebox";
 import { instantText } from "../../lib/time.js";
+import type { Reserved } from "../../sequence/commands/reserve.js";
+import { rulesAt } from "../../sequence/levels.js";
+import { snakeCase } from "../../sequence/text.js";
+import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { createdField } from "../endpoint/number-formatter.js";
+import { queryExisting } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import {
   bindingField,
   DAY_EXPECTED,
   documentDateField,
+  idempotencyKeyField,
   isDay,
   prefixField,
   reservedCountField,
   ttlField,
 } from "../schema/fields.js";
-import { invalidField } from "../schema/problem.js";
+import { invalidField, Problem } from "../schema/problem.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { instant, nullableInteger, nullableText } from "../schema/responses.js";
 import { createdSchema } from "./draw-schemas.js";
@@ -33,6 +39,7 @@ export const RESERVE = defineEndpoint({
     document_date: Type.Optional(documentDateField),
     ...scopeProperties,
     ...authorProperties,
+    idempotency_key: Type.Optional(idempotencyKeyField),
   },
   status: 201,
   response: Type.Object({
@@ -48,6 +55,9 @@ export const RESERVE = defineEndpoint({
     period: Type.String(),
     expires_at: instant,
     created: createdSchema,
+    replayed: Type.Optional(
+      Type.Boolean({ description: "An earlier call with the same idempotency key made this reservation" }),
+    ),
   }),
   example: {
     request: { ttl_seconds: 900 },
@@ -63,13 +73,21 @@ export const RESERVE = defineEndpoint({
       expires_at: "2026-12-18T06:27:31.135Z",
     },
   },
-  handler: async (request, { propose, formatter }) => {
+  handler: async (request, context) => {
+    const { backend, propose, formatter, keyField = "idempotency_key" } = context;
     const { prefix, ttl_seconds, count = 1, binding, document_date: documentDate = "" } = request;
     if (documentDate !== "" && !isDay(documentDate)) throw invalidField("document_date", DAY_EXPECTED);
+    const { idempotency_key: idempotencyKey } = request;
+    // Reject it as older nodes do, so that callers have one case to handle.
+    if (idempotencyKey !== undefined && !rulesAt(backend.cluster().level).keyPerCall) {
+      throw invalidField(keyField, "omitted: at this cluster's feature level, reservations don't support it");
+    }
+    const fieldName = (field: string) => (field === "idempotencyKey" ? keyField : snakeCase(field));
     // With late binding, the reservation has no numbers yet: they are drawn when it is confirmed.
     const terms = { limitMs: ttl_seconds * 1000, late: binding === "late", scope: requestScope(request), documentDate };
-    const reserved = await propose({ kind: "reserve", prefix, count, ...terms }, "reserved");
-    const { messageId, late, period, expiresAt } = reserved;
+    const reserved = await propose({ kind: "reserve", prefix, count, ...terms, idempotencyKey }, "reserved", fieldName);
+    const { messageId, late, period, replayed } = reserved;
+    const expiresAt = replayed ? await originalExpiry(reserved, context) : reserved.expiresAt;
     const numbers = formatter.written(reserved);
     return {
       reservation_id: `${prefix}~${messageId}`,
@@ -82,6 +100,20 @@ export const RESERVE = defineEndpoint({
       period,
       expires_at: instantText(expiresAt),
       ...createdField(reserved),
+      ...(replayed && { replayed }),
     };
   },
 });
+
+/**
+ * Apply computes a replay's expiry from the retry's time limit, but the reservation keeps that of the first call, which
+ * its audit record has. A local read is enough, since this node has applied the retry.
+ */
+async function originalExpiry({ prefix, messageId, time }: Reserved, context: EndpointContext): Promise<number> {
+  const [index, ordinal] = messageId.split("-");
+  const after = `${index}-${Number(ordinal) + 1}`;
+  const query = { kind: "audit", prefix, after, newestFirst: true, limit: 1, filter: {} } as const;
+  const [record] = (await queryExisting(context.backend, query, "local", context.readOptions)).records;
+  if (record?.messageId === messageId && record.limitMs !== undefined) return time + record.limitMs;
+  throw new Problem("INTERNAL_ERROR", `the reservation ${prefix}~${messageId} exists, but its audit record is missing`);
+}

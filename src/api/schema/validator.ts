@@ -82,7 +82,7 @@ function describeIssue(issue: SchemaIssue, schema: TSchema, value: unknown): Fie
 
 /** Headers that callers send as fields by mistake, by normalized name. */
 const HEADERS: ReadonlyMap<string, string> = new Map([
-  ["idempotencykey", "Idempotency-Key (on draws only)"],
+  ["idempotencykey", "Idempotency-Key (on draws and reservations only)"],
   ["xapikey", "X-API-Key"],
   ["apikey", "X-API-Key"],
   ["xrequestid", "X-Request-ID"],

@@ -68,6 +68,11 @@ export interface ReserveOptions extends CallOptions {
   readonly clientId?: string;
   readonly correlationId?: string;
   readonly generatedBy?: string;
+  /**
+   * A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients never generate
+   * one, and don't retry by themselves after an unknown outcome.
+   */
+  readonly idempotencyKey?: string;
 }
 
 export interface NumberName {

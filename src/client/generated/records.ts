@@ -222,6 +222,8 @@ export interface Reservation {
   readonly expiresAt: string;
   /** This call created the sequence: check the prefix for a typo. */
   readonly created: boolean | undefined;
+  /** An earlier call with the same idempotency key made this reservation. */
+  readonly replayed: boolean | undefined;
 }
 
 export const reservationOf: (message: wire.ReserveResponse) => Reservation = toNumbers;

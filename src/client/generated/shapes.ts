@@ -6,7 +6,7 @@ export const shapes = {
   BatchOptions: { site: "text", partition: "text", documentType: "text", clientId: "text", correlationId: "text", generatedBy: "text", documentDate: "text", documentRef: "text", idempotencyKey: "text", contiguous: "flag", deadlineMs: "number", requestId: "text" },
   StatusOptions: { site: "text", partition: "text", documentType: "text", consistency: "text", deadlineMs: "number", requestId: "text" },
   ResetOptions: { reason: "text!", site: "text", partition: "text", documentType: "text", period: "text", force: "flag", expectedVersion: "number", clientId: "text", correlationId: "text", deadlineMs: "number", requestId: "text" },
-  ReserveOptions: { ttlSeconds: "number!", count: "number", binding: "text", documentDate: "text", site: "text", partition: "text", documentType: "text", clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },
+  ReserveOptions: { ttlSeconds: "number!", count: "number", binding: "text", documentDate: "text", site: "text", partition: "text", documentType: "text", clientId: "text", correlationId: "text", generatedBy: "text", idempotencyKey: "text", deadlineMs: "number", requestId: "text" },
   NumberName: { prefix: "text", counter: "number", fullNumber: "text", period: "text", site: "text", partition: "text", documentType: "text", messageId: "text", fullNumbers: "ignored", reservationId: "text" },
   ConfirmOptions: { documentRef: "text", clientId: "text", correlationId: "text", generatedBy: "text", counter: "number", fullNumber: "text", deadlineMs: "number", requestId: "text" },
   ReleaseOptions: { reason: "text", clientId: "text", correlationId: "text", generatedBy: "text", counter: "number", fullNumber: "text", deadlineMs: "number", requestId: "text" },

@@ -44,7 +44,7 @@ export interface RestCall {
   readonly query?: Readonly<Record<string, QueryValue>>;
   readonly body?: Readonly<Record<string, unknown>>;
   readonly headers?: Readonly<Record<string, string>>;
-  /** "keyed" sends `idempotencyKey`, or a generated one. */
+  /** "keyed" generates an `idempotencyKey` if none is given. */
   readonly repeatability: Repeatability;
   readonly idempotencyKey?: string | undefined;
 }
@@ -91,7 +91,7 @@ export class FolioRestClient {
     checkIdentifier(givenKey, "key");
     // A draw for a document needs no idempotency key: a retry gets the document's number anyway.
     const byDocument = givenKey === undefined && drawsForDocument(call);
-    const key = call.repeatability === "keyed" && !byDocument ? (givenKey ?? randomUuid()) : undefined;
+    const key = givenKey ?? (call.repeatability === "keyed" && !byDocument ? randomUuid() : undefined);
     const headers = { ...this.#headers(), "idempotency-key": key, ...call.headers };
     return withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
       sendJson(origin, { ...call, path: `api/v1${call.path}`, headers, timeoutMs, fetch: this.#fetch }),

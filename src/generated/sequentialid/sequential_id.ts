@@ -175,6 +175,11 @@ export interface ReserveRequest {
   clientId: string;
   correlationId: string;
   generatedBy: string;
+  /**
+   * A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients
+   * never generate one, and don't retry by themselves after an unknown outcome.
+   */
+  idempotencyKey: string;
 }
 
 export interface ReserveResponse {
@@ -190,7 +195,11 @@ export interface ReserveResponse {
   /** RFC 3339, UTC. */
   expiresAt: string;
   /** This call created the sequence: check the prefix for a typo. */
-  created?: boolean | undefined;
+  created?:
+    | boolean
+    | undefined;
+  /** An earlier call with the same idempotency key made this reservation. */
+  replayed?: boolean | undefined;
 }
 
 /**
@@ -2361,6 +2370,7 @@ function createBaseReserveRequest(): ReserveRequest {
     clientId: "",
     correlationId: "",
     generatedBy: "",
+    idempotencyKey: "",
   };
 }
 
@@ -2404,6 +2414,9 @@ export const ReserveRequest: MessageFns<ReserveRequest> = {
     }
     if (message.generatedBy !== "") {
       writer.uint32(90).string(message.generatedBy);
+    }
+    if (message.idempotencyKey !== "") {
+      writer.uint32(98).string(message.idempotencyKey);
     }
     return writer;
   },
@@ -2509,6 +2522,14 @@ export const ReserveRequest: MessageFns<ReserveRequest> = {
             message.generatedBy = reader.string();
             continue;
           }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.idempotencyKey = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2539,6 +2560,7 @@ export const ReserveRequest: MessageFns<ReserveRequest> = {
     message.clientId = object.clientId ?? "";
     message.correlationId = object.correlationId ?? "";
     message.generatedBy = object.generatedBy ?? "";
+    message.idempotencyKey = object.idempotencyKey ?? "";
     return message;
   },
 };
@@ -2555,6 +2577,7 @@ function createBaseReserveResponse(): ReserveResponse {
     period: "",
     expiresAt: "",
     created: undefined,
+    replayed: undefined,
   };
 }
 
@@ -2595,6 +2618,9 @@ export const ReserveResponse: MessageFns<ReserveResponse> = {
     }
     if (message.created !== undefined) {
       writer.uint32(80).bool(message.created);
+    }
+    if (message.replayed !== undefined) {
+      writer.uint32(88).bool(message.replayed);
     }
     return writer;
   },
@@ -2692,6 +2718,14 @@ export const ReserveResponse: MessageFns<ReserveResponse> = {
             message.created = reader.bool();
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.replayed = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2719,6 +2753,7 @@ export const ReserveResponse: MessageFns<ReserveResponse> = {
     message.period = object.period ?? "";
     message.expiresAt = object.expiresAt ?? "";
     message.created = object.created ?? undefined;
+    message.replayed = object.replayed ?? undefined;
     return message;
   },
 };

@@ -140,7 +140,7 @@ def _call(
     deadline_ms = fields.pop("deadline_ms", None)
     request_id = fields.pop("request_id", None)
     fill(request, fields)
-    if is_draw or rpc == "Confirm":
+    if is_draw or rpc in ("Reserve", "Confirm"):
         _require_awaited(request)
     return Call(
         rpc=rpc,

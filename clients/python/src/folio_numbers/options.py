@@ -83,6 +83,9 @@ class ReserveOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
+    #: A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients
+    #: never generate one, and don't retry by themselves after an unknown outcome.
+    idempotency_key: Optional[str]
 
 
 class NumberOptions(CallOptions, total=False):

@@ -313,6 +313,8 @@ class Reservation:
     expires_at: str
     #: This call created the sequence: check the prefix for a typo.
     created: Optional[bool] = False
+    #: An earlier call with the same idempotency key made this reservation.
+    replayed: Optional[bool] = False
 
 
 def reservation_of(message: wire.ReserveResponse) -> Reservation:
@@ -327,6 +329,7 @@ def reservation_of(message: wire.ReserveResponse) -> Reservation:
         period=message.period,
         expires_at=message.expires_at,
         created=message.created if message.HasField("created") else None,
+        replayed=message.replayed if message.HasField("replayed") else None,
     )
 
 

@@ -954,7 +954,7 @@ class ReleaseRequest(_message.Message):
     def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., period: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., message_id: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
 class ReserveRequest(_message.Message):
-    __slots__ = ["binding", "client_id", "correlation_id", "count", "document_date", "document_type", "generated_by", "partition", "prefix", "site", "ttl_seconds"]
+    __slots__ = ["binding", "client_id", "correlation_id", "count", "document_date", "document_type", "generated_by", "idempotency_key", "partition", "prefix", "site", "ttl_seconds"]
     BINDING_FIELD_NUMBER: _ClassVar[int]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
@@ -962,6 +962,7 @@ class ReserveRequest(_message.Message):
     DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_TYPE_FIELD_NUMBER: _ClassVar[int]
     GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    IDEMPOTENCY_KEY_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     SITE_FIELD_NUMBER: _ClassVar[int]
@@ -973,14 +974,15 @@ class ReserveRequest(_message.Message):
     document_date: str
     document_type: str
     generated_by: str
+    idempotency_key: str
     partition: str
     prefix: str
     site: str
     ttl_seconds: int
-    def __init__(self, prefix: _Optional[str] = ..., ttl_seconds: _Optional[int] = ..., count: _Optional[int] = ..., binding: _Optional[str] = ..., document_date: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., ttl_seconds: _Optional[int] = ..., count: _Optional[int] = ..., binding: _Optional[str] = ..., document_date: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., idempotency_key: _Optional[str] = ...) -> None: ...
 
 class ReserveResponse(_message.Message):
-    __slots__ = ["binding", "count", "counter", "created", "expires_at", "full_number", "full_numbers", "period", "prefix", "reservation_id"]
+    __slots__ = ["binding", "count", "counter", "created", "expires_at", "full_number", "full_numbers", "period", "prefix", "replayed", "reservation_id"]
     BINDING_FIELD_NUMBER: _ClassVar[int]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -990,6 +992,7 @@ class ReserveResponse(_message.Message):
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
+    REPLAYED_FIELD_NUMBER: _ClassVar[int]
     RESERVATION_ID_FIELD_NUMBER: _ClassVar[int]
     binding: str
     count: int
@@ -1000,8 +1003,9 @@ class ReserveResponse(_message.Message):
     full_numbers: _containers.RepeatedScalarFieldContainer[str]
     period: str
     prefix: str
+    replayed: bool
     reservation_id: str
-    def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., binding: _Optional[str] = ..., count: _Optional[int] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., full_numbers: _Optional[_Iterable[str]] = ..., period: _Optional[str] = ..., expires_at: _Optional[str] = ..., created: bool = ...) -> None: ...
+    def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., binding: _Optional[str] = ..., count: _Optional[int] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., full_numbers: _Optional[_Iterable[str]] = ..., period: _Optional[str] = ..., expires_at: _Optional[str] = ..., created: bool = ..., replayed: bool = ...) -> None: ...
 
 class ResetCounterRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "expected_version", "force", "new_value", "prefix", "reason", "scope"]
