@@ -22,6 +22,16 @@ import { productOf } from "./stock-tables.js";
 const ROWS_PER_SCAN = 1000;
 const HISTORY_ROWS_PER_SCAN = 200;
 const SHARES_MAX = 10_000;
+const BOOKMARKS_MAX = 100;
+
+/** A known position in the list of products. */
+interface Bookmark {
+  readonly offset: number;
+  /** The key of the product before that offset. */
+  readonly after: string;
+  /** The bookmark only holds for this version of the list. */
+  readonly listVersion: number;
+}
 
 /** The result of a lookup that ignores case, spaces and hyphens in a product id. */
 export type ProductMatch =
@@ -38,6 +48,8 @@ export class InventoryQueries {
   readonly #pause: () => Promise<void>;
   /** Built at the first lookup without an exact match, and kept up to date from then on. */
   #spellings: Promise<ProductSpellings> | undefined;
+  /** Where the latest pages began, so that a caller who pages by offset doesn't make us count from 0 each time. */
+  #bookmarks: readonly Bookmark[] = [];
 
   /** @param pause yields to the event loop */
   constructor(state: StateStore, machine: InventoryMachine, pause: () => Promise<void>) {
@@ -102,8 +114,10 @@ export class InventoryQueries {
     const total = tables.productCount;
     // Scans read the store, not the cache, so write cached changes to the store first.
     tables.writeBack();
-    let after = behind === undefined ? "" : productKey(behind);
-    for (let skipped = 0; skipped < Math.min(offset, total); ) {
+    const { listVersion } = tables;
+    let { offset: skipped, after } =
+      behind === undefined ? this.#nearestBookmark(offset) : { offset: 0, after: productKey(behind) };
+    while (skipped < Math.min(offset, total)) {
       const rows = await scanRows(this.#state, {
         ...productRange(after),
         limit: Math.min(ROWS_PER_SCAN, offset - skipped),
@@ -115,9 +129,23 @@ export class InventoryQueries {
       await this.#pause();
     }
     if (offset >= total) return { products: [], total };
+    if (behind === undefined) {
+      this.#bookmarks = [...this.#bookmarks, { offset, after, listVersion }].slice(-BOOKMARKS_MAX);
+    }
     const rows = await scanRows(this.#state, { ...productRange(after), limit });
     const products = rows.map(({ key, value }) => productOf(productIdOf(key), StoredProduct.decode(value)));
     return { products, total };
+  }
+
+  /** The last known position at or before an offset. */
+  #nearestBookmark(offset: number): Bookmark {
+    const { listVersion } = this.#machine.tables;
+    let nearest = { offset: 0, after: "", listVersion };
+    for (const bookmark of this.#bookmarks) {
+      const isNearer = bookmark.offset > nearest.offset && bookmark.offset <= offset;
+      if (isNearer && bookmark.listVersion === listVersion) nearest = bookmark;
+    }
+    return nearest;
   }
 
   /** The shares of a store, or of all stores if `storeId` is "". @throws StorageFailure */

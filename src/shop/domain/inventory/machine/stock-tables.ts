@@ -55,6 +55,8 @@ export class StockTables implements StockState {
    */
   #countsAreDirty = false;
   observer: ProductObserver | undefined;
+  /** Changes whenever the list of product ids may have changed. It isn't stored, and no result depends on it. */
+  listVersion = 0;
   /** Caches the oldest idempotency key while it is still valid, since every new key checks it. */
   #oldestKey: { readonly key: string; readonly expires: number } | undefined;
 
@@ -96,6 +98,7 @@ export class StockTables implements StockState {
   /** Drops all caches, after the store's content was replaced. */
   reload(): void {
     this.#products.clear();
+    this.listVersion++;
     this.#counts = this.#readCounts();
     this.#countsAreDirty = false;
     this.#oldestKey = undefined;
@@ -121,12 +124,14 @@ export class StockTables implements StockState {
 
   #added(productId: string): void {
     this.#mutableCounts().products++;
+    this.listVersion++;
     if (this.isDeleted(productId)) this.#state.delete(deletionKey(productId));
     this.observer?.created(productId);
   }
 
   deleteProduct(productId: string): void {
     this.#mutableCounts().products--;
+    this.listVersion++;
     this.#products.remove(productId);
     this.#state.delete(productKey(productId));
   }
