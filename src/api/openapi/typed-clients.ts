@@ -34,10 +34,12 @@ const JSON_TYPE = "application/json";
 
 /**
  * Rewrites one schema, whose inner schemas are already rewritten. Without a format, generators choose 32-bit integers,
- * which counters outgrow. For `anyOf: [X, null]`, NSwag writes an empty class instead of a nullable X.
+ * which counters outgrow. For `anyOf: [X, null]`, NSwag writes an empty class instead of a nullable X. It takes an
+ * enum without a type for one of integers.
  */
 export function withPlainType(schema: Schema): Schema {
   if (schema.type === "integer") return { format: "int64", ...schema };
+  if (schema.enum?.every((value) => typeof value === "string")) return { type: "string", ...schema };
   return withNullAsType(schema);
 }
 

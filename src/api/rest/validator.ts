@@ -120,13 +120,30 @@ function validateBody(check: FieldCheck, body: unknown, schema: TSchema): Valida
   return value === body ? failed : (failure(check, value) ?? { value });
 }
 
-/** Many programs send null for absent fields. An unknown field keeps its null, so that a typo is still reported. */
-function withoutNulls(body: unknown, schema: TSchema): unknown {
-  const known = schemaProperties(schema);
-  if (typeof body !== "object" || body === null || Array.isArray(body)) return body;
-  const members = Object.entries(body);
-  const sent = members.filter(([name, value]) => value !== null || !Object.hasOwn(known, name));
-  return sent.length === members.length ? body : Object.fromEntries(sent);
+/**
+ * Many programs send null for absent fields, also in the items of a list. An unknown field keeps its null, so that a
+ * typo is still reported. The search goes only as deep as the schema.
+ * @returns `body` itself if nothing was removed
+ */
+export function withoutNulls(body: unknown, schema: TSchema | undefined): unknown {
+  if (schema === undefined || typeof body !== "object" || body === null) return body;
+  if (Array.isArray(body)) {
+    const { items: itemSchema, maxItems = body.length } = Object(schema);
+    // Such a list is rejected anyway.
+    if (body.length > maxItems) return body;
+    const items = body.map((item) => withoutNulls(item, itemSchema));
+    return items.every((item, index) => item === body[index]) ? body : items;
+  }
+  let copy: Record<string, unknown> | undefined;
+  for (const [name, field] of Object.entries(schemaProperties(schema))) {
+    const sent: unknown = Reflect.get(body, name);
+    const value = withoutNulls(sent, field);
+    if (sent !== null && value === sent) continue;
+    copy ??= { ...body };
+    if (sent === null) delete copy[name];
+    else copy[name] = value;
+  }
+  return copy ?? body;
 }
 
 type Properties = Readonly<Record<string, { readonly type?: string }>>;

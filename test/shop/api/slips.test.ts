@@ -237,3 +237,14 @@ t.test("an order's line items may include product names, and `lines` may be null
   t.equal(await statusOf({ ...SINGLE, lines: null }), 201);
   t.equal(await statusOf({ ...CART, product_id: null, quantity: null, hold_seconds: null }), 201);
 });
+
+t.test("null counts as absent in the fields of an order's other form, and in its lines", async (t) => {
+  const { orders } = await openShop(t, { rejectsUnknownFields: true });
+  const place = (body: object) => orders("POST", "/api/v1/orders", body);
+  t.match(await place({ ...SINGLE, lines: null, currency: null, hold_seconds: null }), { status: 201 });
+  const line = { product_id: "LAMP", quantity: 2, unit_price: null, discount: null, tax_rate: null };
+  t.match(await place({ ...CART, lines: [line] }), { status: 201, body: { data: { total_price: 2 } } });
+  t.match(await place({ ...CART, lines: [{ ...line, quantity: null }] }), { status: 400, text: /quantity/ });
+  t.match(await place({ ...CART, lines: [{ ...line, tax_rat: null }] }), { status: 400, text: /tax_rat / });
+  t.match(await place({ ...SINGLE, hold_seconds: 60 }), { status: 400, text: /hold_seconds/ });
+});

@@ -1,7 +1,7 @@
 import type { TSchema } from "typebox";
 import type { Dialect } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { rejectBodyFieldsInQuery } from "../../../api/rest/validator.js";
+import { rejectBodyFieldsInQuery, withoutNulls } from "../../../api/rest/validator.js";
 import { type FieldError, Problem } from "../../../api/schema/problem.js";
 import { handleErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
@@ -19,9 +19,12 @@ export function useEnvelopes(app: RestApp, reporting: Reporting): void {
     const [special, usual] = kinds;
     const [checkSpecial, checkUsual] = [compile({ ...route, schema: special }), compile({ ...route, schema: usual })];
     const [field = ""] = Object.keys(special.properties);
-    // null counts as absent.
-    const isSpecial = (value: unknown) => (Object(value)[field] ?? undefined) !== undefined;
-    return (value: unknown) => (isSpecial(value) ? checkSpecial : checkUsual)(value);
+    return (body: unknown) => {
+      // A generated client has one class for both forms, and sends null for the fields of the other.
+      const value = withoutNulls(body, route.schema);
+      const result = (Object(value)[field] === undefined ? checkUsual : checkSpecial)(value);
+      return result === true ? { value } : result;
+    };
   });
   // Serialize with JSON.stringify, so that fields keep the handler's order. Fastify would use the schema's order.
   app.setSerializerCompiler(() => (response) => JSON.stringify(response));
