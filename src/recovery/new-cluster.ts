@@ -17,7 +17,7 @@ export interface NewClusterReport {
   /** With the API's field names. */
   readonly cluster: ReturnType<typeof describeCluster>;
   readonly commands: StartCommands;
-  /** Paragraphs about the clock, lost events and revoked keys. */
+  /** Paragraphs about the clock, lost events, revoked keys and the shop. */
   readonly notes: readonly string[];
   /** How to start the node and add others. */
   readonly nextSteps: string;
@@ -47,11 +47,22 @@ export function describeNewCluster({ backupTo, files }: RecoveryPorts, report: R
   const fromShell = backupTo === "" || isUrl(backupTo) ? backupTo : files.absolute(backupTo);
   const archive = fromShell || (start.source ?? "");
   const commands = startCommands(start, archive);
-  const notes = [clockNote(report), eventsNote(report), keysNote(report)].filter((note) => note !== "");
+  const notes = [clockNote(report), eventsNote(report), keysNote(report), report.shopWarning ?? ""].filter(
+    (note) => note !== "",
+  );
   return { cluster: describeCluster(report), commands, notes, nextSteps: nextSteps(start, commands, archive) };
 }
 
-function describeCluster({ configuration, end, clusterTime, series, firstUseDistance, revoked, lastCursor }: Report) {
+function describeCluster({
+  configuration,
+  end,
+  clusterTime,
+  series,
+  firstUseDistance,
+  revoked,
+  lastCursor,
+  shopWarning,
+}: Report) {
   const { clusterId, members } = configuration;
   return {
     cluster_id: clusterId,
@@ -63,6 +74,7 @@ function describeCluster({ configuration, end, clusterTime, series, firstUseDist
     series: series.map(describeSeries),
     revoked_keys: revoked,
     ...(firstUseDistance !== undefined && { reminder: skippingReminder(firstUseDistance) }),
+    ...(shopWarning !== undefined && { shop_warning: shopWarning }),
   };
 }
 

@@ -1,10 +1,17 @@
 import type { NewClusterReport } from "../../recovery/new-cluster.js";
 import { writeLine } from "../output/output.js";
-import { writeRows } from "../output/tables.js";
+import { writeProperties, writeRows } from "../output/tables.js";
 
 // Output shared by `folio restore` and `folio recover`, which both make a node the only member of a new cluster.
 
-export function writeSeries(report: NewClusterReport["cluster"]): void {
+/** Writes the new cluster's properties and what it skipped. `writeAdvice` writes the report's paragraphs. */
+export function writeCluster(cluster: NewClusterReport["cluster"]): void {
+  const { series, revoked_keys, members, reminder, shop_warning, ...shown } = cluster;
+  writeProperties(shown);
+  writeSeries(cluster);
+}
+
+function writeSeries(report: NewClusterReport["cluster"]): void {
   if (report.series.length === 0) return;
   writeLine("Skipped numbers (also recorded in the audit trail):");
   writeRows(report.series, [

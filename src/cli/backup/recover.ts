@@ -6,8 +6,7 @@ import { type Outlook, type Recovered, type RecoveryRequest, recover } from "../
 import { nodeId, safetyDistance } from "../base/option-values.js";
 import { ask } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
-import { writeProperties } from "../output/tables.js";
-import { writeAdvice, writeSeries } from "./new-cluster.js";
+import { writeAdvice, writeCluster } from "./new-cluster.js";
 import { failureLine, isForScript, surveyLines } from "./script-lines.js";
 import { asFailure, notice, peerAddress, terminal } from "./terminal.js";
 
@@ -86,11 +85,8 @@ async function confirm(): Promise<void> {
 }
 
 function writeReport(recovered: Recovered, options: RecoverOptions): void {
-  // The table of properties leaves out the lists and the reminder.
-  const { series: _, revoked_keys: __, members: ___, reminder: ____, ...shown } = recovered.cluster;
   writeLine(`Node ${options.nodeId} is the only member of a new cluster:`);
-  writeProperties(shown);
-  writeSeries(recovered.cluster);
+  writeCluster(recovered.cluster);
   writeAdvice(recovered);
   if (options.nextSteps) writeLine(`\n${recovered.nextSteps}`);
 }

@@ -14,7 +14,7 @@ import { version as entryIndex, nodeId, safetyDistance } from "../base/option-va
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
-import { writeAdvice, writeSeries } from "./new-cluster.js";
+import { writeAdvice, writeCluster } from "./new-cluster.js";
 import { distanceLine, isForScript } from "./script-lines.js";
 import { asFailure, peerAddress, terminal } from "./terminal.js";
 
@@ -154,10 +154,7 @@ function writeResult(restored: Restored, options: RestoreOptions): void {
   writeLine(`Restored into ${node.dataDir}, as node ${node.nodeId} of a new cluster, from this backup:`);
   writeProperties({ ...backup, ...archive });
   writeLine("The new cluster:");
-  // The table of properties leaves out the lists and the reminder.
-  const { series: _, revoked_keys: __, members: ___, reminder: ____, ...shown } = cluster;
-  writeProperties(shown);
-  writeSeries(cluster);
+  writeCluster(cluster);
   if (moved.length > 0) writeLine(`\nThe old data is in ${moved.join(", ")}. Delete it when you no longer need it.`);
   writeLine(`\n${warning}`);
   if (!options.drill) writeAdvice(restored);

@@ -13,7 +13,7 @@ import type { Provenance } from "../../sequence/command.js";
 import { rulesAt } from "../../sequence/levels.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { endAt } from "../archive/histories.js";
-import { allMachines } from "../state-machines.js";
+import { allMachines, shopWarningOf } from "../state-machines.js";
 import { beyond, type LaterHistory, type ReplacedData, readReaches, type Skipping } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
@@ -53,6 +53,8 @@ export interface RecoveryReport {
   readonly lastCursor: string | undefined;
   /** The names of the clients whose API keys were revoked. */
   readonly revoked: readonly string[];
+  /** What the loss of later entries means for the shop; undefined if it isn't used. */
+  readonly shopWarning?: string | undefined;
 }
 
 /**
@@ -174,7 +176,16 @@ export async function continueAlone(
   await node.flush();
   const lastCursor = await new EventCursors(state).lastUpTo(end.index);
   const firstUseDistance = node.machine.skipping?.distance;
-  return { configuration, end: node.end, clusterTime: node.time, series, firstUseDistance, revoked, lastCursor };
+  return {
+    configuration,
+    end: node.end,
+    clusterTime: node.time,
+    series,
+    firstUseDistance,
+    revoked,
+    lastCursor,
+    shopWarning: shopWarningOf(state),
+  };
 }
 
 async function revokeKeys(node: OfflineNode, provenance: Provenance, time: number): Promise<readonly string[]> {
