@@ -63,7 +63,7 @@ records:
   SettledNumbers: { of: SettledResponse, later: note }
   Gap: { of: Gap, later: epoch prefix }
   GapPage: { of: ListGapsResponse }
-  UnconfirmedNumbers: { of: UnconfirmedNumbers, later: prefix document_date }
+  UnconfirmedNumbers: { of: UnconfirmedNumbers, later: prefix document_date owner }
   UnconfirmedPage: { of: ListUnconfirmedResponse }
   SeriesCount: { of: SeriesCount }
   Validation: { of: ValidateResponse }
@@ -130,7 +130,7 @@ options:
   PageOptions:
     { of: ListGapsRequest, fields: after limit, go: state after limit issued_twice short_pages, in: typescript go }
   GapOptions: { of: ListGapsRequest, fields: state after limit, in: typescript python }
-  UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit }
+  UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit with_owned }
   ValidateOptions:
     of: ValidateRequest
     fields: after limit issued_twice short_pages

@@ -139,6 +139,8 @@ type UnconfirmedOptions struct {
 	After string
 	// 1 to 1000; 100 if absent.
 	Limit *int64
+	// Also list the shop's invoices and credit notes, which need no confirmation.
+	WithOwned bool
 }
 
 // DeleteOptions are all optional but Reason. See Ptr.

@@ -122,6 +122,7 @@ func unconfirmedRequest(prefix string, options UnconfirmedOptions) *sequentialid
 		DrawnSince:  options.DrawnSince,
 		After:       options.After,
 		Limit:       options.Limit,
+		WithOwned:   options.WithOwned,
 	}
 }
 

@@ -443,6 +443,8 @@ type UnconfirmedNumbers struct {
 	Prefix string
 	// The date that decides which month's report counts them, YYYY-MM-DD.
 	DocumentDate string
+	// "shop" for the shop's invoices and credit notes; empty for other numbers.
+	Owner string
 }
 
 func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedNumbers {
@@ -462,6 +464,7 @@ func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedN
 		GeneratedBy:     message.GetGeneratedBy(),
 		Prefix:          message.GetPrefix(),
 		DocumentDate:    message.GetDocumentDate(),
+		Owner:           message.GetOwner(),
 	}
 }
 

@@ -32,6 +32,7 @@ const DISPENSABLE: readonly Field<EndpointName>[] = [
   "last_numbers",
   "with_keyless",
   "with_numbers",
+  "with_owned",
   "short_pages",
 ];
 

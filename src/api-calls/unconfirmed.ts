@@ -9,35 +9,85 @@ import { readToday, recentMonths } from "./today.js";
  * console share this.
  */
 
-interface Selection {
-  /** RFC 3339. */
-  readonly since?: string;
-  readonly before: string;
-  readonly most: number;
-  readonly isWanted?: (entry: Unconfirmed) => boolean;
+/** A period's unconfirmed numbers, split into those that need work and the shop's, which don't. */
+interface PeriodUnconfirmed {
+  /** The first draws to settle. */
+  readonly entries: readonly Unconfirmed[];
+  /** Whether there are no other draws to settle. */
+  readonly isComplete: boolean;
+  /** How many numbers there are to settle. */
+  readonly count: number;
+  /** How many of the report's unconfirmed numbers are the shop's invoices and credit notes. */
+  readonly owned: number;
 }
 
 const PAGE = 200;
 const SHOWN_AT_CLOSE = 20;
 const END_OF_TIME = "2999-01-01T00:00:00Z";
 
-function readUnconfirmed(client: Api, prefix: string, { since, before, most, isWanted }: Selection) {
-  const request = { prefix, drawn_since: since, drawn_before: before, limit: PAGE };
-  return collect(items(client, "listUnconfirmed", request), most, isWanted);
+/** Yields unconfirmed draws, including the shop's. @param before RFC 3339, as is `since` */
+function listDraws(client: Api, prefix: string, before: string, since?: string) {
+  const request = { prefix, drawn_since: since, drawn_before: before, limit: PAGE, with_owned: true };
+  return items(client, "listUnconfirmed", request);
+}
+
+function needsWork({ owner }: Unconfirmed): boolean {
+  // Older nodes send no owner.
+  return !owner;
 }
 
 /**
- * Lists the unconfirmed numbers whose documents are dated in the report's period. The search starts at the report's
- * first record, because none of them was drawn earlier.
+ * Yields the unconfirmed draws whose documents are dated in the periods of one sequence's reports. The search starts at
+ * their first record, because none was drawn earlier, and ends when it has found as many numbers as they count.
+ */
+async function* drawsOf(client: Api, prefix: string, reports: readonly PeriodReport[], before = END_OF_TIME) {
+  const [since = before] = reports.map((report) => report.first_record_time).sort();
+  if (Date.parse(since) >= Date.parse(before)) return;
+  let left = reports.some(mayUndercount) ? Number.POSITIVE_INFINITY : totalUnconfirmed(reports);
+  for await (const entry of listDraws(client, prefix, before, since)) {
+    const date = entry.document_date;
+    if (!reports.some((report) => date >= report.first_day && date <= report.last_day)) continue;
+    yield entry;
+    left -= entry.count;
+    if (left <= 0) return;
+  }
+}
+
+/** A report doesn't count an unconfirmed number whose date was corrected into its period. */
+function mayUndercount({ changes, after_close: afterClose, omitted }: PeriodReport): boolean {
+  return omitted > 0 || [...changes, ...afterClose].some(({ kind }) => kind === "dateCorrected");
+}
+
+function totalUnconfirmed(reports: readonly PeriodReport[]): number {
+  return reports.reduce((sum, { unconfirmed }) => sum + (unconfirmed ?? 0), 0);
+}
+
+/**
+ * Reads the unconfirmed numbers of a report's period. The report can't tell the shop's from the others, because its
+ * figures must follow from the audit records alone.
+ * @param most how many draws to list
  */
 export async function readUnconfirmedOf(
   client: Api,
-  { prefix, first_day: first, last_day: last, first_record_time: since }: PeriodReport,
-  { before = END_OF_TIME, most }: { readonly before?: string; readonly most: number },
-) {
-  if (Date.parse(since) >= Date.parse(before)) return { entries: [], isComplete: true };
-  const isWanted = ({ document_date: date }: Unconfirmed) => date >= first && date <= last;
-  return readUnconfirmed(client, prefix, { since, before, most, isWanted });
+  report: PeriodReport,
+  { most }: { readonly most: number },
+): Promise<PeriodUnconfirmed> {
+  const entries: Unconfirmed[] = [];
+  let [owned, others, otherDraws] = [0, 0, 0];
+  for await (const entry of drawsOf(client, report.prefix, [report])) {
+    if (!needsWork(entry)) {
+      owned += entry.count;
+      continue;
+    }
+    others += entry.count;
+    otherDraws++;
+    if (otherDraws <= most) entries.push(entry);
+    // Few sequences are the shop's, so don't read a long list just to look for it. There is work to do either way.
+    else if (otherDraws >= PAGE && owned === 0) break;
+  }
+  const total = report.unconfirmed ?? 0;
+  const count = owned === 0 ? total : Math.max(others, total - owned);
+  return { entries, isComplete: otherDraws <= most, count, owned: Math.max(0, total - count) };
 }
 
 /** Whether the report counts unconfirmed numbers that can still be voided. */
@@ -45,28 +95,35 @@ export function hasUnconfirmed({ unconfirmed, mode }: PeriodReport): boolean {
   return Boolean(unconfirmed) && mode !== "hard";
 }
 
-/** Says why a report's unconfirmed numbers should be settled before the period is closed. */
-export function unconfirmedText({ unconfirmed, period }: PeriodReport): string {
-  const [numbers, were, them] =
-    unconfirmed === 1 ? ["1 number", "was", "it"] : [`${unconfirmed} numbers`, "were", "them"];
+/** Says why a period's unconfirmed numbers should be settled before it is closed. */
+export function unconfirmedText({ period }: PeriodReport, count: number): string {
+  const [numbers, were, them] = count === 1 ? ["1 number", "was", "it"] : [`${count} numbers`, "were", "them"];
   return `${numbers} of ${periodName(period)} ${were} drawn but never confirmed. A permanent close counts ${them} as in use, so confirm or void ${them} first.`;
 }
 
-/** A warning to show before the period is closed, followed by a line for each draw; empty if there is nothing to settle. */
+/** Explains the shop's share of a report's unconfirmed numbers. */
+export function ownedText(owned: number): string {
+  const [documents, theyNeed] =
+    owned === 1 ? ["1 invoice or credit note", "It needs"] : [`${owned} invoices or credit notes`, "They need"];
+  return `The report counts ${documents} of the shop as never confirmed. ${theyNeed} no action, because the shop saves each document together with its number.`;
+}
+
+/** The lines to show before the period is closed: the shop's share, and a warning with each draw to settle. */
 export async function unconfirmedWarning(client: Api, report: PeriodReport): Promise<readonly string[]> {
   if (!hasUnconfirmed(report)) return [];
-  const { prefix } = report;
-  const warning = unconfirmedText(report);
   try {
-    const { entries, isComplete } = await readUnconfirmedOf(client, report, { most: SHOWN_AT_CLOSE });
+    const { entries, isComplete, count, owned } = await readUnconfirmedOf(client, report, { most: SHOWN_AT_CLOSE });
+    const share = owned === 0 ? [] : [ownedText(owned)];
+    if (count === 0) return share;
     const lines = entries.map((entry) => {
       const document = entry.document_ref === "" ? "no document" : `document ${entry.document_ref}`;
       return `Unconfirmed: ${rangeText(entry)}, dated ${entry.document_date}, ${document}`;
     });
-    const more = `To list the rest, run: folio unconfirmed ${prefix} --since ${report.first_record_time} --before 1s`;
-    return [warning, ...lines, ...(isComplete && lines.length > 0 ? [] : [more])];
+    const more = `To list the rest, run: folio unconfirmed ${report.prefix} --since ${report.first_record_time} --before 1s`;
+    return [...share, unconfirmedText(report, count), ...lines, ...(isComplete && lines.length > 0 ? [] : [more])];
   } catch (error) {
     // A warning must not prevent the close.
+    const warning = unconfirmedText(report, report.unconfirmed ?? 0);
     return [warning, `The unconfirmed numbers couldn't be listed: ${(error as Error).message}`];
   }
 }
@@ -87,8 +144,9 @@ type ReportReader = (month: string) => Promise<PeriodReport>;
  */
 export async function readUnsettled(reader: Api, prefix: string, readReport: ReportReader) {
   const { now, day } = await readToday(reader, prefix);
-  const selection = { before: new Date(now - AGE_MS).toISOString(), most: SHOWN };
-  const all = await readUnconfirmed(reader, prefix, selection);
+  const before = new Date(now - AGE_MS).toISOString();
+  // The shop's draws count towards the limit, or this would read through all of its orders.
+  const all = await collect(listDraws(reader, prefix, before), SHOWN);
   // Nodes of 0.10.0 send no date.
   const monthOf = (entry: Partial<Unconfirmed>) => entry.document_date?.slice(0, "2026-11".length) ?? "";
   const months = new Set([...all.entries.map(monthOf), ...(all.isComplete ? [] : recentMonths(day, 0))]);
@@ -103,11 +161,9 @@ export async function readUnsettled(reader: Api, prefix: string, readReport: Rep
   const open = [...months].filter((month) => month !== "" && !isFinal(month));
   const entries: Unconfirmed[] = [];
   for await (const reports of reportsToSettle(open.sort().slice(-MONTHS_MAX), readReport)) {
-    const [since = ""] = reports.map((report) => report.first_record_time).sort();
-    if (!all.isComplete && since >= selection.before) continue;
-    const isWanted = (entry: Unconfirmed) => reports.some(({ period }) => period === monthOf(entry));
-    const listed = all.isComplete ? all : await readUnconfirmed(reader, prefix, { ...selection, since, isWanted });
-    entries.push(...reports.flatMap(({ period }) => listed.entries.filter((entry) => monthOf(entry) === period)));
+    const listed = all.isComplete ? all : await collect(drawsOf(reader, prefix, reports, before), SHOWN, needsWork);
+    const unsettled = listed.entries.filter(needsWork);
+    entries.push(...reports.flatMap(({ period }) => unsettled.filter((entry) => monthOf(entry) === period)));
     if (entries.length > SHOWN || !listed.isComplete)
       return { entries: entries.slice(0, SHOWN), isComplete: false, closings, now };
   }
@@ -116,14 +172,14 @@ export async function readUnsettled(reader: Api, prefix: string, readReport: Rep
 
 /**
  * Yields the reports that count unconfirmed numbers, in groups that fill the list. A search for a group's numbers stops
- * once the list is full, while one for a single month's would read on to the end of the history.
+ * once the list is full, while one for a single month's might read on to the end of the history.
  */
 async function* reportsToSettle(months: readonly string[], readReport: ReportReader) {
   const group: PeriodReport[] = [];
   for (const month of months) {
     const report = await readReport(month);
     if (hasUnconfirmed(report)) group.push(report);
-    if (group.reduce((sum, { unconfirmed }) => sum + (unconfirmed ?? 0), 0) > SHOWN) yield group.splice(0);
+    if (totalUnconfirmed(group) > SHOWN) yield group.splice(0);
   }
   if (group.length > 0) yield group;
 }

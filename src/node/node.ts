@@ -24,6 +24,7 @@ import { reportFailedCommands } from "./failed-commands.js";
 import { openSecurity } from "./join/tls.js";
 import { noteMemberChange } from "./member-changes.js";
 import { hostOptions, type NodeOptions, type SecuredOptions } from "./options.js";
+import type { MountedPlugin } from "./plugins/plugin.js";
 import { PLUGINS } from "./plugins/registry.js";
 import { logSecurityWarnings } from "./security-warnings.js";
 import { buildServers, type Servers } from "./servers.js";
@@ -113,7 +114,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   const inner = new NodeBackend({
     nodeId: config.nodeId,
     replica,
-    queries: createQueries(state, sequence, replica),
+    queries: createQueries(state, sequence, replica, mounted),
     requestDeadlineMs: config.requestDeadlineMs,
     wallClock: systemClock.wall,
     seed,
@@ -270,11 +271,17 @@ function createKeys(sequence: SequenceMachine, replica: Replica): ReplicatedKeys
   );
 }
 
-function createQueries(state: StateStore, machine: SequenceMachine, replica: Replica): SequenceQueries {
+function createQueries(
+  state: StateStore,
+  machine: SequenceMachine,
+  replica: Replica,
+  plugins: readonly MountedPlugin[],
+): SequenceQueries {
   return new SequenceQueries(state, machine, {
     pause: systemPause,
     appliedIndex: () => replica.appliedIndex,
     setBackMs: () => replica.setBackMs,
+    documentOwners: plugins.flatMap(({ documentOwner }) => documentOwner ?? []),
   });
 }
 

@@ -2,6 +2,7 @@ import { systemClock, systemPause } from "../lib/system-clock.js";
 import type { Exposure, OpenPlugin, Plugin, PluginHost, Risk } from "../node/plugins/plugin.js";
 import { stockProtocol, stockService } from "./api/grpc/stock-rpcs.js";
 import { shopRoutes } from "./api/rest-scope.js";
+import { SHOP_DOCUMENTS } from "./backend/order-parts.js";
 import { OrdersBackend } from "./backend/orders-backend.js";
 import { StockBackend } from "./backend/stock-backend.js";
 import { InventoryQueries } from "./domain/inventory/machine/queries.js";
@@ -17,7 +18,7 @@ export const shop: Plugin = {
   risks,
   mount: (state, senderRefusal) => {
     const machines = shopMachines(state, senderRefusal);
-    return { machines: Object.values(machines), open: (host) => open(host, machines) };
+    return { machines: Object.values(machines), documentOwner: SHOP_DOCUMENTS, open: (host) => open(host, machines) };
   },
 };
 

@@ -1,8 +1,12 @@
-import { deepStrictEqual as deepEqual, equal, ok } from "node:assert/strict";
+import { deepStrictEqual as deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import t from "tap";
+import type { Backend } from "../../src/api/backend.js";
+import { resolveNumber } from "../../src/api/numbers/resolve-number.js";
 import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
+import type { Query } from "../../src/sequence/query.js";
+import { configure, NOBODY } from "../sequence/world.js";
 import { stockOf } from "./api/inventory/stock-edge.js";
 import { openShop } from "./api/whole-shop.js";
 import { invoiceTotal, type LedgerOrder, ShopLedger } from "./ledger.js";
@@ -125,13 +129,41 @@ const credit = step(
       `note ${key}`,
     );
     const order = trial.ledger.orders.get(id);
-    if (note === undefined || order?.notes.has(note.number) !== false) return;
-    order.notes.set(note.number, cents(note.total_price));
+    if (note === undefined || order?.notes.has(key) !== false) return;
+    order.notes.set(key, { total: cents(note.total_price), isVoid: false });
     trial.ledger.credit(order, part, restock);
   },
 );
 
+/** Voids or releases the number of a valid invoice or credit note. An older node releases it without a check. */
+const endNumber = step(
+  "end a number",
+  { id: few, place: fc.nat(5), how: fc.constantFrom("void", "release", "release on an older node") },
+  async (trial, { id, place, how }) => {
+    const { shop, ledger } = trial;
+    const order = ledger.orders.get(id);
+    const invoice = await send(trial, `GET /orders/${id}/invoice`);
+    if (order === undefined || invoice === undefined || order.status === "cancelled") return;
+    const index = place % (1 + order.notes.size);
+    const document = [order, ...order.notes.values()][index];
+    if (document === undefined || document.isVoid || shop.replica.failure !== undefined) return;
+    const request = { prefix: "INV", full_number: [invoice, ...invoice.credit_notes][index].number };
+    const backend = { query: async (query: Query) => ({ answer: await shop.numbers.run(query, 0) }) } as unknown as Backend;
+    const target = resolveNumber(request, backend, how === "release" ? NOBODY : undefined);
+    if (how === "release" && ledger.reuses) return rejects(target, /belongs to a valid invoice or credit note/);
+    shop.operate({ kind: how === "void" ? "void" : "release", ...(await target), reason: "by hand" });
+    document.isVoid = true;
+  },
+);
+
+function setGapPolicy({ shop, ledger }: Trial, reuses: boolean): void {
+  if (shop.replica.failure !== undefined) return;
+  shop.operate(configure("INV", { gapPolicy: reuses ? "reuse" : "keep" }));
+  ledger.reuses = reuses;
+}
+
 const others = [
+  step("set gap policy", { reuses: fc.boolean() }, async (trial, { reuses }) => setGapPolicy(trial, reuses)),
   step("delete order", { id: few }, async (trial, { id }) => {
     if (await send(trial, `DELETE /orders/${id}`))
       Object.assign(trial.ledger.orders.get(id) ?? {}, { isDeleted: true });
@@ -232,21 +264,28 @@ async function checkMoney(trial: Trial, id: number, order: LedgerOrder): Promise
   }
   const total = invoiceTotal(order);
   equal(cents(invoice.total_price), total, `the total of order ${id}`);
-  equal(invoice.void, order.status === "cancelled");
-  const refunded = [...order.notes.values()].reduce((sum, one) => sum + one, 0);
+  equal(invoice.void, order.status === "cancelled" || order.isVoid === true);
+  const refunded = [...order.notes.values()].reduce((sum, one) => sum + one.total, 0);
   ok(refunded <= total, `order ${id} refunds more than it charged`);
   if (order.lines.every(({ credited, quantity }) => credited === quantity)) equal(refunded, total);
-  return [...(invoice.void ? [] : [invoice.number]), ...order.notes.keys()];
+  for (const [index, { isVoid }] of [...order.notes.values()].entries()) {
+    const note = await send(trial, `GET /orders/${id}/credit-notes/${index + 1}`);
+    deepEqual([note.void, invoice.credit_notes[index].void], [isVoid, isVoid], `credit note ${note.number}`);
+  }
+  return [invoice, ...invoice.credit_notes].flatMap((document) => (document.void ? [] : document.number));
 }
 
-/** Every number that was drawn and isn't void. A void one must have a reason. */
-async function numbersInUse({ numbers }: Shop): Promise<readonly string[]> {
+/** Lists the numbers in use, each once, and counts how often one was reused. A gap must have a reason. */
+async function readNumbers({ numbers }: Shop) {
   const inUse: string[] = [];
+  let reused = 0;
   for (let counter = 1; ; counter++) {
     const answer = await numbers.run({ kind: "counter", prefix: "INV", counter, period: "", scope: EMPTY_SCOPE }, 0);
-    const [found] = answer.kind === "absent" ? [] : answer.numbers;
-    if (found === undefined) return inUse;
-    if (found.state !== "void") inUse.push(found.fullNumber);
+    const draws = answer.kind === "absent" ? [] : answer.numbers;
+    const found = draws.at(-1);
+    if (found === undefined) return { inUse, reused };
+    reused += draws.length - 1;
+    if (found.state === "issued") inUse.push(found.fullNumber);
     else ok(found.changes.at(-1)?.reason, `${found.fullNumber} is a gap without a reason`);
   }
 }
@@ -260,10 +299,18 @@ function commandsOf(machine: string, label: string): readonly string[] {
 
 t.test("stock and money balance, and every number is accounted for, under retries and lost responses", async (t) => {
   const weighted = (weight: number, arbitrary: fc.Arbitrary<Step>) => ({ weight, arbitrary });
-  const anyStep = fc.oneof(weighted(5, sell), sellOne, weighted(5, setStatus), weighted(4, credit), ...others);
+  const anyStep = fc.oneof(
+    weighted(5, sell),
+    sellOne,
+    weighted(5, setStatus),
+    weighted(4, credit),
+    weighted(6, endNumber),
+    ...others,
+  );
   // Each step runs once, fails without being applied, or runs twice, as when a caller retries after a lost response.
-  const steps = fc.array(fc.tuple(anyStep, fc.constantFrom("once", "once", "fails", "twice")), { minLength: 40 });
+  const steps = fc.array(fc.tuple(anyStep, fc.constantFrom("once", "once", "fails", "twice")), { minLength: 50 });
   const applied = new Set<string | undefined>();
+  let reuses = 0;
   const property = fc.asyncProperty(steps, async (list) => {
     const trial = { shop: await openShop(t), ledger: new ShopLedger() };
     const { replica } = trial.shop;
@@ -278,6 +325,7 @@ t.test("stock and money balance, and every number is accounted for, under retrie
     trial.ledger.pieces.set("LAMP", new Map([["", 10]]));
     trial.ledger.prices.set("LAMP", 100);
     await create(trial, "TEAPOT");
+    setGapPolicy(trial, true);
     for (const [next, how] of list) {
       if (how === "fails") replica.failure = ["NOT_EXECUTED", "no leader", undefined];
       await next.run(trial);
@@ -287,9 +335,13 @@ t.test("stock and money balance, and every number is accounted for, under retrie
     }
     const documents: string[] = [];
     for (const [id, order] of trial.ledger.orders) documents.push(...(await checkMoney(trial, id, order)));
-    deepEqual(await numbersInUse(trial.shop), documents.sort());
+    const { inUse, reused } = await readNumbers(trial.shop);
+    // So no two valid documents share a number.
+    deepEqual(documents.sort(), inUse);
+    reuses += reused;
   });
   await fc.assert(property, { seed: 33, numRuns: Number(process.env["FOLIO_SHOP_LIVES"] ?? 15) });
   const commands = [...commandsOf("inventory", "stock"), ...commandsOf("orders", "orders")];
   t.strictSame([...applied].sort(), commands.sort(), "the runs covered every command");
+  t.ok(reuses > 0, `they reused ${reuses} numbers`);
 });

@@ -21,8 +21,10 @@ export interface LedgerOrder {
   status: string;
   isHeld: boolean;
   isDeleted: boolean;
-  /** The totals of its credit notes, by their numbers. */
-  readonly notes: Map<string, number>;
+  /** Its invoice's number was voided or released in the number service. */
+  isVoid?: boolean;
+  /** Its credit notes, oldest first, by their idempotency keys. */
+  readonly notes: Map<number, { readonly total: number; isVoid: boolean }>;
 }
 
 export class ShopLedger {
@@ -30,6 +32,8 @@ export class ShopLedger {
   readonly pieces = new Map<string, Map<string, number>>();
   readonly prices = new Map<string, number>();
   readonly orders = new Map<number, LedgerOrder>();
+  /** The gap policy of the invoices' sequence is `reuse`. */
+  reuses = false;
 
   at(product: string, place = ""): number {
     return this.pieces.get(product)?.get(place) ?? 0;
@@ -55,6 +59,8 @@ export class ShopLedger {
   setStatus(order: LedgerOrder, status: string): void {
     const sign = Number(status === "cancelled") - Number(order.status === "cancelled");
     for (const { product, quantity } of order.lines) this.add(product, sign * quantity);
+    // A reopened order gets a new invoice.
+    if (sign < 0) order.isVoid = false;
     order.status = status;
     order.isHeld &&= status === "pending";
   }

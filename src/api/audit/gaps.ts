@@ -13,6 +13,7 @@ import { gapsExample } from "../schema/examples.js";
 import {
   CURSOR_EXPECTED,
   cursorField,
+  flagField,
   gapStateField,
   instantField,
   PAGE_LIMIT_DEFAULT,
@@ -112,6 +113,7 @@ const unconfirmedSchema = Type.Object({
   generated_by: Type.String(),
   prefix: gapSchema.properties.prefix,
   document_date: Type.String({ description: "The date that decides which month's report counts them, YYYY-MM-DD" }),
+  owner: Type.String({ description: "`shop` for the shop's invoices and credit notes; empty for other numbers" }),
 });
 
 export const LIST_UNCONFIRMED = defineEndpoint({
@@ -121,13 +123,15 @@ export const LIST_UNCONFIRMED = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "List the numbers that were drawn before a given time and never confirmed, released or voided",
-  description: "Imported numbers are excluded. A page can be empty and still have a `next`.",
+  description:
+    "Imported numbers are excluded, and by default so are the shop's invoices and credit notes. A page can be empty and still have a `next`.",
   request: {
     prefix: selectionField,
     drawn_before: Type.String({ ...instantField, examples: ["2026-11-20T08:00:00Z"] }),
     drawn_since: Type.Optional(instantField),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
+    with_owned: Type.Optional(flagField),
   },
   response: Type.Object({ prefix: Type.String(), numbers: Type.Array(unconfirmedSchema), next: nextPage }),
   example: { response: { prefix: "SG", numbers: [], next: null } },
@@ -139,8 +143,9 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     ];
     if (since >= before) throw invalidField("drawn_before", "later than drawn_since");
     const after = parseCursor(cursor, prefix);
+    const unconfirmed = { since, before, withOwned: request.with_owned === true };
     // The query for gaps can list slots in any state. "issued" means drawn, and not settled since.
-    const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed: { since, before } } as const;
+    const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed } as const;
     const { gaps, next } = await queryExisting(backend, query, "linearizable", readOptions);
     const numbers = gaps.map((gap) => {
       const { state, since: time, reason, declare_by, epoch, ...entry } = gapJson({ ...gap, changes: [] }, undefined);
@@ -149,7 +154,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
         generated_at: time ?? "",
         document_date: gap.date === undefined ? "" : formatCivilDate(gap.date),
       };
-      return { ...entry, first_full_number: first, last_full_number: last, ...dates };
+      return { ...entry, first_full_number: first, last_full_number: last, ...dates, owner: gap.owner ?? "" };
     });
     return { prefix, numbers, next: formatCursor(next, prefix) };
   },

@@ -67,7 +67,21 @@ export async function resolveNumber(
     const what = "was already released by an identical request, and has since been drawn again";
     throw conflict(found, "message_id", owner, `${what}: send message_id ${owner} to release the new draw`);
   }
+  if (releasing !== undefined) await requireReleasable(found, backend);
   return { ...toNumberRef(found), reservation: "" };
+}
+
+/**
+ * Rejects a release that would give the number of a plugin's valid document to the next draw. Apply doesn't check this,
+ * so a release that races a change of the gap policy can still get through. The document then shows that it is void.
+ */
+async function requireReleasable(found: FoundNumber, backend: Backend): Promise<void> {
+  const { owner, state, draw } = found;
+  if (owner === undefined || state !== "issued") return;
+  const { definition } = await queryExisting(backend, { kind: "definition", prefix: draw.prefix }, "local");
+  if (definition.gapPolicy !== "reuse") return;
+  const why = `belongs to ${owner.document}, and ${draw.prefix} would issue it again if it were released`;
+  throw conflict(found, "counter", "a number that no document uses", `${why}: ${owner.insteadOfRelease}`);
 }
 
 /** How many of a number's draws are read: the current one, and the one before it, which `isRetriedRelease` needs. */

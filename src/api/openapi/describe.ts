@@ -140,6 +140,7 @@ export const FIELD_PURPOSES: Readonly<Record<string, string>> = {
   numbers: "The numbers that another system issued",
   drawn_before:
     "Only include numbers drawn before this time. Exclude the last few minutes, since those documents may still be in progress",
+  with_owned: "Also list the shop's invoices and credit notes, which need no confirmation",
   drawn_since: "Only include numbers drawn at or after this time, such as the day you started confirming numbers",
   dry_run: "Report what would happen, and change nothing",
   behind: "For a dry run that spans several requests: the last number that the earlier requests listed for each series",

@@ -17,6 +17,7 @@ interface PageOptions extends ConnectionOptions {
   readonly after?: string;
   readonly state?: Request<"listGaps">["state"];
   readonly issuedTwice?: true;
+  readonly withOwned?: true;
 }
 
 function addPageOptions(command: Command, what: string): Command {
@@ -96,7 +97,8 @@ export function unconfirmedCommand(): Command {
       "--since <time>",
       "ignore numbers drawn before this time, such as the day you started confirming numbers",
       timeOrAge,
-    );
+    )
+    .option("--with-owned", "also show the shop's invoices and credit notes, which need no confirmation");
   const examples = [
     "folio unconfirmed INV --before 1h",
     "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv",
@@ -117,8 +119,10 @@ export function unconfirmedCommand(): Command {
         prefix,
         drawn_before: timeOf(before),
         drawn_since: since === undefined ? since : timeOf(since),
+        with_owned: options.withOwned,
       };
-      return writePages(options, withSequence(prefix, UNCONFIRMED), (page) =>
+      const listing = options.withOwned ? UNCONFIRMED_WITH_OWNER : UNCONFIRMED;
+      return writePages(options, withSequence(prefix, listing), (page) =>
         pages(connect(options), "listUnconfirmed", { ...request, ...page }),
       );
     },
@@ -144,6 +148,8 @@ const UNCONFIRMED: Listing = {
     ["MESSAGE ID", "message_id"],
   ],
 };
+
+const UNCONFIRMED_WITH_OWNER: Listing = { ...UNCONFIRMED, columns: [...UNCONFIRMED.columns, ["OWNER", "owner"]] };
 
 export function validateCommand(): Command {
   const command = addPageOptions(new Command("validate"), "series")

@@ -131,7 +131,7 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
   async unconfirmed(prefix: string, options: UnconfirmedOptions): Promise<UnconfirmedPage> {
     prefix = checkText(prefix);
     options = checkObject(options, shapes.UnconfirmedOptions);
-    return runPlain(this.caller, "listUnconfirmed", { ...options, prefix: prefix, limit: optionalInt64(options.limit, "limit") }, readCall(options));
+    return runPlain(this.caller, "listUnconfirmed", { ...options, prefix: prefix, limit: optionalInt64(options.limit, "limit"), withOwned: options.withOwned ?? false }, readCall(options));
   }
 
   /** Looks up a document's numbers without drawing any. There are none if it never had any, or they were released or voided. */

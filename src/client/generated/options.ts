@@ -140,6 +140,8 @@ export interface UnconfirmedOptions extends CallOptions {
   readonly after?: string;
   /** 1 to 1000; 100 if absent. */
   readonly limit?: number;
+  /** Also list the shop's invoices and credit notes, which need no confirmation. */
+  readonly withOwned?: boolean;
 }
 
 export interface ValidateOptions extends CallOptions {

@@ -306,6 +306,8 @@ export interface UnconfirmedNumbers {
   readonly prefix: string;
   /** The date that decides which month's report counts them, YYYY-MM-DD. */
   readonly documentDate: string;
+  /** "shop" for the shop's invoices and credit notes; empty for other numbers. */
+  readonly owner: string;
 }
 
 export const unconfirmedNumbersOf: (message: wire.UnconfirmedNumbers) => UnconfirmedNumbers = toNumbers;

@@ -120,13 +120,10 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
   // Put this page's tenant and position in the link, so that the report's Back button returns to the same view.
   // Otherwise it would switch to the tenant of the report's sequence.
   const report = (prefix: string) => linkTo(["sequences", prefix, period], { from: "month-end", tenant, after });
-  const figure = (title: string, read: (figures: Review["figures"]) => number | null): Column<Row> => ({
+  const figure = (title: string, read: (figures: Review["figures"]) => number): Column<Row> => ({
     title,
     class: "number",
-    cell: ({ review }) => {
-      const value = review === undefined ? null : read(review.figures);
-      return value === null ? "–" : count(value);
-    },
+    cell: ({ review }) => (review === undefined ? "–" : count(read(review.figures))),
   });
   const columns: readonly Column<Row>[] = [
     {
@@ -139,7 +136,7 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
       ),
     },
     figure("Issued", ({ total }) => total),
-    figure("Unconfirmed", ({ unconfirmed }) => unconfirmed),
+    { title: "Unconfirmed", class: "number", cell: (row) => <UnconfirmedCount {...row} /> },
     figure("Gaps", (figures) => figures.void + figures.released + figures.skipped),
     { title: "State", cell: (row) => <State {...row} /> },
     {
@@ -159,7 +156,20 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
         Gaps are void, released and skipped numbers. They don't prevent a close: the report lists each with its reason.
         {rows.some(({ review }) => review?.figures.unconfirmed === null) &&
           " A dash under Unconfirmed means that none of the period's numbers was confirmed, so all count as in use."}
+        {rows.some(({ review }) => review?.owned) &&
+          " The shop's invoices and credit notes need no confirmation, although reports count them as unconfirmed."}
       </p>
+    </>
+  );
+}
+
+function UnconfirmedCount({ review }: Row) {
+  const total = review?.figures.unconfirmed ?? null;
+  const owned = review?.owned?.count ?? 0;
+  return (
+    <>
+      {total === null ? "–" : count(total - owned)}
+      {owned > 0 && <span class="aside">plus {count(owned)} from the shop</span>}
     </>
   );
 }

@@ -7,5 +7,5 @@ export {
   reportDocument,
   reportName,
 } from "../../api-calls/period-report.js";
-export { readUnconfirmedOf, readUnsettled, unconfirmedText } from "../../api-calls/unconfirmed.js";
+export { ownedText, readUnconfirmedOf, readUnsettled, unconfirmedText } from "../../api-calls/unconfirmed.js";
 export { checkUnfinished } from "../../imports/unfinished.js";

@@ -1,3 +1,4 @@
+import type { Api } from "../../api-calls/calls.js";
 import { type PeriodReport, periodName } from "../../api-calls/period-report.js";
 import { readToday } from "../../api-calls/today.js";
 import { AGE_MS, hasUnconfirmed, SHOWN } from "../../api-calls/unconfirmed.js";
@@ -23,12 +24,15 @@ function loadFigures(connection: Connection, prefix: string, period: string, sig
  * Loads a period's report in the wording of `folio report`, with the open tasks and warnings for closing the period.
  */
 export async function loadReview(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
-  const { checkUnfinished, closingWarnings, reportDocument, reportName } = await import("./report-text.js");
+  const { checkUnfinished, closingWarnings, ownedText, reportDocument, reportName } = await import("./report-text.js");
   const figures = await loadFigures(connection, prefix, period, signal);
-  const unfinished = await checkUnfinished(signal ? connection.until(signal) : connection, prefix, period);
+  const reader = signal ? connection.until(signal) : connection;
+  const unfinished = await checkUnfinished(reader, prefix, period);
+  const listed = figures.unconfirmed ? await loadUnconfirmed(reader, figures) : undefined;
+  const unconfirmed = hasUnconfirmed(figures) && listed?.count !== 0 ? listed : undefined;
   const work = [
     ...(unfinished.hasOpenEnd && figures.mode !== "hard" ? ["an unfinished import"] : []),
-    ...(hasUnconfirmed(figures) ? [pluralize(figures.unconfirmed ?? 0, "unconfirmed number")] : []),
+    ...(unconfirmed ? [pluralize(unconfirmed.count, "unconfirmed number")] : []),
     ...(figures.reserved > 0 && figures.mode !== "hard" ? [pluralize(figures.reserved, "reserved number")] : []),
   ];
   return {
@@ -37,11 +41,15 @@ export async function loadReview(connection: Connection, prefix: string, period:
     fileName: `${reportName(figures)}.json`,
     /** The open tasks. The Month-end page doesn't close a sequence that has any. */
     work,
+    /** The unconfirmed numbers to settle; undefined if there are none. */
+    unconfirmed,
+    /** The shop's share of the report's unconfirmed numbers; undefined if it has none. */
+    owned: listed?.owned ? { count: listed.owned, text: ownedText(listed.owned) } : undefined,
     warnings: (isHard: boolean) => [...closingWarnings(figures, isHard), ...unfinished.warnings],
   };
 }
 
-/** Loads a period's review with its unconfirmed numbers. */
+/** Loads a period's review with the sequence's closed periods. */
 export async function loadReport(connection: Connection, prefix: string, period: string, signal: AbortSignal) {
   const review = await loadReview(connection, prefix, period, signal);
   const { figures } = review;
@@ -50,19 +58,17 @@ export async function loadReport(connection: Connection, prefix: string, period:
     ({ mode, first_day: first, last_day: last }) =>
       mode === "soft" && first <= figures.last_day && last >= figures.first_day,
   );
-  const unconfirmed = hasUnconfirmed(figures) ? await loadUnconfirmed(connection, figures, signal) : undefined;
-  return { ...review, canReopen, closings, unconfirmed };
+  return { ...review, canReopen, closings };
 }
 
 /** Loads the period's unconfirmed numbers. An error is returned, not thrown, so the user can still close the period. */
-async function loadUnconfirmed(connection: Connection, figures: PeriodReport, signal: AbortSignal) {
+async function loadUnconfirmed(reader: Api, figures: PeriodReport) {
   const { readUnconfirmedOf, unconfirmedText } = await import("./report-text.js");
-  const reader = connection.until(signal);
   const list = await Promise.all([readUnconfirmedOf(reader, figures, { most: SHOWN }), readToday(reader)]).then(
     ([found, { now }]) => ({ ...found, now }),
-    (error: Error) => ({ error }),
+    (error: Error) => ({ error, count: figures.unconfirmed ?? 0, owned: 0 }),
   );
-  return { warning: unconfirmedText(figures), ...list };
+  return { warning: unconfirmedText(figures, list.count), ...list };
 }
 
 /** The fields of a dialog: `mode`, `reason` and `generated_by`. */

@@ -36,8 +36,17 @@ export function UnconfirmedNumbers({ prefix, onSettled }: SettleProps & { readon
   );
 }
 
-/** All unconfirmed numbers that a report counts, however recent. Shows nothing if there are none. */
-export function PeriodUnconfirmed({
+/** Accounts for all unconfirmed numbers that a report counts, however recent. Shows nothing if there are none. */
+export function PeriodUnconfirmed({ report, onSettled }: SettleProps & { readonly report: Report }) {
+  return (
+    <>
+      {report.owned && <p class="hint no-print">{report.owned.text}</p>}
+      <NumbersToSettle report={report} onSettled={onSettled} />
+    </>
+  );
+}
+
+function NumbersToSettle({
   report: { figures, closings, unconfirmed },
   onSettled,
 }: SettleProps & { readonly report: Report }) {

@@ -332,7 +332,11 @@ export interface ListUnconfirmedRequest {
   /** The `next` value of the previous page. */
   after: string;
   /** 1 to 1000; 100 if absent. */
-  limit?: bigint | undefined;
+  limit?:
+    | bigint
+    | undefined;
+  /** Also list the shop's invoices and credit notes, which need no confirmation. */
+  withOwned: boolean;
 }
 
 export interface ListUnconfirmedResponse {
@@ -362,6 +366,8 @@ export interface UnconfirmedNumbers {
   prefix: string;
   /** The date that decides which month's report counts them, YYYY-MM-DD. */
   documentDate: string;
+  /** "shop" for the shop's invoices and credit notes; empty for other numbers. */
+  owner: string;
 }
 
 export interface FindDocumentRequest {
@@ -4016,7 +4022,7 @@ export const Gap: MessageFns<Gap> = {
 };
 
 function createBaseListUnconfirmedRequest(): ListUnconfirmedRequest {
-  return { prefix: "", drawnBefore: "", drawnSince: "", after: "", limit: undefined };
+  return { prefix: "", drawnBefore: "", drawnSince: "", after: "", limit: undefined, withOwned: false };
 }
 
 export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
@@ -4038,6 +4044,9 @@ export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
         throw new globalThis.Error("value provided for field message.limit of type int64 too large");
       }
       writer.uint32(40).int64(message.limit);
+    }
+    if (message.withOwned !== false) {
+      writer.uint32(48).bool(message.withOwned);
     }
     return writer;
   },
@@ -4095,6 +4104,14 @@ export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
             message.limit = reader.int64() as bigint;
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.withOwned = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4117,6 +4134,7 @@ export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
     message.drawnSince = object.drawnSince ?? "";
     message.after = object.after ?? "";
     message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : undefined;
+    message.withOwned = object.withOwned ?? false;
     return message;
   },
 };
@@ -4205,6 +4223,7 @@ function createBaseUnconfirmedNumbers(): UnconfirmedNumbers {
     generatedBy: "",
     prefix: "",
     documentDate: "",
+    owner: "",
   };
 }
 
@@ -4263,6 +4282,9 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
     }
     if (message.documentDate !== "") {
       writer.uint32(122).string(message.documentDate);
+    }
+    if (message.owner !== "") {
+      writer.uint32(130).string(message.owner);
     }
     return writer;
   },
@@ -4400,6 +4422,14 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
             message.documentDate = reader.string();
             continue;
           }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4436,6 +4466,7 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
     message.generatedBy = object.generatedBy ?? "";
     message.prefix = object.prefix ?? "";
     message.documentDate = object.documentDate ?? "";
+    message.owner = object.owner ?? "";
     return message;
   },
 };

@@ -8,6 +8,7 @@ import type { Config } from "../../config/config.js";
 import type { SenderCheck } from "../../lib/sender.js";
 import type { Replica, ReplicaHost } from "../../raft/host.js";
 import type { Machine, StateStore } from "../../raft/machine.js";
+import type { DocumentOwner } from "../../sequence/queries/numbers.js";
 import type { NodeBackend } from "../backend.js";
 import type { ConfiguredKeys } from "../configured-keys.js";
 import type { PortOptions } from "./port-options.js";
@@ -34,6 +35,8 @@ export interface Plugin {
 
 export interface MountedPlugin {
   readonly machines: readonly Machine[];
+  /** Set if one of the machines stores the documents that its transactions draw numbers for. */
+  readonly documentOwner?: DocumentOwner;
   open(host: PluginHost): Promise<OpenPlugin>;
 }
 

@@ -18,9 +18,9 @@ export interface GapQueries {
       /**
        * Lists issued numbers instead, draw by draw: those drawn in this time (ms since the epoch, inclusive /
        * exclusive) and never confirmed. If the caller confirms every number that it uses, these are the ones that it
-       * lost.
+       * lost. Numbers with a `DocumentOwner` are left out, unless `withOwned` is set.
        */
-      unconfirmed?: { readonly since: number; readonly before: number };
+      unconfirmed?: { readonly since: number; readonly before: number; readonly withOwned?: boolean };
     },
     { gaps: readonly Gap[]; next: GapCursor | undefined },
     Absent
@@ -62,6 +62,8 @@ export interface Gap {
   readonly changes: readonly AuditRecord[];
   /** For unconfirmed numbers: their document date, after any corrections. */
   readonly date?: CivilDate;
+  /** For unconfirmed numbers: the name of their `DocumentOwner`, if any. */
+  readonly owner?: string;
   /**
    * For numbers that an imported list left out, if the profile requires declaring them: the date of the next listed
    * number.

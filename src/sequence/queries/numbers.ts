@@ -61,6 +61,22 @@ interface Numbers {
 /** A search by text stops after this many numbers, since every tenant may have the same text. */
 export const FOUND_MAX = 1000;
 
+/**
+ * A plugin that stores a document in the transaction that draws its number. Such a number can't be lost, so it needs no
+ * confirmation. It is recognised by the transaction in the journal, because any caller could send the plugin's
+ * `client_id`.
+ */
+export interface DocumentOwner {
+  /** The id of the state machine that stores the documents. */
+  readonly machine: number;
+  /** The plugin's name in the API. */
+  readonly name: string;
+  /** Completes "NUMBER belongs to …". */
+  readonly document: string;
+  /** What to do instead of releasing a document's number. */
+  readonly insteadOfRelease: string;
+}
+
 /** One use of a number: from a draw until it is drawn again, if ever. */
 export interface FoundNumber extends NumberSlot {
   readonly fullNumber: string;
@@ -77,6 +93,8 @@ export interface FoundNumber extends NumberSlot {
   readonly precedesForce?: true;
   /** The command that drew it, which may have drawn more numbers. */
   readonly draw: AuditRecord;
+  /** The plugin that stores its document, if any. */
+  readonly owner?: DocumentOwner;
   /** Later changes, oldest first. */
   readonly changes: readonly AuditRecord[];
   /** With `withReasons`: the explanations of the number and its document, oldest first. */

@@ -1,19 +1,21 @@
 import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/backend.js";
+import { NumberFormatter } from "../../api/endpoint/number-formatter.js";
 import { provenance } from "../../api/schema/caller.js";
 import type { Replica } from "../../raft/host.js";
 import type { Draw, Void } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { type FoundNumber, toNumberRef } from "../../sequence/queries/numbers.js";
-import type { Author } from "../api/orders/backend.js";
+import { type DocumentOwner, type FoundNumber, toNumberRef } from "../../sequence/queries/numbers.js";
+import type { Author, NumberStatus } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import { rulesAt as stockRulesAt } from "../domain/inventory/levels.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import type { OrderedProduct } from "../domain/orders/cart.js";
 import { rulesAt } from "../domain/orders/levels.js";
+import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import { type Outcome, refuses } from "../domain/orders/outcome.js";
-import type { Order } from "../domain/orders/state.js";
+import type { CreditNote, Order } from "../domain/orders/state.js";
 import { type Part, sequencePart, stockPart } from "./parts.js";
 
 export interface OrderPartsOptions {
@@ -26,6 +28,23 @@ export interface OrderPartsOptions {
   readonly invoicePrefix: string;
   /** Proposes the cluster's initial settings if they are missing, since a draw needs them. @throws OperatingFailure */
   readonly prepareDraws: () => void;
+}
+
+/**
+ * Tells the number service which numbers are the shop's: those whose draw is followed by an order's part. The numbers
+ * of stock changes aren't, because their callers write the documents.
+ */
+export const SHOP_DOCUMENTS: DocumentOwner = {
+  machine: ORDERS_MACHINE_ID,
+  name: "shop",
+  document: "a valid invoice or credit note of the shop",
+  insteadOfRelease: "cancel or credit the order instead, or void the number",
+};
+
+/** The part for an order's number. */
+export interface NumberPart extends Part {
+  /** Set if it is a draw. */
+  readonly documentRef?: string;
 }
 
 /** Long enough for a caller's retries. */
@@ -79,7 +98,7 @@ export class OrderParts {
   }
 
   /** Builds the draw of an invoice number. @param purpose links the number to its order, once that has an id */
-  draw(documentRef: string, author: Author, purpose = ""): Part {
+  draw(documentRef: string, author: Author, purpose = ""): NumberPart {
     this.#options.prepareDraws();
     const draw: Draw = {
       kind: "draw",
@@ -93,7 +112,15 @@ export class OrderParts {
       documentRef,
       idempotencyKey: "",
     };
-    return sequencePart(draw);
+    return { ...sequencePart(draw), documentRef };
+  }
+
+  /** The first number that a document has in the invoice sequence, as far as this node knows. */
+  async numberOf(documentRef: string): Promise<string | undefined> {
+    const { numbers, invoicePrefix: prefix } = this.#options;
+    const { answer } = await numbers.query({ kind: "document", prefix, documentRef }, "local");
+    const drawn = answer.kind === "document" ? answer.drawn : undefined;
+    return drawn && new NumberFormatter().number(drawn).fullNumber;
   }
 
   /** Builds the part that takes pieces from stock. */
@@ -132,12 +159,12 @@ export class OrderParts {
 
   /**
    * Builds the part that voids an order's invoice number. There is no part if the order has no number, or the number is
-   * already void. There is none either if the sequence was reset or deleted since (`numberGone`), because the same
-   * number may now belong to another document.
+   * already void. There is none either if it was reused, or the sequence was reset or deleted (`numberGone`), because
+   * the same number may now belong to another document.
    */
   async voided(order: Order, why: string, author: Author): Promise<{ number?: Part; numberGone: boolean }> {
     if (order.invoiceNumber === "") return { numberGone: false };
-    const found = await this.#drawOf(order, order.invoiceNumber);
+    const found = await this.#drawOf(order);
     if (found?.state === "void") return { numberGone: false };
     if (found?.isCurrent !== true) return { numberGone: true };
 
@@ -146,20 +173,24 @@ export class OrderParts {
     return { number: sequencePart(command), numberGone: false };
   }
 
-  async dateOf(order: Order, fullNumber: string): Promise<string | undefined> {
-    const found = await this.#drawOf(order, fullNumber);
-    return found && formatCivilDate(found.date);
+  async numberStatus(order: Order, note?: CreditNote): Promise<NumberStatus> {
+    const found = await this.#drawOf(order, note);
+    const isVoid = found?.state === "void" || found?.state === "released";
+    return { date: found && formatCivilDate(found.date), isVoid };
   }
 
   /**
-   * Finds the draw that gave this order the number. The text alone is ambiguous: another sequence may produce the same
-   * text, and a forced reset issues it again. So the draw's document reference must match too.
+   * Finds the draw that numbered an order's invoice, or one of its credit notes. The text alone is ambiguous: another
+   * sequence may produce it too, and a release or a forced reset lets it be issued again, even for the same order. So
+   * the draw must be the shop's, and have this document's reference.
    */
-  async #drawOf({ reference }: Order, fullNumber: string): Promise<FoundNumber | undefined> {
+  async #drawOf(order: Order, note?: CreditNote): Promise<FoundNumber | undefined> {
+    const fullNumber = note?.number ?? order.invoiceNumber;
+    const reference = note === undefined ? order.reference : creditReference(order, order.creditNotes.indexOf(note));
     const document = reference.normalize("NFC").trim();
-    // A reopened order draws as "<reference> revision 3", and a credit note as "<reference> credit 1".
-    const isOfOrder = ({ draw: { documentRef = "" } }: FoundNumber): boolean =>
-      documentRef === document || documentRef.replace(/ +(revision|credit) \d+$/, "") === document;
+    // A reopened order draws as "<reference> revision 3".
+    const isOfOrder = ({ owner, draw: { documentRef = "" } }: FoundNumber): boolean =>
+      owner === SHOP_DOCUMENTS && (documentRef === document || documentRef.replace(/ +revision \d+$/, "") === document);
     // Trying the current sequence first usually saves searching all others.
     for (const prefix of [this.#options.invoicePrefix, undefined]) {
       // The order was just read or changed here, so this node is up to date.
@@ -169,6 +200,11 @@ export class OrderParts {
     }
     return undefined;
   }
+}
+
+/** The `document_ref` of a credit note. @param index its position among the order's notes, from 0 */
+export function creditReference({ reference }: Order, index: number): string {
+  return `${reference} credit ${index + 1}`;
 }
 
 function provenanceOf(caller: Author, correlationId = "") {

@@ -3,7 +3,15 @@ import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
 import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import type { CommandResult } from "../../sequence/command.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
-import type { Author, Credit, NewCart, NewOrder, OrdersPort, StatusChange } from "../api/orders/backend.js";
+import type {
+  Author,
+  Credit,
+  NewCart,
+  NewOrder,
+  NumberStatus,
+  OrdersPort,
+  StatusChange,
+} from "../api/orders/backend.js";
 import { INVENTORY_MACHINE_ID } from "../domain/inventory/machine/inventory-machine.js";
 import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
 import { pricedCart } from "../domain/orders/cart.js";
@@ -15,8 +23,8 @@ import { decimalOf, totalsOf } from "../domain/orders/money.js";
 import { CANCELLED, hasShipped, noOrder, type OrderStatus, outdated, takesNumber } from "../domain/orders/orders.js";
 import { acts, type Outcome, readable, refuses } from "../domain/orders/outcome.js";
 import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
-import type { Order, User } from "../domain/orders/state.js";
-import { OrderParts, type OrderPartsOptions } from "./order-parts.js";
+import type { CreditNote, Order, User } from "../domain/orders/state.js";
+import { creditReference, type NumberPart, OrderParts, type OrderPartsOptions } from "./order-parts.js";
 import { orderPart, type Part, proposeParts } from "./parts.js";
 
 interface OrdersBackendOptions extends OrderPartsOptions {
@@ -48,7 +56,7 @@ interface OrderChange {
 
 /** The number and stock parts of a status change, and the order's fields that change with them. */
 interface StatusChangeParts {
-  readonly number?: Part | undefined;
+  readonly number?: NumberPart | undefined;
   readonly stock?: Part | undefined;
   readonly productId?: string;
   readonly cart?: Order["cart"];
@@ -60,6 +68,13 @@ interface OrderResults {
   readonly order: Outcome | undefined;
   readonly stock: StockOutcome | undefined;
   readonly number: CommandResult | undefined;
+  /** Set if nothing was drawn because the document already has a number. */
+  readonly taken?: TakenNumber | undefined;
+}
+
+interface TakenNumber {
+  readonly documentRef: string;
+  readonly fullNumber: string;
 }
 
 /** Reads and changes users and orders for the API. An order, its number and its stock change in one entry. */
@@ -86,17 +101,15 @@ export class OrdersBackend implements OrdersPort {
       const order = orderPart({ $case: "createOrder", value }, author);
       const draw = value.holdMs === undefined ? this.#parts.draw(reference, author) : undefined;
       const stock = this.#parts.taken(stockedItems(value), author);
-      const joint = await this.#jointly([draw, order, stock]);
+      const joint = await this.#withNumber(draw, order, stock);
       if (joint.order !== undefined) return joint.order;
       if (isOutdated(joint)) continue;
+      const isKnown = this.#options.queries.orderWithReference(reference) !== undefined;
+      if (joint.taken !== undefined && !isKnown) return this.#numberTaken(joint.taken, "use another idempotency key");
       const refusal = refusalOf(joint);
       if (refusal !== undefined) return refusal;
-      if (this.#options.queries.orderWithReference(reference) === undefined) {
-        return refuses(
-          "conflict",
-          `${reference} already has a number from ${this.#options.invoicePrefix}, but no matching order exists`,
-        ).outcome;
-      }
+      // The reference had a number, which has been voided since.
+      if (!isKnown) continue;
       // The reference already has a number and an order, so this may be a retry. Propose only the order's part, which
       // returns the existing order if the request is the same, and rejects it otherwise.
       return (await this.#propose([order])) as Outcome;
@@ -171,7 +184,7 @@ export class OrdersBackend implements OrdersPort {
       const joint = await attempt(seen);
       if ("refusal" in joint) return joint;
       if (joint.order !== undefined && joint.order.refusal !== "changed_meanwhile") return joint.order;
-      const refusal = refusalOf(joint);
+      const refusal = joint.taken === undefined ? refusalOf(joint) : this.#numberTaken(joint.taken, otherWayOut(seen));
       // The number or stock part was rejected. That is final only if the order hasn't changed since it was read.
       const isUnchanged = this.#options.queries.order(id)?.revision === seen.revision;
       if (refusal !== undefined && isUnchanged && !isOutdated(joint)) return refusal;
@@ -203,7 +216,7 @@ export class OrdersBackend implements OrdersPort {
         seller: this.#options.seller,
       };
       const order = orderPart({ $case: "changeOrder", value }, author);
-      return this.#jointly([parts.number, order, parts.stock]);
+      return this.#withNumber(parts.number, order, parts.stock);
     });
   }
 
@@ -247,16 +260,16 @@ export class OrdersBackend implements OrdersPort {
         return sold?.takesStock === true ? { productId: sold.productId, quantity } : [];
       });
       const isNew = known === undefined;
-      const documentRef = `${seen.reference} credit ${creditNotes.length + 1}`;
+      const documentRef = creditReference(seen, creditNotes.length);
       const purpose = `order ${id}, credit note for ${seen.invoiceNumber}`;
       const number = isNew ? this.#parts.draw(documentRef, author, purpose) : undefined;
       const stock = isNew && restocks ? this.#parts.returned(returnedItems, author, reason) : undefined;
-      return this.#jointly([number, order, stock]);
+      return this.#withNumber(number, order, stock);
     });
   }
 
-  dateOf(order: Order, fullNumber: string): Promise<string | undefined> {
-    return this.#parts.dateOf(order, fullNumber);
+  numberStatus(order: Order, note?: CreditNote): Promise<NumberStatus> {
+    return this.#parts.numberStatus(order, note);
   }
 
   async releaseHeld(author: Author): Promise<void> {
@@ -269,6 +282,25 @@ export class OrdersBackend implements OrdersPort {
       // A rejection is ignored: either another node released the hold first, or the next round tries again.
       await this.#jointly([order, this.#parts.returned(stockedItems(held), author, cancellation.reason)]);
     }
+  }
+
+  /** Proposes an order's transaction. The order's part must directly follow the number's: see SHOP_DOCUMENTS. */
+  async #withNumber(number: NumberPart | undefined, order: Part, stock: Part | undefined): Promise<OrderResults> {
+    const joint = await this.#jointly([number, order, stock]);
+    const documentRef = number?.documentRef;
+    if (documentRef === undefined || !hasEarlierNumber(joint)) return joint;
+    const fullNumber = await this.#parts.numberOf(documentRef);
+    return fullNumber === undefined ? joint : { ...joint, taken: { documentRef, fullNumber } };
+  }
+
+  /** Apply can only give an order a number that it draws in the same transaction, so an earlier one blocks the order. */
+  #numberTaken({ documentRef, fullNumber }: TakenNumber, otherwise: string): Outcome {
+    return refuses(
+      "conflict",
+      `${documentRef} already has a number from ${this.#options.invoicePrefix}, ${fullNumber}, but the shop has no matching document. ` +
+        `If a restore lost that document, void ${fullNumber} and repeat this call to issue a replacement, or keep the original outside the shop and don't repeat the call. ` +
+        `If the number belongs to a different document, don't void it: ${otherwise}`,
+    ).outcome;
   }
 
   /** Proposes the parts as one atomic transaction, and returns each machine's result. */
@@ -358,6 +390,18 @@ function stockedItems(order: Pick<Order, "productId" | "quantity" | "takesStock"
 /** Whether a product was deleted after this node looked it up. The next attempt looks it up again. */
 function isOutdated({ stock }: OrderResults): boolean {
   return stock?.refusal === "product_not_found";
+}
+
+/** Whether the draw found numbers under its document reference, from the same kind of request or another. */
+function hasEarlierNumber({ order, number }: OrderResults): boolean {
+  if (order !== undefined) return false;
+  return number?.kind === "refused" ? number.code === "IDEMPOTENCY_MISMATCH" : number?.kind === "drawn";
+}
+
+/** What to do with an order whose next document reference is taken by a number that must stay valid. */
+function otherWayOut({ id, status, hold }: Order): string {
+  if (hold !== undefined) return `cancel order ${id} and then confirm it, which draws a new number`;
+  return status === CANCELLED ? "place a new order" : "issue this credit note outside the shop";
 }
 
 /** Converts the refusal of the stock or number part to that of the order. */

@@ -1,7 +1,7 @@
 import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import type { Draw } from "../../sequence/command.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { type StockPort, undecided } from "../api/inventory/backend.js";
+import { type DrawRights, type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";
 import type { HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
@@ -61,7 +61,7 @@ export class StockBackend implements StockPort {
     command: StockCommand,
     numberFrom?: string,
     deadlineMs?: number,
-    keyId?: string,
+    rights: DrawRights = {},
   ): Promise<readonly Outcome[]> {
     const { requestDeadlineMs } = this.#options;
     if (numberFrom === undefined) {
@@ -76,7 +76,7 @@ export class StockBackend implements StockPort {
     }
     const part = stockPart(withSequence(command, numberFrom));
     this.#options.prepareDraws();
-    const draw = sequencePart(drawFor(command, numberFrom, keyId));
+    const draw = sequencePart(drawFor(command, numberFrom, rights));
     const results = await this.#propose([draw, part], deadlineMs ?? requestDeadlineMs);
     return (results as TransactionResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];
   }
@@ -237,7 +237,7 @@ function withSequence(command: StockCommand, numberSequence: string | undefined)
 }
 
 /** Builds the draw that goes with an update. It needs no key: the update's key covers the transaction. */
-function drawFor({ author, body }: StockCommand, prefix: string, keyId: string | undefined): Draw {
+function drawFor({ author, body }: StockCommand, prefix: string, { keyId, isAdministrator }: DrawRights): Draw {
   const key = body.$case === "update" ? body.value.changes[0]?.idempotencyKey : undefined;
   return {
     kind: "draw",
@@ -248,6 +248,7 @@ function drawFor({ author, body }: StockCommand, prefix: string, keyId: string |
       correlationId: key ?? "",
       requestId: author?.requestId ?? "",
       ...(keyId === undefined ? {} : { keyId }),
+      ...(isAdministrator && { isAdministrator }),
     },
     prefix,
     count: 1,

@@ -274,18 +274,18 @@ export class StoreBackend implements StorePort {
   /** Sends the changes to the cluster. Returns no outcomes if the store is offline. */
   async #throughCluster(
     changes: readonly StoreUpdate[],
-    { principal, requestId, keyId, numberFrom }: SaleAuthor,
+    { principal, requestId, numberFrom, ...rights }: SaleAuthor,
   ): Promise<readonly Outcome[]> {
     if (!this.#contact.isConnected) return [];
     const { stock, storeId } = this.#options;
-    const author = { principal, storeId, requestId, keyId };
+    const author = { principal, storeId, requestId, keyId: rights.keyId };
     try {
       // Report earlier offline sales first. Each one raised the product version that this store shows. The new changes
       // carry that version, so they would get a version conflict until the cluster has booked those sales.
       await this.#settle();
       const value = { changes: [...changes], keyRetentionMs: KEY_RETENTION_MS };
       const command = { author, body: { $case: "update", value } } as const;
-      return await stock.change(command, numberFrom, CUSTOMER_WAITS_MS, keyId);
+      return await stock.change(command, numberFrom, CUSTOMER_WAITS_MS, rights);
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
       const refusal = error.code === "OUTCOME_UNKNOWN" ? "timeout" : "server_error";

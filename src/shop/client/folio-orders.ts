@@ -45,7 +45,7 @@ export interface Order {
   readonly heldUntil?: string;
   readonly creditNotes?: readonly { readonly id: number; readonly number: string }[];
   readonly fullyCredited?: boolean;
-  /** numberGone: the invoice number could not be voided, because its sequence was reset or deleted. */
+  /** numberGone: the invoice number could not be voided, because it was reused, or its sequence reset or deleted. */
   readonly cancellation?: { readonly reason: string; readonly numberGone: boolean };
   /** Changes with every update. Pass it to `setStatus` to detect concurrent changes. Absent in lists. */
   readonly version?: number;
@@ -110,9 +110,14 @@ export interface OrderDocument {
   readonly lines: readonly OrderLine[];
   readonly taxes: readonly { readonly taxRate: number; readonly net: number; readonly tax: number }[];
   readonly totalPrice: number;
-  /** Whether the invoice's order was cancelled. */
+  /** Whether its order was cancelled, or its number voided or released. */
   readonly void?: boolean;
-  readonly creditNotes?: readonly { readonly id: number; readonly number: string; readonly totalPrice: number }[];
+  readonly creditNotes?: readonly {
+    readonly id: number;
+    readonly number: string;
+    readonly totalPrice: number;
+    readonly void?: boolean;
+  }[];
   /** The invoice that a credit note refers to. */
   readonly invoiceNumber?: string;
   readonly reason?: string;

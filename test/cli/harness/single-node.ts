@@ -22,6 +22,7 @@ export async function soloNode(
   dataDir: string,
   nodeId = 1,
   adminKey = "",
+  settings: NodeJS.ProcessEnv = {},
 ): Promise<{ node: RunningNode; peerPort: number; restPort: number }> {
   const ports = (await freePorts(1, HOST))(1);
   const config = loadConfig({
@@ -32,6 +33,7 @@ export async function soloNode(
     ELECTION_TIMEOUT_MS: "50",
     HEARTBEAT_MS: "10",
     ADMIN_API_KEYS: adminKey,
+    ...settings,
   });
   const logger = nodeLogger(nodeId);
   const node = await startNode({ config: { ...config, nodeId }, version: "test", logger, loneFounderMs: 0, fatal });

@@ -154,6 +154,8 @@ class UnconfirmedOptions(CallOptions, total=False):
     after: Optional[str]
     #: 1 to 1000; 100 if absent.
     limit: Optional[int]
+    #: Also list the shop's invoices and credit notes, which need no confirmation.
+    with_owned: Optional[bool]
 
 
 class ValidateOptions(CallOptions, total=False):

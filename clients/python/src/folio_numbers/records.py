@@ -453,6 +453,8 @@ class UnconfirmedNumbers:
     prefix: str = ""
     #: The date that decides which month's report counts them, YYYY-MM-DD.
     document_date: str = ""
+    #: "shop" for the shop's invoices and credit notes; empty for other numbers.
+    owner: str = ""
 
 
 def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbers:
@@ -472,6 +474,7 @@ def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbe
         generated_by=message.generated_by,
         prefix=message.prefix,
         document_date=message.document_date,
+        owner=message.owner,
     )
 
 

@@ -10,6 +10,7 @@ import { COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
 import { type AuditFilter, type EventRecord, LATEST } from "../../queries/audit.js";
+import type { DocumentOwner } from "../../queries/numbers.js";
 import type { Query } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { foldedDocument, isUuid, normalForms, normalizedDocument } from "../../state/normalize.js";
@@ -58,6 +59,8 @@ export interface ReadingNode {
   readonly appliedIndex: () => number;
   /** How far the cluster's time was set back in total. Reservations expire by a clock that never goes back. */
   readonly setBackMs: () => number;
+  /** The node's plugins that store documents. */
+  readonly documentOwners?: readonly DocumentOwner[];
 }
 
 export interface JournalPage {

@@ -2,12 +2,12 @@ import type { StateStore } from "../../../raft/machine.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import type { Definition } from "../../definition/definition.js";
 import { type NumberSlot, readNumber, slotsOfNumber, wrongCheckTest } from "../../format/parse.js";
-import { FOUND_MAX, type FoundNumber } from "../../queries/numbers.js";
+import { type DocumentOwner, FOUND_MAX, type FoundNumber } from "../../queries/numbers.js";
 import type { Query } from "../../query.js";
 import { compareMessageIds } from "../../report/records.js";
 import type { SlotState } from "../../state/slot-states.js";
 import { ANY, isOneSequence, selects, tenantOf } from "../../tenants.js";
-import type { Pause } from "../audit/reader.js";
+import type { Pause, ReadingNode } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { documentDate, SlotHistory, type SlotUse } from "./slot-history.js";
 
@@ -30,6 +30,7 @@ export class NumberSearch {
   readonly #machine: SequenceMachine;
   readonly #state: StateStore;
   readonly #pause: Pause;
+  readonly #owners: readonly DocumentOwner[];
   /**
    * How many lookups in a single sequence are running. They share one `SlotHistory` and its cache, until the last one
    * ends.
@@ -37,10 +38,11 @@ export class NumberSearch {
   #runningLookups = 0;
   #shared: SlotHistory | undefined;
 
-  constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
+  constructor(state: StateStore, machine: SequenceMachine, { pause, documentOwners = [] }: ReadingNode) {
     this.#state = state;
     this.#machine = machine;
     this.#pause = pause;
+    this.#owners = documentOwners;
   }
 
   /** @throws StorageFailure when the state cannot be read */
@@ -162,6 +164,7 @@ export class NumberSearch {
       const next = uses[index + 1];
       // If the same epoch drew the slot again, this use must have ended with a release.
       const wasRedrawn = next !== undefined && next.epoch === use.epoch;
+      const owner = this.#owners.find(({ machine }) => machine === use.joinedMachine);
       return {
         fullNumber: this.#machine.history.renderers.renderer(definition, date, scope)(counter),
         ...slot,
@@ -170,6 +173,7 @@ export class NumberSearch {
         isCurrent: !wasRedrawn && series !== undefined && use.epoch >= series.epoch - series.keptEpochs,
         ...(use.epoch < (series?.forcedEpoch ?? 0) && { precedesForce: true as const }),
         draw,
+        ...(owner && { owner }),
         changes,
       };
     });

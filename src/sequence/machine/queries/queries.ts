@@ -95,7 +95,7 @@ export class SequenceQueries {
     this.#periodEntries = new PeriodEntries(state, machine, node, months);
     this.#stops = new StopScan(state, machine.tables, node.pause);
     this.#cursors = new EventCursors(state);
-    this.#numbers = new NumberSearch(state, machine, node.pause);
+    this.#numbers = new NumberSearch(state, machine, node);
     this.#machine = machine;
   }
 

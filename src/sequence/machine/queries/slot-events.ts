@@ -25,6 +25,8 @@ export interface SlotEvent {
   readonly earlier: readonly LastChange[];
   /** The slots that the command skipped. */
   readonly skipped: (SlotRange & Pick<DrawSkip, "end">) | undefined;
+  /** If the command began a transaction: the state machine of its next part. */
+  readonly joinedMachine: number | undefined;
 }
 
 export interface DrawnNumbers {
@@ -141,7 +143,9 @@ export class SlotEvents {
     const outcome = this.#machine.outcomeOf(payload, record, place);
     const taking = drawnNumbers(outcome);
     const earlier = taking?.reused ?? ("earlier" in outcome ? outcome.earlier : []);
-    return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome) };
+    const next = entry.commands[ordinal + 1];
+    const joinedMachine = next?.joined ? next.machine : undefined;
+    return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome), joinedMachine };
   }
 
   #skippedBy(outcome: CommandResult): SlotEvent["skipped"] {

@@ -46,10 +46,11 @@ export class UnconfirmedScan {
 
   /** @returns the counter after which the page was full; undefined if all of them fit */
   async #addDraws(page: GapPage, series: Series, counters: NumberRange): Promise<number | undefined> {
-    const { since = 0, before = Number.POSITIVE_INFINITY } = page.query.unconfirmed ?? {};
+    const { since = 0, before = Number.POSITIVE_INFINITY, withOwned = false } = page.query.unconfirmed ?? {};
     for await (const [first, gap] of this.#issuedByDraw(series, counters, since, page)) {
       if (page.isFull) return first - 1;
       page.work += gap === undefined ? 1 : LOOKUP_COST;
+      if (gap?.owner !== undefined && !withOwned) continue;
       const { kind, time = since } = gap?.draw ?? {};
       if (gap !== undefined && kind !== "takenOver" && time >= since && time < before) page.gaps.push(gap);
     }
@@ -171,6 +172,14 @@ export class UnconfirmedScan {
     const render = use && this.#machine.history.renderers.renderer(use.definition, use.date, use.scope);
     const numbers = render && { first: render(first), last: render(last) };
     const slots = { prefix, period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
-    return { ...slots, numbers, draw: use?.draw, changes: use?.changes ?? [], ...(use && { date: documentDate(use) }) };
+    const owner = this.#node.documentOwners?.find(({ machine }) => machine === use?.joinedMachine);
+    return {
+      ...slots,
+      numbers,
+      draw: use?.draw,
+      changes: use?.changes ?? [],
+      ...(use && { date: documentDate(use) }),
+      ...(owner && { owner: owner.name }),
+    };
   }
 }

@@ -69,7 +69,7 @@ function stockRpcs(stock: StockPort, closing: AbortSignal): RpcsOf<typeof StockS
         const value = { changes: [toChange(change)], keyRetentionMs: KEY_RETENTION_MS };
         const author = authorOf(caller, storeId);
         const command = { author, body: { $case: "update", value } } as const;
-        const [outcome] = await stock.change(command, sequence === "" ? undefined : sequence, undefined, caller.keyId);
+        const [outcome] = await stock.change(command, sequence === "" ? undefined : sequence, undefined, caller);
         // The request passed validation, so it is the state of the product or the sequence that rules it out.
         if (outcome?.refusal === "invalid_request") throw new Problem("CONFLICT", outcome.detail);
         // `accepted` throws the matching API error for any other rejection.

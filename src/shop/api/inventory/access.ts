@@ -19,6 +19,7 @@ export class StockAccess {
   readonly #isClosed: () => boolean;
   /** undefined if no administrator key is configured. */
   #administrators: ApiKeys | undefined;
+  #hasAdminKeys = false;
 
   /** @param isClosed whether keys were created with `folio keys`; if so, `PRESET_KEY` is not accepted */
   constructor(keys: KeySettings, isClosed: () => boolean = () => false) {
@@ -28,7 +29,8 @@ export class StockAccess {
 
   replace({ clients, admins }: KeySettings): void {
     this.#configured = clients.length === 0 ? undefined : keysOf(clients);
-    const administrators = admins.length > 0 ? admins : clients.filter(isAdminKey);
+    this.#hasAdminKeys = admins.length > 0;
+    const administrators = this.#hasAdminKeys ? admins : clients.filter(isAdminKey);
     this.#administrators = administrators.length === 0 ? undefined : keysOf(administrators);
   }
 
@@ -49,6 +51,11 @@ export class StockAccess {
   reader(key: string | undefined): string {
     const administrator = key === undefined ? undefined : this.#administrators?.authorise(key, "drawer");
     return administrator?.ok === true ? administrator.principal : this.caller(key);
+  }
+
+  /** Whether the key is in ADMIN_API_KEYS. A client's key that starts with `admin-` only administers stock. */
+  isAdministrator(key: string | undefined): boolean {
+    return this.#hasAdminKeys && this.#administrators?.authorise(key, "drawer").ok === true;
   }
 
   /** @returns the administrator's name @throws Problem */
@@ -82,6 +89,7 @@ export async function authenticate(
   const key = typeof sent === "string" ? sent : defaultKey;
   const known = await callers?.find({ authorization, key }, needed);
   request.keyId = known?.keyId;
+  request.isAdministrator = known === undefined ? access.isAdministrator(key) : known.isAdministrator === true;
   // Maps the role that the route needs to the method of StockAccess that checks for it.
   const methods = {
     reader: "reader",

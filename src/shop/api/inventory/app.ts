@@ -123,6 +123,7 @@ function admit(api: RestApp, options: StockServerOptions): void {
   reportIgnoredFields(api, options);
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
+  api.decorateRequest("isAdministrator", false);
   api.addHook("onRequest", async (request, reply) => {
     const needed = roleOf(request);
     const call = { address: clientAddress(request, proxies), isAdministration: needed === "operator" };

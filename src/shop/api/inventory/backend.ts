@@ -1,3 +1,4 @@
+import type { Caller } from "../../../api/schema/caller.js";
 import { OperatingFailure } from "../../../lib/errors.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
@@ -22,14 +23,21 @@ export function offsetProblem(offset: number, end: number): string | undefined {
   );
 }
 
+/** What decides whether a caller may draw a number. */
+export type DrawRights = Pick<Caller, "keyId" | "isAdministrator">;
+
 /** The API's interface to stock. Every method rejects with OperatingFailure only (src/lib/errors.ts). */
 export interface StockPort {
   /**
    * Proposes a stock command, and returns each item's outcome in order.
    * @param numberFrom a sequence to draw from in the same transaction; only for an update of one product
-   * @param keyId the id of the caller's API key, if it was created with `folio keys`
    */
-  change(command: StockCommand, numberFrom?: string, deadlineMs?: number, keyId?: string): Promise<readonly Outcome[]>;
+  change(
+    command: StockCommand,
+    numberFrom?: string,
+    deadlineMs?: number,
+    rights?: DrawRights,
+  ): Promise<readonly Outcome[]>;
   /**
    * Records a physical stock count. Some of the counted units may belong to orders that haven't shipped.
    * @param commandWith builds the command, given the units that belong to orders

@@ -133,7 +133,7 @@ export function updateEndpoint(stock: StockPort, keyRetentionMs: number): Dialec
     body: updateBody,
     responses: RESPONSES.update,
     handler: async (request, reply) => {
-      const { body, keyId } = request;
+      const { body } = request;
       const { updates = [], numberSequence = "" } = body;
       const batch = updates.length > 0;
       const items = batch ? updates : [body];
@@ -147,7 +147,7 @@ export function updateEndpoint(stock: StockPort, keyRetentionMs: number): Dialec
       const command = { author: stockAuthorOf(request, body.storeId), body: { $case: "update", value } } as const;
       // `undecided` turns a timeout or a missing leader into an error for each item.
       const outcomes = await stock
-        .change(command, batch || numberSequence === "" ? undefined : numberSequence, undefined, keyId)
+        .change(command, batch || numberSequence === "" ? undefined : numberSequence, undefined, request)
         .catch((error: unknown) => changes.map(() => undecided(error)));
       markIfUnauthorized(request, outcomes);
       return batch ? sendBatch(reply, updates, outcomes) : singleResponse(reply, body, outcomes[0]);

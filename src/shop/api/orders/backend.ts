@@ -3,13 +3,23 @@ import type { OrdersCommand } from "../../domain/orders/command.js";
 import type { OrderStatus } from "../../domain/orders/orders.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
 import type { AuditEntry, AuditFilter, OrderFilter, Page, UserFilter, Window } from "../../domain/orders/pages.js";
-import type { CreditedLine, Order, User } from "../../domain/orders/state.js";
+import type { CreditedLine, CreditNote, Order, User } from "../../domain/orders/state.js";
 
 export interface Author {
   readonly principal: string;
   readonly requestId: string;
   /** The id of the caller's API key, if it was created with `folio keys`. */
   readonly keyId?: string | undefined;
+  /** Administrators can draw in a soft-closed period. */
+  readonly isAdministrator?: boolean;
+}
+
+/** What the number service knows about the number of an invoice or a credit note. */
+export interface NumberStatus {
+  /** The document's date, in its sequence's time zone. */
+  readonly date: string | undefined;
+  /** The number was voided or released, and another document may have it by now. */
+  readonly isVoid: boolean;
 }
 
 type Customer = NonNullable<Order["customer"]>;
@@ -69,8 +79,8 @@ export interface OrdersPort {
   setStatus(id: number, change: StatusChange, author: Author): Promise<Outcome>;
   /** Issues a credit note with its own number, for part or all of an invoice. The returned order lists the note. */
   credit(id: number, credit: Credit, author: Author): Promise<Outcome>;
-  /** The date of an invoice or a credit note, in its sequence's time zone. */
-  dateOf(order: Order, fullNumber: string): Promise<string | undefined>;
+  /** Looks up the number of an order's invoice, or of one of its credit notes. */
+  numberStatus(order: Order, note?: CreditNote): Promise<NumberStatus>;
   /** Cancels orders whose hold has expired. */
   releaseHeld(author: Author): Promise<void>;
   /** Orders whose user has not been checked with the user service yet. */

@@ -7,6 +7,7 @@ import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import { decimalsOf } from "../../domain/orders/money.js";
+import { CANCELLED } from "../../domain/orders/orders.js";
 import type { CreditNote, Order } from "../../domain/orders/state.js";
 import type { UserLookup } from "../users/directory.js";
 import { accepted } from "../wire/errors.js";
@@ -81,7 +82,9 @@ function documentPage(document: DocumentResponse): string {
   const money = (amount: number) => amount.toFixed(currency === "" ? 2 : decimalsOf(currency));
   const link = (kind: string, path: string, name: string) =>
     html` · ${kind} <a href="/api/v1/orders/${id}/${path}">${name}</a>`;
-  const notes = document.credit_notes?.map((note) => link("credit note", `credit-notes/${note.id}`, note.number));
+  const notes = document.credit_notes?.map((note) =>
+    link("credit note", `credit-notes/${note.id}`, note.void ? `${note.number} (void)` : note.number),
+  );
   const { text } = html`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>${title}</title><style>${new Html(STYLE)}</style></head><body>
 <header><h1>${title}</h1><p>${date} · Order ${id}${notes ?? link("for invoice", "invoice", credited ?? "")}</p>
@@ -125,14 +128,7 @@ export function invoiceEndpoints(
   orders: OrdersPort,
   userOf: (id: number) => Promise<UserLookup>,
 ): readonly DialectEndpoint[] {
-  /** Builds the invoice, or one of its credit notes. */
-  const buildDocument = async (order: Order, note?: CreditNote): Promise<DocumentResponse> => {
-    // An order normally stores its customer's name and address. If it doesn't, use the user's current ones.
-    const found = order.customer === undefined ? await userOf(order.userId) : undefined;
-    const customer = found?.kind === "known" ? found.user : null;
-    const document = note === undefined ? invoiceDocument(order, customer) : creditDocument(order, note, customer);
-    return { ...document, date: (await orders.dateOf(order, document.number)) ?? document.issued_at.slice(0, 10) };
-  };
+  const buildDocument = documentBuilder(orders, userOf);
   const reading = {
     access: "reader",
     config: { tokenRoles: ["admin", "user"] },
@@ -186,6 +182,29 @@ export function invoiceEndpoints(
       },
     }),
   ];
+}
+
+/** Returns a function that builds an order's invoice, or one of its credit notes. */
+function documentBuilder(orders: OrdersPort, userOf: (id: number) => Promise<UserLookup>) {
+  return async (order: Order, note?: CreditNote): Promise<DocumentResponse> => {
+    // An order normally stores its customer's name and address. If it doesn't, use the user's current ones.
+    const found = order.customer === undefined ? await userOf(order.userId) : undefined;
+    const customer = found?.kind === "known" ? found.user : null;
+    const document =
+      note === undefined
+        ? invoiceDocument(order, customer, await voidNotes(orders, order))
+        : creditDocument(order, note, customer);
+    const { date = document.issued_at.slice(0, 10), isVoid } = await orders.numberStatus(order, note);
+    return { ...document, void: isVoid || order.status === CANCELLED, date };
+  };
+}
+
+async function voidNotes(orders: OrdersPort, order: Order): Promise<readonly CreditNote[]> {
+  const notes: CreditNote[] = [];
+  for (const note of order.creditNotes) {
+    if ((await orders.numberStatus(order, note)).isVoid) notes.push(note);
+  }
+  return notes;
 }
 
 /** Loads an order that has an invoice, even a deleted one: its customer still has that invoice. @throws Problem */

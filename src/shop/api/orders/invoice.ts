@@ -8,7 +8,6 @@ import {
   type Totals,
   totalsOf,
 } from "../../domain/orders/money.js";
-import { CANCELLED } from "../../domain/orders/orders.js";
 import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
 import type { DocumentResponse, LineResponse } from "./responses.js";
 
@@ -53,8 +52,13 @@ function allOf({ lines }: Cart): CreditedLines {
 /**
  * Builds an order's invoice.
  * @param customer the fallback for an order that stores no customer, such as one placed by an old version of Folio
+ * @param voidNotes the credit notes whose numbers were voided or released
  */
-export function invoiceDocument(order: Order, customer: DocumentResponse["customer"]) {
+export function invoiceDocument(
+  order: Order,
+  customer: DocumentResponse["customer"],
+  voidNotes: readonly CreditNote[],
+) {
   const { cart, invoiceNumber, invoicedAt = order.createdAt } = order;
   // An order without line items (`cart`) has one product, a total price, and no taxes.
   const whole = { taxes: [], total_price: order.totalPrice, lines: [onlyLine(order)] };
@@ -63,9 +67,13 @@ export function invoiceDocument(order: Order, customer: DocumentResponse["custom
     issued_at: instantText(invoicedAt),
     ...partiesOf(order, customer),
     ...(cart === undefined ? whole : { lines: lineResponses(cart), ...totalsJson(totalsOf(cart), cart) }),
-    void: order.status === CANCELLED,
     credit_notes: order.creditNotes.map((note, index) => {
-      return { id: index + 1, number: note.number, total_price: totalOfNote(order, note).total_price };
+      return {
+        id: index + 1,
+        number: note.number,
+        total_price: totalOfNote(order, note).total_price,
+        void: voidNotes.includes(note),
+      };
     }),
   };
 }

@@ -37,6 +37,8 @@ const cart = {
   credit_notes: Type.Optional(Type.Array(Type.Object(note))),
   fully_credited: Type.Optional(Type.Boolean()),
 };
+const isVoid = () =>
+  Type.Optional(Type.Boolean({ description: "Whether its order was cancelled, or its number voided or released" }));
 const document = Type.Object({
   number: Type.String(),
   issued_at: timeField(),
@@ -53,8 +55,8 @@ const document = Type.Object({
   lines: Type.Array(Type.Object(line)),
   taxes: Type.Array(Type.Object({ tax_rate: Type.Number(), net: Type.Number(), tax: Type.Number() })),
   total_price: Type.Number(),
-  void: Type.Optional(Type.Boolean({ description: "For an invoice: whether its order was cancelled" })),
-  credit_notes: Type.Optional(Type.Array(Type.Object({ ...note, total_price: Type.Number() }))),
+  void: isVoid(),
+  credit_notes: Type.Optional(Type.Array(Type.Object({ ...note, total_price: Type.Number(), void: isVoid() }))),
   invoice_number: Type.Optional(Type.String({ description: "For a credit note: the invoice that it credits" })),
   reason: Type.Optional(Type.String()),
 });

@@ -88,6 +88,7 @@ function admit(api: RestApp, options: StoreServerOptions, defaultKey: string | u
   reportIgnoredFields(api, options);
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
+  api.decorateRequest("isAdministrator", false);
   api.addHook("onRequest", async (request) => {
     await authenticate(request, options, { needed: request.routeOptions.config.access ?? "drawer", defaultKey });
   });

@@ -1,6 +1,7 @@
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, ProductPage } from "../../domain/inventory/state.js";
+import type { DrawRights } from "../inventory/backend.js";
 
 /** A store's connection to the cluster, and how stale its data may be. */
 export interface StoreStatus {
@@ -20,11 +21,9 @@ export interface StoreStatus {
 
 export type StoreUpdate = Extract<StockCommand["body"], { $case: "update" }>["value"]["changes"][number];
 
-export interface SaleAuthor {
+export interface SaleAuthor extends DrawRights {
   readonly principal: string;
   readonly requestId: string;
-  /** The id of the caller's API key, if it was created with `folio keys`. */
-  readonly keyId?: string | undefined;
   /** A sequence to draw a number from in the same transaction. */
   readonly numberFrom?: string | undefined;
 }

@@ -17,6 +17,7 @@ import {
 } from "../inventory/requests.js";
 import { productResponse, RESPONSES, sendResults } from "../inventory/responses.js";
 import { changeOf, readPage } from "../inventory/routes.js";
+import { authorOf } from "../wire/field-schemas.js";
 import type { StorePort, StoreStatus } from "./backend.js";
 
 // A store's routes, in the format of the older inventory system that Folio replaces. A Problem's `older` field sets the
@@ -82,11 +83,8 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
 }
 
 function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
-  const update = (
-    changes: readonly ChangeBody[],
-    by: Pick<FastifyRequest, "principal" | "id" | "keyId">,
-    numberFrom?: string,
-  ) => store.update(changes.map(changeOf), { principal: by.principal, requestId: by.id, keyId: by.keyId, numberFrom });
+  const update = (changes: readonly ChangeBody[], by: FastifyRequest, numberFrom?: string) =>
+    store.update(changes.map(changeOf), { ...authorOf(by), numberFrom });
   return [
     defineEndpoint({
       route: "POST /inventory/updates",

@@ -65,6 +65,7 @@ export function loginEndpoint(tokens: LoginTokens): DialectEndpoint {
 export function requireTokens(app: RestApp, tokens: LoginTokens, callers: ClusterCallers | undefined): void {
   app.decorateRequest("principal", "");
   app.decorateRequest("keyId", undefined);
+  app.decorateRequest("isAdministrator", false);
   app.addHook("onRoute", ({ config, method, url }) => {
     if (config?.tokenRoles === undefined) throw new Error(`${method} ${url} has no access rule`);
   });
@@ -81,6 +82,7 @@ export function requireTokens(app: RestApp, tokens: LoginTokens, callers: Cluste
       if (known !== undefined) {
         request.principal = known.principal;
         request.keyId = known.keyId;
+        request.isAdministrator = known.isAdministrator === true;
         return;
       }
     }

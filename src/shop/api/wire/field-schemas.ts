@@ -85,8 +85,8 @@ export function keyOf(request: FastifyRequest<{ Body: { readonly idempotency_key
 }
 
 /** The author to record in a command. `principal` is "" on ports that don't authenticate callers. */
-export function authorOf({ id, principal = "", keyId }: FastifyRequest) {
-  return { principal, requestId: id, keyId };
+export function authorOf({ id, principal = "", keyId, isAdministrator }: FastifyRequest) {
+  return { principal, requestId: id, keyId, isAdministrator };
 }
 
 export function stockAuthorOf(request: FastifyRequest, storeId = "") {

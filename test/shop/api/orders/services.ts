@@ -3,6 +3,7 @@ import type { RestApp } from "../../../../src/api/rest/types.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
 import { buildServiceApp, type ServiceName, type ServiceOptions } from "../../../../src/shop/api/orders/app.js";
+import { SHOP_DOCUMENTS } from "../../../../src/shop/backend/order-parts.js";
 import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";
 import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
@@ -58,6 +59,7 @@ export async function startServices(
     pause,
     appliedIndex: () => replica.appliedIndex,
     setBackMs: () => 0,
+    documentOwners: [SHOP_DOCUMENTS],
   });
   const backend = new OrdersBackend({
     replica,

@@ -870,18 +870,20 @@ class ListTenantsResponse(_message.Message):
     def __init__(self, tenants: _Optional[_Iterable[_Union[Tenant, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
 
 class ListUnconfirmedRequest(_message.Message):
-    __slots__ = ["after", "drawn_before", "drawn_since", "limit", "prefix"]
+    __slots__ = ["after", "drawn_before", "drawn_since", "limit", "prefix", "with_owned"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     DRAWN_BEFORE_FIELD_NUMBER: _ClassVar[int]
     DRAWN_SINCE_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
+    WITH_OWNED_FIELD_NUMBER: _ClassVar[int]
     after: str
     drawn_before: str
     drawn_since: str
     limit: int
     prefix: str
-    def __init__(self, prefix: _Optional[str] = ..., drawn_before: _Optional[str] = ..., drawn_since: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ...) -> None: ...
+    with_owned: bool
+    def __init__(self, prefix: _Optional[str] = ..., drawn_before: _Optional[str] = ..., drawn_since: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ..., with_owned: bool = ...) -> None: ...
 
 class ListUnconfirmedResponse(_message.Message):
     __slots__ = ["next", "numbers"]
@@ -1160,7 +1162,7 @@ class Tenant(_message.Message):
     def __init__(self, tenant: _Optional[str] = ..., suspended: bool = ..., sequences: _Optional[int] = ...) -> None: ...
 
 class UnconfirmedNumbers(_message.Message):
-    __slots__ = ["client_id", "count", "document_date", "document_ref", "first_counter", "first_full_number", "generated_at", "generated_by", "last_counter", "last_full_number", "message_id", "period", "prefix", "principal", "scope_key"]
+    __slots__ = ["client_id", "count", "document_date", "document_ref", "first_counter", "first_full_number", "generated_at", "generated_by", "last_counter", "last_full_number", "message_id", "owner", "period", "prefix", "principal", "scope_key"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
@@ -1172,6 +1174,7 @@ class UnconfirmedNumbers(_message.Message):
     LAST_COUNTER_FIELD_NUMBER: _ClassVar[int]
     LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    OWNER_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
@@ -1187,11 +1190,12 @@ class UnconfirmedNumbers(_message.Message):
     last_counter: int
     last_full_number: str
     message_id: str
+    owner: str
     period: str
     prefix: str
     principal: str
     scope_key: str
-    def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., prefix: _Optional[str] = ..., document_date: _Optional[str] = ...) -> None: ...
+    def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., prefix: _Optional[str] = ..., document_date: _Optional[str] = ..., owner: _Optional[str] = ...) -> None: ...
 
 class UnfinishedImport(_message.Message):
     __slots__ = ["last_counter", "last_full_number", "message_id", "noted_at", "noted_by", "period", "prefix", "scope_key", "skipped"]
