@@ -12,6 +12,7 @@ import { outputOf, succeeds } from "./language.js";
 // Not part of `npm test`: installing the generators takes a minute. They need Node 22 or later.
 const TOOLS =
   "node@24.21.0 orval@8.48.0 @hey-api/openapi-ts@0.99.0 nswag@14.7.1 typescript@5.9.3 @types/node@20.19.43 tsx@4";
+const SHOP = { ORDERS_ENABLED: "true" };
 const KEY = "generated-client";
 /** Version 0.14.0, the last one whose schemas had no names. */
 const UNNAMED_RELEASE = "2bdd0ff4";
@@ -52,6 +53,10 @@ gap 5000000000: misprinted, on a page of 1
 gap 5000000001: abandoned, on a page of 1
 has a backup: False
 409 CONFLICT
+exported a record of NET
+backed up: True
+ordered INV000001 and INV000002: 23.8 EUR
+delivered, and credited by INV000003
 `;
 
 t.test("clients generated from a node without API keys work against a node that requires them", async (t) => {
@@ -66,8 +71,8 @@ t.test("clients generated from a node without API keys work against a node that 
   );
   // `npm run` passes on our own engine-strict, but the tools will run with the Node that is installed beside them.
   await shell(`npm install --prefer-offline --no-audit --no-engine-strict ${TOOLS}`);
-  const open = await inProcessCluster(t, { nodes: 1 });
-  const guarded = await inProcessCluster(t, { nodes: 1, env: { API_KEYS: KEY } });
+  const open = await inProcessCluster(t, { nodes: 1, env: SHOP });
+  const guarded = await inProcessCluster(t, { nodes: 1, env: { ...SHOP, API_KEYS: KEY } });
   await saveDocument(open.rest(1), folder);
 
   for (const [name, { generate, program, output }] of Object.entries(GENERATORS)) {
@@ -95,7 +100,7 @@ t.test("clients generated from a node without API keys work against a node that 
   const lacksDotnet = !mustHaveAll && !succeeds("command -v dotnet") && "needs .NET 10";
   await t.test("NSwag's C# client takes an invoice through its life", { skip: lacksDotnet }, async (t) => {
     const cwd = join(folder, "csharp");
-    await saveDocument(open.rest(1), cwd);
+    await saveDocument(open.rest(1), cwd, "?generator=nswag");
     const generate = commandBlocksOf("docs/any-language.md")
       .flat()
       .find(({ line }) => line.startsWith("npx nswag "));
@@ -108,9 +113,9 @@ t.test("clients generated from a node without API keys work against a node that 
   });
 });
 
-async function saveDocument(base: string, folder: string): Promise<void> {
+async function saveDocument(base: string, folder: string, query = ""): Promise<void> {
   await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, "openapi.json"), await (await fetch(`${base}/openapi.json`)).text());
+  await writeFile(join(folder, "openapi.json"), await (await fetch(`${base}/openapi.json${query}`)).text());
 }
 
 /** Whether a value of one type can be used as the other, and whether a type still passes as a plain record. */

@@ -10,7 +10,7 @@ import { invalidField, keyLimitProblem, noSequence, Problem, toProblem } from ".
 import { problemResponses } from "../schema/responses.js";
 import { withFieldPurposes } from "./describe.js";
 import { pageOptions, pathPrefix } from "./page.js";
-import { withNamedSchemas, withPlainType } from "./typed-clients.js";
+import { forNswag, withNamedSchemas, withPlainType } from "./typed-clients.js";
 
 const INTRODUCTION =
   "Sequential document numbers from a replicated log. Draw with POST; send a document_ref or an Idempotency-Key to make a draw " +
@@ -81,10 +81,13 @@ export const documentation: FastifyPluginAsyncTypebox<{ olderPaths?: RegExp }> =
   await app.register(helmet, { contentSecurityPolicy: false, strictTransportSecurity: false });
   // Relative, so that the redirect also works under a proxy's path prefix.
   app.get("/", { schema: { hide: true } }, (_request, reply) => reply.redirect("swagger/"));
-  app.get("/openapi.json", { schema: { hide: true } }, async (request) => ({
-    ...app.swagger(),
-    servers: serversOf(request),
-  }));
+  let nswagDocument: object | undefined;
+  app.get("/openapi.json", { schema: { hide: true } }, async (request) => {
+    const servers = serversOf(request);
+    if (Object(request.query).generator !== "nswag") return { ...app.swagger(), servers };
+    nswagDocument ??= forNswag(app.swagger());
+    return { ...nswagDocument, servers };
+  });
   await app.register(swaggerUi, pageOptions(olderPaths));
 };
 

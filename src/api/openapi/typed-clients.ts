@@ -34,13 +34,24 @@ const JSON_TYPE = "application/json";
 
 /**
  * Rewrites one schema, whose inner schemas are already rewritten. Without a format, generators choose 32-bit integers,
- * which counters outgrow. For `anyOf: [X, null]`, NSwag writes an empty class instead of a nullable X. It takes an
- * enum without a type for one of integers.
+ * which counters outgrow. For `anyOf: [X, null]`, NSwag writes an empty class instead of a nullable X.
  */
 export function withPlainType(schema: Schema): Schema {
   if (schema.type === "integer") return { format: "int64", ...schema };
-  if (schema.enum?.every((value) => typeof value === "string")) return { type: "string", ...schema };
   return withNullAsType(schema);
+}
+
+/**
+ * Adapts the document to NSwag, which parses a download as JSON unless it is binary, and takes an enum without a type
+ * for one of integers. This isn't the default, because other generators would change the types of their downloads.
+ */
+export function forNswag(document: object): object {
+  return JSON.parse(JSON.stringify(document), (name, value) => {
+    if (name.startsWith("application/") && name !== JSON_TYPE && value?.schema?.type === "string") {
+      return { ...value, schema: { ...value.schema, format: "binary" } };
+    }
+    return typeof value?.enum?.[0] === "string" ? { type: "string", ...value } : value;
+  });
 }
 
 /**

@@ -152,7 +152,9 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
   release: settle("release"),
   void: ({ reservation_id: _, ...request }, ask) => same("void")(request, ask),
   listGaps: page("listGaps"),
-  listUnconfirmed: page("listUnconfirmed"),
+  // Nodes before 0.16.0 reject `with_owned`, even if it is false.
+  listUnconfirmed: (request, ask) =>
+    page("listUnconfirmed")({ ...request, with_owned: request["with_owned"] || undefined }, ask),
   validate: same("validateNumbers"),
   deleteSequence: same("deleteSequence"),
   listTenants: same("listTenants"),

@@ -112,12 +112,7 @@ export interface OrderDocument {
   readonly totalPrice: number;
   /** Whether its order was cancelled, or its number voided or released. */
   readonly void?: boolean;
-  readonly creditNotes?: readonly {
-    readonly id: number;
-    readonly number: string;
-    readonly totalPrice: number;
-    readonly void?: boolean;
-  }[];
+  readonly creditNotes?: readonly { readonly id: number; readonly number: string; readonly totalPrice: number }[];
   /** The invoice that a credit note refers to. */
   readonly invoiceNumber?: string;
   readonly reason?: string;

@@ -59,3 +59,23 @@ catch (ApiException<Problem> e)
 {
     Console.WriteLine($"{e.StatusCode} {e.Result.Code}");
 }
+
+using FileResponse export = await folio.ExportRecordsAsync("NET");
+using var record = JsonDocument.Parse(new StreamReader(export.Stream).ReadLine()!);
+Console.WriteLine($"exported a record of {record.RootElement.GetProperty("prefix")}");
+using FileResponse backup = await folio.DownloadBackupAsync();
+Console.WriteLine($"backed up: {backup.Stream.ReadByte() >= 0}");
+
+// The shop's types are numbered, so let the compiler infer them where it can.
+var user = (await folio.CreateUserAsync(new() { Email = "ada@example.com", Name = "Ada", Age = 36 })).Data;
+var single = (await folio.PlaceOrderAsync(new() { User_id = user.Id, Product_id = "LAMP", Quantity = 1, Total_price = 10 })).Data;
+var cart = (await folio.PlaceOrderAsync(new()
+{
+    User_id = user.Id,
+    Currency = Body3Currency.EUR,
+    Lines = [new() { Product_id = "LAMP", Quantity = 2, Unit_price = 10, Tax_rate = 19 }],
+})).Data;
+Console.WriteLine($"ordered {single.Invoice_number} and {cart.Invoice_number}: {cart.Total_price} {cart.Currency}");
+var delivered = (await folio.ChangeOrderAsync(new() { Status = Body4Status.Delivered }, $"{cart.Id}")).Data;
+var note = (await folio.CreditOrderAsync(new() { Reason = "returned" }, $"{cart.Id}")).Data;
+Console.WriteLine($"{delivered.Status.ToString().ToLower()}, and credited by {note.Number}");
