@@ -23,9 +23,7 @@ import type { Lacking } from "./tally.js";
 type NamedColumns = { readonly [Role in Exclude<ColumnRole, "number" | "tenant"> as `${Role}Column`]?: string };
 
 /** How to read the files. The field names match the command-line options. */
-export interface ReadOptions extends NamedColumns, RowOptions, FileOptions, Answer {
-  readonly sheet?: readonly string[];
-}
+export interface ReadOptions extends NamedColumns, RowOptions, FileOptions, Answer {}
 
 export interface ListFile {
   readonly name: string;

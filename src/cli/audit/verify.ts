@@ -1,7 +1,5 @@
 import { createReadStream } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
-import { Readable } from "node:stream";
 import { Command } from "commander";
 import { expandZone } from "../../api/sequences/zone-transitions.js";
 import { CommandFailure } from "../../api-calls/errors.js";
@@ -22,6 +20,7 @@ import { shellPath } from "../base/program-name.js";
 import { counted, withActivity } from "../output/activity.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";
+import { type Listed, listSources, openSource, readStart, readZip, type Source, toSource } from "./verify-sources.js";
 
 interface VerifyOptions {
   readonly checkpoint: readonly string[];
@@ -30,19 +29,12 @@ interface VerifyOptions {
   readonly output: OutputFormat;
 }
 
-/** A file to check. */
-interface Source {
-  readonly path: string;
-  /** Set for a file from a ZIP file, whose path is only a name. */
-  readonly content?: Buffer;
-}
-
 export function verifyCommand(): Command {
   const command = new Command("verify")
     .description("check that an export or a closed period's audit file is unchanged and complete; works offline")
     .argument(
       "<file>",
-      "a file from `folio close`, an NDJSON export, a backup, or a ZIP file of these; - reads an export from standard input",
+      "a file from `folio close`, an NDJSON export, a backup, or a ZIP file of these; - reads standard input",
     )
     .argument("[files...]", "more files, each checked on its own")
     .option(
@@ -68,9 +60,11 @@ export function verifyCommand(): Command {
 async function verify(first: string, more: readonly string[], options: VerifyOptions): Promise<void> {
   const saved: SavedCheckpoints[] = [];
   for (const file of options.checkpoint) saved.push(await loadCheckpoints(file, options.key));
-  const packed = more.length > 0 ? undefined : await readZip(first);
-  if (more.length > 0 || packed) return verifyMany(packed ?? listSources([first, ...more]), saved, options);
-  const outcome = await verifyOne({ path: first }, saved, options);
+  if (more.length > 0) return verifyMany(listSources([first, ...more]), saved, options);
+  const source = await toSource(first);
+  const packed = await readZip(source);
+  if (packed !== undefined) return verifyMany(packed, saved, options);
+  const outcome = await verifyOne(source, saved, options);
   if (!outcome.valid) process.exitCode = exitCode.conflict;
   writeSummary(outcome, [outcome], saved, options);
 }
@@ -91,32 +85,6 @@ function writeSummary(
   const unused = [...prefixes];
   if (options.output === "json") writeJson({ ...result, unused_checkpoints: unused });
   else if (unused.length > 0) writeLine(`Unused checkpoints: no file was checked against those of ${abridge(unused)}.`);
-}
-
-/** The first bytes of a ZIP file, and of an empty one. */
-const ZIP_STARTS = ["PK\x03\x04", "PK\x05\x06"];
-
-/** The files in a ZIP file; undefined for any other file. */
-async function readZip(path: string): Promise<readonly Source[] | undefined> {
-  if (!ZIP_STARTS.includes((await readStart({ path })).slice(0, 4))) return undefined;
-  const zip = await readFile(path).catch((error: unknown) => {
-    throw asCommandFailure(explainFileError(path, error));
-  });
-  const { unpack } = await import("./zip.js");
-  return (await unpack(path, zip))?.map(([name, bytes]) => ({ path: `${path}/${name}`, content: Buffer.from(bytes) }));
-}
-
-/** `failure` says why a file can't be read. */
-type Listed = Source & { readonly failure?: unknown };
-
-/** Unpacks one ZIP file at a time. */
-async function* listSources(paths: readonly string[]): AsyncGenerator<Listed> {
-  for (const path of new Set(paths)) yield* (await readZip(path).catch((failure) => [{ path, failure }])) ?? [{ path }];
-}
-
-function openSource({ path, content }: Source): Readable {
-  if (content !== undefined) return Readable.from(content);
-  return path === "-" ? process.stdin : createReadStream(path);
 }
 
 /** Like `verifyOne`, but a file that can't be checked doesn't stop the others. */
@@ -350,27 +318,15 @@ function writeVerdict(found: {
   else writeLine(`The checkpoint covers everything up to ${provenTo}. A rewrite of anything later can't be detected.`);
 }
 
-/** The first bytes of a file, which show its kind. */
-async function readStart({ path, content }: Source): Promise<string> {
-  if (content !== undefined) return content.toString("latin1", 0, 200);
-  if (path === "-") return "";
-  try {
-    let text = "";
-    for await (const piece of createReadStream(path, { end: 200, encoding: "latin1" })) text += piece;
-    return text;
-  } catch (error) {
-    throw asCommandFailure(explainFileError(path, error));
-  }
-}
-
 function collect(file: string, before: readonly string[]): readonly string[] {
   return [...before, file];
 }
 
 async function loadCheckpoints(path: string, keys: TrustedKeys): Promise<SavedCheckpoints> {
   try {
-    const { body } = (await parseReportFile(createReadStream(path))) ?? {};
+    const { body, hasRepeatedField } = (await parseReportFile(createReadStream(path))) ?? {};
     if (body === undefined) throw new CheckpointFault("invalid JSON: expected a response from GET /checkpoints");
+    if (hasRepeatedField) throw new CheckpointFault("a field appears twice, so the file was edited");
     const checkpoints = parseCheckpoints(body, keys);
     return { checkpoints, report: isReport(body) ? body : undefined };
   } catch (error) {

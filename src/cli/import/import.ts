@@ -103,7 +103,7 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     const remarks = [...dateLines(plan, target.today), ...documentLines(plan, list)];
     const notes = [...creation, ...list.notes, ...remarks, ...outcomeLines(target, plan, outcome)];
     writeListing(output, { prefix, ...toJson(plan, outcome), ...sourceJson(list), notes }, SERIES);
-    const leftOut = output === "csv" ? leftOutLines(plan.tally) : [];
+    const leftOut = output === "csv" ? [...list.notes, ...leftOutLines(plan.tally)] : [];
     warn([...idWarnings(plan.runs), ...outcomeWarnings(target, outcome), ...leftOut]);
   };
   show(planLines(plan, list, target.today, true));

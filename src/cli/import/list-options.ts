@@ -64,7 +64,11 @@ export function addListOptions(command: Command): Command {
     )
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; pass `tab` for tab-separated files")
-    .option("--sheet <name>", "the sheet to read; repeatable; default: all sheets that contain the list", collect);
+    .option(
+      "--sheet <name>",
+      "the sheet, or the array of a JSON object, to read; repeatable; default: all sheets that contain the list",
+      collect,
+    );
 }
 
 /**

@@ -25,5 +25,5 @@ export function numberTest(formats: readonly Definition[] = []): NumberTest {
 
 /** A cell's text, or "" if it is a database's way of writing "no value". */
 export function withoutNull(text = ""): string {
-  return text === "NULL" || text === "\\N" ? "" : text;
+  return /^null$/i.test(text) || text === "\\N" ? "" : text;
 }

@@ -1,3 +1,4 @@
+import { lettersOf } from "../../sequence/definition/definition-template.js";
 import { type NumberTest, numberTest, withoutNull } from "./cell-text.js";
 import {
   findRange,
@@ -10,6 +11,7 @@ import {
   roleOfName,
 } from "./column-names.js";
 import { mayLookScientific, numberJoiner, numberRepairer } from "./number-text.js";
+import { readWrittenDate } from "./parse-date.js";
 import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
 import { type ColumnCriteria, describeColumns, findColumn, NoNumbers, type Table } from "./table.js";
 
@@ -35,6 +37,8 @@ interface Column extends Candidate {
   readonly kind: NumberName | undefined;
   /** Whether any cell is a number of the sequence. */
   hasNumbers: boolean;
+  /** Whether any of those numbers has a letter. Only set if the sequence's counter has letters. */
+  hasLetters: boolean;
   /** Whether any cell is an amount such as 12.50. */
   hasFractions: boolean;
 }
@@ -98,6 +102,7 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   // because it is better to keep a column as a candidate than to overlook it.
   const repair = numberRepairer(fits, ["1"]);
   const mayBeFigure = isDigitsOnly(criteria);
+  const mayHaveLetters = criteria.formats?.some(lettersOf);
   // Tenants and dates repeat in many rows, and rejecting a text is slow.
   const others = new Set<string>();
   const isNumber = (text: string) => {
@@ -108,7 +113,7 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   };
   const columns = table.names.map((name, index): Column => {
     const kind = numberName(name) ?? (index === rangeStart ? "document" : undefined);
-    return { index, name, kind, sample: [], hasNumbers: false, hasFractions: false };
+    return { index, name, kind, sample: [], hasNumbers: false, hasLetters: false, hasFractions: false };
   });
   const add = (column: Column, text: string): void => {
     if (text === "") return;
@@ -118,6 +123,7 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
       // Examples should show the sequence's numbers, even if they start far down.
       if (column.sample.length === SAMPLE_CELLS) column.sample.length = 0;
     }
+    if (mayHaveLetters && column.hasNumbers) column.hasLetters ||= /\p{L}/u.test(text) && isNumber(text);
     if (column.sample.length < SAMPLE_CELLS) column.sample.push(text);
   };
   table.each((cells) => {
@@ -126,7 +132,24 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   return columns;
 }
 
+/** A hexadecimal counter fits the row id 1001 too. So a column of mere digits needs a specific name to beat one with 100A. */
 function chooseNumbers(table: Table, columns: readonly Column[], criteria: ColumnCriteria): ColumnChoice {
+  const choice = chooseCandidate(table, columns, criteria);
+  const chosen = columns.find((column) => column === choice.chosen);
+  if (chosen === undefined || chosen.hasLetters || namesOwnNumber(chosen)) return choice;
+  const possible = columns.filter((column) => column === chosen || holdsCounterTexts(column, criteria));
+  if (possible.length > 1) throw askForColumn("number", table, possible);
+  return choice;
+}
+
+/** Whether most cells fit a counter with letters, and can't be the figures or dates that the column's name may suggest. */
+function holdsCounterTexts({ name, sample, hasLetters }: Column, { fits, formats }: ColumnCriteria): boolean {
+  if (!formats?.some(lettersOf) || sample.filter(fits).length * 2 <= sample.length) return false;
+  const isDate = (text: string) => Object.keys(readWrittenDate(text)).length > 0;
+  return hasLetters || (roleOfName(name) === "date" && !sample.some(isDate));
+}
+
+function chooseCandidate(table: Table, columns: readonly Column[], criteria: ColumnCriteria): ColumnChoice {
   const isAllDigits = isDigitsOnly(criteria);
   const candidates = columns.filter(({ hasNumbers, name }) => hasNumbers && !(isAllDigits && namesOtherFigure(name)));
   const [first] = candidates;
@@ -140,7 +163,9 @@ function chooseNumbers(table: Table, columns: readonly Column[], criteria: Colum
   throw askForColumn(
     "number",
     table,
-    columns.filter((column) => candidates.includes(column) || rivals.includes(column)),
+    columns.filter(
+      (column) => candidates.includes(column) || rivals.includes(column) || holdsCounterTexts(column, criteria),
+    ),
   );
 }
 

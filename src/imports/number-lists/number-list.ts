@@ -24,7 +24,7 @@ import { checkWords } from "./stray-words.js";
 import { columnName } from "./table.js";
 import type { TenantCriteria } from "./tenant-column.js";
 import { checkCells } from "./used-cells.js";
-import { unwrapList } from "./wrapped-list.js";
+import { WrappedList } from "./wrapped-list.js";
 
 export interface ListOptions
   extends FileOptions,
@@ -131,11 +131,15 @@ interface MappedTable extends NumberTable, RowFilter, Details {
  * @throws ListError for the first problem, with its line and what to do; ListQuestion for the first ambiguity
  */
 export async function readNumberList(file: Buffer, options: ListOptions): Promise<NumberList> {
-  const { sheets, assumedEncoding } = await openSheets(file, options);
-  const tables = mapTables(sheets, options, assumedEncoding).map((table) => ({
+  const { sheets: opened, assumedEncoding } = await openSheets(file, options);
+  const wrapped = opened[0]?.jsonObject && new WrappedList(opened[0], options);
+  const sheets = wrapped?.sheets ?? opened;
+  const chosen = wrapped?.sheets.map(({ name }) => name) ?? options.sheets;
+  const tables = mapTables(sheets, { ...options, sheets: chosen }, assumedEncoding).map((table) => ({
     ...table,
     source: describeTable(table, options),
   }));
+  const wrapperNotes = wrapped?.accountForRest(tables) ?? [];
   const sources = tables.map(({ source }) => source);
   const dates = readDays(tables, options);
   const zones = [...new Set(options.tenantZones?.values())];
@@ -163,14 +167,13 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
     tables: sources,
     sheets: sheets.length === 1 ? [] : sheets.map(({ name, isHidden }) => ({ name, isHidden, isRead: isRead(name) })),
     assumedEncoding,
-    notes: [...tableNotes, ...dates.notes],
+    notes: [...wrapperNotes, ...tableNotes, ...dates.notes],
   };
 }
 
 function mapTables(sheets: readonly Sheet[], options: ListOptions, assumedEncoding?: string): readonly MappedTable[] {
   try {
-    const lists = sheets.map((sheet) => withoutDatevHeader(unwrapList(sheet, options)));
-    return selectTables(lists, options).map((table) => {
+    return selectTables(sheets.map(withoutDatevHeader), options).map((table) => {
       try {
         const scope = findScopeColumns(table, options);
         const { site, partition, type, tenant } = scope;

@@ -18,6 +18,7 @@ export interface Answer {
   readonly documents?: boolean;
   /** false for --no-word-check. */
   readonly wordCheck?: boolean;
+  readonly sheet?: readonly string[];
   readonly only?: readonly string[] | undefined;
   readonly skip?: readonly string[] | undefined;
   readonly void?: readonly string[] | undefined;

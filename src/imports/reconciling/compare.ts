@@ -7,11 +7,13 @@ import { findLostRange } from "../after-restore.js";
 import type { Respelling } from "../id-spellings.js";
 import { documentNotes, secondNumberAdvice } from "../importing/preview.js";
 import {
+  documentColumns,
   hasDocumentIds,
   type JoinedList,
   type ListedSequence,
   lackingReasons,
   type ReadOptions,
+  withDocumentColumns,
 } from "../read-files.js";
 import { withLeftOut } from "../tally.js";
 import { readUnfinished, unfinishedLines } from "../unfinished.js";
@@ -44,7 +46,12 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
   const lostRange = await findLostRange(client, formats[0].prefix, reconciliation.tally);
   if (lostRange !== undefined) reconciliation = new Reconciliation(formats, list, { ...settings, mayLackRange: true });
   await addIssuedNumbers(client, sequence, reconciliation, asOf);
-  const findings = reconciliation.findings();
+  let findings = reconciliation.findings();
+  if (asOf !== undefined && findings.some(({ kind }) => kind === "unknown")) {
+    const current = new Reconciliation(formats, list, { ...settings, mayLackRange: lostRange !== undefined });
+    await addIssuedNumbers(client, sequence, current);
+    findings = markIssuedLater(findings, current.findings());
+  }
   reconciliation.countRows(findings);
   const { numbersListed, numbersIssued, omissions, tally } = reconciliation;
   const leftOut = [describeOmissions(omissions), ...tally.describe()].filter((phrase) => phrase !== "");
@@ -62,10 +69,30 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
     warnings: [
       ...(lostRange === undefined ? [] : [`Warning: ${lostRange}.`]),
       ...respellingLines(reconciliation),
+      ...guessedColumnLines(reconciliation, list),
       ...secondNumberAdvice(findings, reconciliation),
       ...unfinishedLines(ends.filter(({ skipped }) => !skipped)),
     ],
   };
+}
+
+/** Marks the numbers that were unknown at the time of --as-of, but aren't now. */
+function markIssuedLater(findings: readonly Finding[], current: readonly Finding[]): readonly Finding[] {
+  const neverIssued = new Set(current.filter(({ kind }) => kind === "unknown").map((one) => one.firstFullNumber));
+  return findings.map((finding) =>
+    finding.kind === "unknown" && !neverIssued.has(finding.firstFullNumber)
+      ? { ...finding, isIssuedLater: true, reason: "issued later than --as-of" }
+      : finding,
+  );
+}
+
+/** A column with the id of each row's predecessor looks exactly like one whose ids were shifted by a row. */
+function guessedColumnLines({ hasOnlyMisplacedIds, recognised }: Reconciliation, list: JoinedList): readonly string[] {
+  if (!hasOnlyMisplacedIds) return [];
+  const names = documentColumns(withDocumentColumns(list, recognised)).join(", ");
+  return [
+    `Column ${names} has Folio's document ids, but all in other numbers' rows. If it refers to other documents, such as the previous invoice, pass --no-documents, or choose another with --document-column.`,
+  ];
 }
 
 /**
@@ -81,7 +108,8 @@ const RESPELLINGS: Readonly<Record<Respelling, string>> = {
   rounded: "with a rounded id",
 };
 
-export function describeFinding({ kind, respelling }: Finding): string {
+export function describeFinding({ kind, respelling, isIssuedLater }: Finding): string {
+  if (isIssuedLater) return "issued later";
   return respelling === undefined ? FINDING_TEXTS[kind] : RESPELLINGS[respelling];
 }
 

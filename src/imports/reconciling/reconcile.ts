@@ -114,6 +114,12 @@ export class Reconciliation {
     return this.#list.numbers.some(({ isDoubted }) => isDoubted);
   }
 
+  /** Whether a column was only compared because it has Folio's ids, although none is in its own number's row. */
+  get hasOnlyMisplacedIds(): boolean {
+    const { same, uuid, rounded, different } = this.#documents;
+    return this.#options.hasDocumentIds !== true && different > 0 && same + uuid + rounded === 0;
+  }
+
   /**
    * Whether the number's document is a finding. An id that is only spelt differently isn't one if most ids are, because
    * then the export probably reformatted them. With `hasDocumentIds`, it always is.

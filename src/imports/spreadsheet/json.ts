@@ -1,7 +1,8 @@
 import { ListError } from "./errors.js";
+import { isObject, rejectReplacedFields } from "./json-fields.js";
 import { numberText, parseJsonExactly } from "./long-digits.js";
 import { toRows } from "./row-limits.js";
-import { COLUMNS_MAX, type Row, type Rows, type Sheet } from "./rows.js";
+import { COLUMNS_MAX, type Row, type Rows } from "./rows.js";
 import { textLines } from "./text-lines.js";
 
 interface Item {
@@ -14,19 +15,15 @@ export function jsonRows(bytes: Buffer): Rows {
   const [first, second] = textLines(bytes);
   const isNdjson = first !== undefined && second !== undefined && /^\s*\{.*\}$/s.test(first.text);
   if (isNdjson) return objectRows(() => lineItems(bytes));
-  const value = parseJson(bytes.toString("utf8"), undefined);
+  const json = bytes.toString("utf8");
+  const value = parseJson(json, undefined);
   if (Array.isArray(value)) return arrayRows(value);
+  rejectReplacedFields(json);
   const item = { value, line: first?.line ?? 1 };
-  return { ...objectRows(() => [item]), openArrays: () => arraysIn(item) };
+  return { ...objectRows(() => [item]), jsonObject: fieldsOf(item) };
 }
 
-function arraysIn(item: Item): readonly Sheet[] {
-  return Object.entries(fieldsOf(item)).flatMap(([name, value]) =>
-    Array.isArray(value) && value.every(isObject) ? { ...arrayRows(value), name, isHidden: false } : [],
-  );
-}
-
-function arrayRows(values: readonly unknown[]): Rows {
+export function arrayRows(values: readonly unknown[]): Rows {
   // Line numbers mean little in an array, so count the objects instead.
   return objectRows(() => values.map((value, index) => ({ value, line: index + 1 })));
 }
@@ -47,10 +44,6 @@ function objectRows(items: () => Iterable<Item>): Rows {
     }
   }
   return { ...toRows(read), columnNames };
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function namesIn(items: Iterable<Item>): readonly string[] {

@@ -14,6 +14,8 @@ const BAR_RULER = /^(?=.*\+)\+?--[-+]*$/;
 const SPACE_RULER = /^(?=.*--)-[- ]*$/;
 /** The start of psql's \x and mysql's \G. */
 const FIRST_RECORD = /^(?:-\[ RECORD 1 \]|\*+ 1\. row \*+$)/;
+/** A quoted cell of a CSV file, which may contain any lines. */
+const QUOTED_CELL = /(?<=^|[,;\t|])"[^"]*(?:""[^"]*)*"(?=[,;\t|]|$)/gm;
 const SQLPLUS_PROMPT = "SQL>";
 const SQLPLUS_LINE_SIZE = 80;
 const TAB_WIDTH = 8;
@@ -22,7 +24,8 @@ const EXPORT_CSV =
 
 /** @returns undefined for any other text @throws ListError for a layout that can't be read */
 export function printedRows(bytes: Buffer): Rows | undefined {
-  const top = [...textLines(bytes.subarray(0, SAMPLE_BYTES))].slice(0, SAMPLE_LINES).map(({ text }) => text);
+  const sample = [...textLines(bytes.subarray(0, SAMPLE_BYTES))].map(({ text }) => text).join("\n");
+  const top = sample.replace(QUOTED_CELL, (cell) => cell.replaceAll("\n", " ")).split("\n", SAMPLE_LINES);
   if (top.some((text) => FIRST_RECORD.test(text))) {
     throw new ListError(`the file has a line for each field instead of each row: ${EXPORT_CSV}`);
   }
@@ -30,11 +33,37 @@ export function printedRows(bytes: Buffer): Rows | undefined {
   if (at === -1) return undefined;
   const [ruler = "", next = "", afterNext = ""] = top.slice(at);
   if (BAR_RULER.test(ruler)) return toRows(() => barRows(textLines(bytes)));
+  // The dashes may underline a CSV file's title, or its footer. The lines of a query have commas too.
+  const hasQuery = top.some((text) => text.startsWith(SQLPLUS_PROMPT));
+  const below = top.slice(at + 1);
+  const isFooter =
+    !hasQuery &&
+    below.length < at - 1 &&
+    areMostlyCsv(top.slice(0, at - 1), ruler) &&
+    !below.some((text) => isPaddedRow(text, ruler));
+  if (isFooter || areMostlyCsv(below, ruler)) return undefined;
   if (isRulerUnder(next, afterNext) && ruler.length + afterNext.length >= SQLPLUS_LINE_SIZE) {
     throw new ListError("each row is wrapped over several lines: in sqlplus, SET MARKUP CSV ON and export it again");
   }
   // A single column needs no cutting, and a single run of dashes may just underline the title of a CSV file.
   return ruler.includes(" ") ? toRows(() => paddedRows(textLines(bytes))) : undefined;
+}
+
+/** Whether at least half of the lines have separators instead of padding, or are one word that crosses the ruler's columns. */
+function areMostlyCsv(lines: readonly string[], ruler: string): boolean {
+  const rows = lines.filter((text) => !SPACE_RULER.test(text) && !text.startsWith(SQLPLUS_PROMPT));
+  const isCsv = (text: string) =>
+    /[,;|\t]/.test(text)
+      ? !text.includes("  ") && !isPaddedRow(text, ruler)
+      : !text.includes(" ") && cutAtSpaces(text, ruler) === undefined;
+  return rows.length > 0 && rows.filter(isCsv).length * 2 >= rows.length;
+}
+
+function isPaddedRow(text: string, ruler: string): boolean {
+  // Tabs, or a blank after a separator, can line up with the ruler by chance.
+  if (text.includes("\t") && text.length > ruler.length) return false;
+  const [first = "", ...others] = cutAtSpaces(text, ruler) ?? [];
+  return !/[,;|]$/.test(first) && others.some((cell) => cell !== "");
 }
 
 function isRulerUnder(header: string, text: string): boolean {
@@ -130,5 +159,8 @@ function cutAt(text: string, positions: readonly number[], separator: string): r
 }
 
 function misaligned(line: number): ListError {
-  return new ListError(`the table's cells don't line up with the dashes under its header: ${EXPORT_CSV}`, line);
+  return new ListError(
+    `the table's cells don't line up with the dashes under its header: ${EXPORT_CSV}. If the file is CSV, remove the dashes`,
+    line,
+  );
 }

@@ -19,8 +19,8 @@ export interface Rows {
   each(visit: VisitRow, limit?: number): void;
   /** The column names of a format that has no header row, such as JSON. */
   readonly columnNames?: readonly string[];
-  /** If the file is a single JSON object: opens its arrays of objects, by field name. One of them may be the list. */
-  readonly openArrays?: () => readonly Sheet[];
+  /** Set if the file is a single JSON object. One of its arrays may be the list. */
+  readonly jsonObject?: object;
 }
 
 /** A part of a file with its own columns. */

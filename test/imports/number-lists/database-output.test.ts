@@ -42,7 +42,7 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
 const tables = fc.record({
   rows: fc.array(
     fc.record({
-      missing: fc.constantFrom(undefined, undefined, "", "NULL", "\\N"),
+      missing: fc.constantFrom(undefined, undefined, "", "NULL", "null", "\\N"),
       customer: fc.constantFrom(
         "Acme Ltd.",
         "Müller, Meier, Schulz",
@@ -132,8 +132,20 @@ t.test("a JSON object's array is read, unless the object is itself a numbered do
     const read = async (value: object) => summary(await placed(INV, JSON.stringify(value, null, indent)));
     t.same(await read({ resolutions: rows }), ["INV2025-0001 a-1"]);
     t.same(await read({ id: 7, next: "INV2025-0002", links: [{ rel: "self" }], data: rows }), ["INV2025-0001 a-1"]);
-    t.same(await read({ no: "INV2025-0002", corrects: rows }), ["INV2025-0002"]);
+    t.same(await read({ no: "INV2025-0001", items: rows }), ["INV2025-0001"]);
+    await t.rejects(read({ no: "INV2025-0002", corrects: rows }), /corrects \(INV2025-0001\).* --sheet . --sheet/);
     t.same(await read({ label: "INV2025-0002", items: [{ id: 1 }] }), ["INV2025-0002"]);
     await t.rejects(read({ paid: rows, open: rows }), /several arrays \(paid, open\)/);
   }
+});
+
+t.test("dashes in a CSV file's title, footer or quoted cell don't make it a printed table", async (t) => {
+  const title = "Invoice list\n------- ----";
+  for (const separator of [",", ", ", ";", "\t", "|"]) {
+    const csv = (note = "") => joined(separator, ["Note", "Number", "Order"], [note, "INV2025-0001", "a-1"]).join("\n");
+    const quoted = [`"see\n${title}\nbelow"`, '"see\na | b\n--+--\n"', '"see\n-[ RECORD 1 ]\n"'].map(csv);
+    for (const file of [`${title}\n${csv()}`, `${title}\n${title}\n${csv()}`, `${csv()}\n${title}`, ...quoted])
+      t.same(summary(await placed(INV, file)), ["INV2025-0001 a-1"], JSON.stringify(file));
+  }
+  t.same(summary(await placed(INV, `${title}\nNumber\nINV2025-0001`)), ["INV2025-0001"]);
 });

@@ -53,3 +53,22 @@ t.test("a token of a later version asks for an upgrade", async (t) => {
   const config = { version: 1, format_template: "{SEQ:roman}" } as Body<"getDefinition">;
   t.throws(() => parseDefinition("X", config), /upgrade the CLI/);
 });
+
+t.test("row ids that fit a hexadecimal counter don't win over a column with its texts", async (t) => {
+  const hex = format("{SEQ:0000..FFFF}");
+  for (const file of ["ID,Item\n1001,100A", "ID,Tag\n1001,100A", "ID,Tag\n1001,0012", "Row,Key,Item\n1001,2001,100A"]) {
+    for (const example of ["0001", "A000"])
+      t.match(await errorMessage(hex, file, { example }), /could contain the numbers: .* and (Item|Tag) \(/, file);
+  }
+  t.match(await errorMessage(hex, "ID,Tag\n1,100A"), /could contain the numbers/);
+  t.same(summary(await placed(hex, "ID,Tag\n1001,100A", { named: { number: "Tag" } })), ["100A"]);
+  t.same(summary(await placed(hex, "Number,Item\n100A,BEEF")), ["100A"]);
+  t.same(summary(await placed(hex, "Invoice no,Item\n1001,100A")), ["1001"]);
+});
+
+t.test("a counter that is a word needs an answer only if it is far above those with digits", async (t) => {
+  const error = (counters: string) =>
+    errorMessage(format("AST-{SEQ:0000..ZZZZ}"), `Number${counters.replace(/ ?(\w+)/g, "\nAST-$1")}`);
+  for (const stray of ["0001 0014 TEST", "0001 TEST TESU"]) t.match(await error(stray), /--skip '?Number=AST-TEST/);
+  for (const sound of ["0001 TES9 TEST", "0001 TEST Z001", "ABCD TEST", "0001 T3ST"]) t.equal(await error(sound), "");
+});

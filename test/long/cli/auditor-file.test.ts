@@ -4,6 +4,7 @@ import t from "tap";
 import { verifyAuditorFile } from "../../../src/verify/auditor-file.js";
 import { parseCheckpoints } from "../../../src/verify/checkpoint.js";
 import { ReportCheck } from "../../../src/verify/report.js";
+import { folioProcess } from "../../cli/harness/subprocess.js";
 import { person } from "../../cli/harness/terminal-user.js";
 import { batch, DAY_MS, draw, NOBODY, release, reserve, voided } from "../../sequence/world.js";
 
@@ -121,6 +122,19 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
       code: 4,
       stdout: /void is 0/,
     });
+    const repeated = text.replace('"total"', '"total": 2, "total"');
+    t.match(await verifyEdited(repeated, path("INV.ndjson"), "--checkpoint"), { code: 2, stderr: /appears twice/ });
+  });
+
+  await t.test("an auditor's file and a long export give the same result through a pipe", async (t) => {
+    const padding = `${" ".repeat(2 ** 21)}\n`;
+    for (const input of [text, text + padding])
+      t.match(await folioProcess("verify -", {}, { input }), { code: 0 });
+    const long = readFileSync(path("INV.ndjson"), "utf8").replace(/.*\n$/, `${padding}$&`);
+    writeFileSync(path("long.ndjson"), long);
+    const piped = await folioProcess("verify -", {}, { input: long });
+    t.equal(piped.stdout, (await script(["verify", path("long.ndjson")])).stdout);
+    t.match(await folioProcess("verify -", {}, { input: JSON.stringify({ ...file, total: 2 }) }), { code: 4 });
   });
 
   await t.test("the auditor's file starts with the first record that affects its period", async (t) => {

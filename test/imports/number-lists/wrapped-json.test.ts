@@ -1,0 +1,71 @@
+import { deepStrictEqual as deepEqual, ok } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { ListQuestion } from "../../../src/imports/number-lists/question.js";
+import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { errorMessage, placed, summary } from "./placed.js";
+
+const N = { ...defaultDefinition("N", 0), template: "N-{SEQ:4}" };
+const DIGITS = { ...N, template: "{SEQ}" };
+const invoices = [{ number: "N-0001" }, { number: "N-0002" }];
+const BOTH = ["N-0001", "N-0002"];
+const read = async (value: object, definition = N, sheets?: readonly string[]) =>
+  summary(await placed(definition, JSON.stringify(value), { sheets }));
+
+t.test("another array stops the reading only if it has numbers that the list lacks", async (t) => {
+  const file = { invoices, more: { cancelled: ["N-0003"] }, drafts: [] };
+  await t.rejects(read(file), /more.cancelled \(N-0003\).* --sheet invoices --sheet more.cancelled/);
+  t.same(await read(file, N, ["invoices", "more.cancelled", "drafts"]), [...BOTH, "N-0003"]);
+  t.same(await read(file, N, ["invoices"]), BOTH);
+  await t.rejects(read(file, N, ["typo"]), /array typo not found; .* invoices, more.cancelled/);
+  t.same(await read({ invoices, paid: ["N-0002"] }, N, ["1"]), BOTH);
+  t.match(await errorMessage(N, '{"a":["N-0001"],"b":{"a":1},"a":["N-0002"]}'), /"a" appears twice/);
+});
+
+t.test("a single value neither stops the reading nor hides an array", async (t) => {
+  for (const value of [{ counter: 2 }, { number: "N-0002" }, { next: "N-0003" }]) {
+    for (const list of [{ invoices }, { data: { invoices } }, { numbers: BOTH }])
+      t.same(await read({ ...value, ...list }), BOTH);
+  }
+  const page = await placed(N, JSON.stringify({ has_more: true, total_count: 250, data: invoices }));
+  t.same(page.notes, ["ignored fields: has_more = true, total_count = 250"]);
+});
+
+t.test("with plain digits, an invoice with line items stays one row", async (t) => {
+  const rows = [{ number: 1 }, { number: 2 }];
+  t.same(await read({ number: 17, lines: rows, items: [{ id: 3, qty: 4 }], tags: [5] }, DIGITS), ["17"]);
+  t.same(await read({ counter: 2, invoices: rows }, DIGITS), ["1", "2"]);
+  await t.rejects(read({ id: 7, invoices: rows }, DIGITS), /more numbers in invoices/);
+  await t.rejects(read({ invoices: rows, cancelled: [3] }, DIGITS), /more numbers in cancelled/);
+  await t.rejects(read({ invoices: [], page_sizes: [10, 20] }, DIGITS), /cannot tell whether/);
+});
+
+// A note names at most ten numbers and ten fields, so the wrappers stay below that.
+const number = fc.integer({ min: 1, max: 9 }).map((counter) => `N-000${counter}`);
+const scalar = fc.oneof(number, fc.constantFrom(2, true, null, "text", '"}{": ['));
+const few = <Item>(item: fc.Arbitrary<Item>) => fc.array(item, { maxLength: 3 });
+const row = fc.record({ number, lines: few(fc.record({ of: scalar })) }, { requiredKeys: ["number"] });
+const part = fc.oneof(scalar, few(row), few(number), few(fc.oneof(row, scalar, few(number))));
+const name = fc.constantFrom("invoices", "cancelled", "data", "counter", "number", "next");
+const nested = fc.dictionary(fc.oneof(name, number), part, { maxKeys: 2 });
+const wrappers = fc.dictionary(name, fc.oneof(part, part, nested), { minKeys: 1, maxKeys: 4 });
+
+t.test("every fitting number of a random wrapper is imported or reported, whatever the user answers", async (t) => {
+  const counts = { direct: 0, answered: 0 };
+  const check = async (file: string, sheets?: readonly string[]): Promise<void> => {
+    const list = await placed(N, file, { sheets }).catch((error: Error) => error);
+    if (list instanceof ListQuestion && sheets === undefined) {
+      for (const { answer } of list.question.choices) if (answer.sheet) await check(file, answer.sheet);
+    }
+    if (list instanceof Error) return ok(list.name === "ListError", list);
+    counts[sheets ? "answered" : "direct"]++;
+    const shown = [...summary(list), ...list.notes.filter((note) => note.startsWith("ignored numbers"))].join();
+    deepEqual(
+      (file.match(/N-\d{4}/g) ?? []).filter((text) => !shown.includes(text)),
+      [],
+    );
+  };
+  const property = fc.asyncProperty(wrappers, fc.nat(2), (value, indent) => check(JSON.stringify(value, null, indent)));
+  await t.resolves(fc.assert(property, { numRuns: 400, seed: 1 }));
+  t.ok(counts.direct > 50 && counts.answered > 50, "many wrappers are read, with and without a question");
+});
