@@ -1,6 +1,7 @@
 import type { Repeatability } from "../client/failover.js";
 import { type RestAnswer, withReplayed } from "../client/rest/core.js";
 import { toHttp } from "../client/rest/routes.js";
+import { propertiesOf } from "../lib/properties.js";
 import { errorCause } from "./errors.js";
 import type { Body, EndpointName, Exact, Field, FileName, Request, RouteName } from "./responses.js";
 
@@ -50,7 +51,7 @@ export function callWith<Options>(send: (call: HttpCall, options?: Options) => P
 
 /** A response's body. Before 0.14.0, `getCluster` had no `time`, so the node's Date header stands in for it. */
 export function bodyOf({ path }: Pick<HttpCall, "path">, answer: RestAnswer): unknown {
-  const body = Object(answer.body);
+  const body = propertiesOf(answer.body);
   const date = Date.parse(answer.headers.get("date") ?? "");
   if (path !== "/cluster" || "time" in body || Number.isNaN(date)) return withReplayed(answer);
   return { ...body, time: new Date(date).toISOString() };
@@ -68,5 +69,5 @@ export function downloadWith<File>(send: (call: HttpCall) => Promise<File>) {
  */
 export function isUnsupported(error: unknown, field?: Field<RouteName>): boolean {
   const causes: readonly unknown[] = ["noRoute", "unknownField", "invalidWord"];
-  return causes.includes(errorCause(error)) && (!field || field === Object(error).field);
+  return causes.includes(errorCause(error)) && (!field || field === propertiesOf(error)["field"]);
 }

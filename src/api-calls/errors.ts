@@ -1,4 +1,5 @@
 import { causeInError } from "../lib/older-phrases.js";
+import { propertiesOf } from "../lib/properties.js";
 import type { ExitCode } from "./exit-code.js";
 
 /** An expected failure of a command. The message is shown to the user, without a stack trace. */
@@ -20,8 +21,9 @@ export function errorCode(error: unknown): string {
 /** The `cause` of a node's error response, which tells errors with the same code apart; undefined if it has none. */
 export function errorCause(error: unknown): string | undefined {
   // The console wraps the client's error, which has the response's body.
-  const { body, cause: wrapped, message = "" } = Object(error);
-  return (body ?? wrapped?.body)?.cause ?? causeInError(message);
+  const { body, cause: wrapped, message = "" } = propertiesOf(error);
+  const { cause } = propertiesOf(body ?? propertiesOf(wrapped)["body"]);
+  return typeof cause === "string" ? cause : causeInError(String(message));
 }
 
 /**
@@ -29,7 +31,10 @@ export function errorCause(error: unknown): string | undefined {
  * remembers too many. If this was the key's first use, the call can be sent again without it.
  */
 export function rejectsKey(error: unknown): boolean {
-  return Object(error).field === "idempotency-key" && ["VALIDATION_ERROR", "NOT_EXECUTED"].includes(errorCode(error));
+  return (
+    propertiesOf(error)["field"] === "idempotency-key" &&
+    ["VALIDATION_ERROR", "NOT_EXECUTED"].includes(errorCode(error))
+  );
 }
 
 /** The call's result, or undefined if it fails with one of these error codes. */

@@ -1,4 +1,5 @@
 import { toSettingChange } from "../api/schema/setting-names.js";
+import { propertiesOf } from "../lib/properties.js";
 import {
   type Definition,
   type DefinitionChange,
@@ -105,6 +106,6 @@ async function earlierDefinitions(client: Api, prefix: string): Promise<Definiti
 }
 
 function settingsOf(body: unknown): DefinitionChange {
-  const { timeZone: _, ...settings } = toSettingChange(Object(body));
+  const { timeZone: _, ...settings } = toSettingChange(propertiesOf(body));
   return settings;
 }

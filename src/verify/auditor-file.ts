@@ -1,3 +1,4 @@
+import { propertiesOf } from "../lib/properties.js";
 import { CheckpointFault, parseCheckpoints, type SignedCheckpoint, type TrustedKeys } from "./checkpoint.js";
 import { ExportCheck, type ExportReport, type Fault } from "./export.js";
 import { ReportCheck, type SavedReport } from "./report.js";
@@ -61,9 +62,9 @@ class FileCheck {
   read(parsed: unknown): void {
     const line = JSON.stringify(parsed);
     // The figures keep some records. They get a copy, because each of the parser's strings holds on to a whole chunk.
-    const record = Object(JSON.parse(line));
-    this.#records ??= { chain: this.#startChain(this.#signed), first: record.record };
-    this.#records.last = record.record;
+    const record = propertiesOf(JSON.parse(line));
+    this.#records ??= { chain: this.#startChain(this.#signed), first: record["record"] };
+    this.#records.last = record["record"];
     this.#records.chain.read(line);
     this.#figures.read(record);
   }

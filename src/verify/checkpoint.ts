@@ -1,4 +1,5 @@
 import { createPublicKey, verify } from "node:crypto";
+import { propertiesOf } from "../lib/properties.js";
 import { type Checkpoint, checkpointText, sealText } from "../sequence/checkpoint-text.js";
 
 export interface SignedCheckpoint extends Checkpoint {
@@ -28,11 +29,11 @@ const TEXTS = ["cluster_id", "prefix", "link", "time", "public_key", "signature"
 export function parseCheckpoints(body: unknown, trustedKeys: TrustedKeys): readonly SignedCheckpoint[] {
   // A response has a checkpoint for each sequence, one for the whole journal, and in `earlier` one for each sequence's
   // records from before the hash chain.
-  const { checkpoints: listed, journal, earlier } = Object(body) as Readonly<Record<string, unknown>>;
+  const { checkpoints: listed, journal, earlier } = propertiesOf(body);
   const found: readonly unknown[] = Array.isArray(listed) ? [...listed, journal ?? []].flat() : [body];
-  const verified = [earlier ?? []].flat().map((one) => verifyCheckpoint(Object(one), trustedKeys));
+  const verified = [earlier ?? []].flat().map((one) => verifyCheckpoint(propertiesOf(one), trustedKeys));
   return found.map((match) => {
-    const checkpoint = verifyCheckpoint(Object(match), trustedKeys);
+    const checkpoint = verifyCheckpoint(propertiesOf(match), trustedKeys);
     return { ...checkpoint, earlier: verified.find(({ prefix }) => prefix === checkpoint.prefix) };
   });
 }

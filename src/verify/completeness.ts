@@ -1,3 +1,4 @@
+import { propertiesOf } from "../lib/properties.js";
 import type { NumberRange } from "../sequence/state/series.js";
 
 /** One parsed line of an export. */
@@ -113,7 +114,7 @@ export class CompletenessCheck {
 function parseRanges(value: unknown): readonly NumberRange[] {
   const listed: readonly unknown[] = Array.isArray(value) ? value : [];
   return listed.flatMap((range) => {
-    const { first_counter: first, last_counter: last } = Object(range);
+    const { first_counter: first, last_counter: last } = propertiesOf(range);
     return typeof first === "number" && typeof last === "number" ? [{ first, last }] : [];
   });
 }

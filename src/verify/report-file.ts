@@ -1,6 +1,7 @@
 import { getManyValues, none } from "stream-chain/core";
 import { Assembler } from "stream-json/core/assembler.js";
 import { jsonParser, type Token } from "stream-json/core/parser.js";
+import { propertiesOf } from "../lib/properties.js";
 import type { SavedReport } from "./report.js";
 
 export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
@@ -32,11 +33,11 @@ export async function parseReportFile(
   let hasRepeatedField = false;
   const consume = (token: Token) => {
     if (token.name === "keyValue") {
-      hasRepeatedField ||= Object.hasOwn(Object(json.current), token.value);
+      hasRepeatedField ||= Object.hasOwn(propertiesOf(json.current), token.value);
       if (json.depth === 1) field = token.value;
     }
     const { current, depth } = json.consume(token);
-    body ??= Object(current) as SavedReport;
+    body ??= propertiesOf(current);
     if (field !== "records" || depth !== 2 || !Array.isArray(current)) return;
     for (const record of current.splice(0)) onRecord?.(record, body);
   };

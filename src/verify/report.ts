@@ -1,3 +1,4 @@
+import { propertiesOf } from "../lib/properties.js";
 import { civilFromDays } from "../sequence/definition/civil-date.js";
 import { type Days, daysOfPeriod, dayText } from "../sequence/definition/closed-periods.js";
 import { type Definition, defaultDefinition } from "../sequence/definition/definition.js";
@@ -33,7 +34,7 @@ const BETWEEN_LISTS = ["other_periods", "jumps", "not_granted"];
 
 /** Tells a period's report from a plain list of checkpoints. */
 export function isReport(body: unknown): body is SavedReport {
-  return ["total", "series", "gaps", "period", "seal"].some((field) => field in Object(body));
+  return ["total", "series", "gaps", "period", "seal"].some((field) => field in propertiesOf(body));
 }
 
 /** Computes a report's figures again from the records, and names each one that differs. */
@@ -255,7 +256,7 @@ class UnsealedRules {
     const { kind, skipped, filled, change } = record;
     this.#outside.read(record);
     if (kind === "reset" || skipped !== undefined || filled === true) this.#skipping.push(record);
-    if (kind === "configured") this.#settings = { ...this.#settings, ...Object(change) };
+    if (kind === "configured") this.#settings = { ...this.#settings, ...propertiesOf(change) };
     if (kind === "deleted") this.#settings = {};
   }
 

@@ -10,6 +10,7 @@ import {
   jwtVerify,
 } from "jose";
 import type { ReportProblems } from "../../lib/access-problem.js";
+import { propertiesOf } from "../../lib/properties.js";
 
 /** A key that the provider has revoked stays valid for at most this long, plus the time of the fetch. */
 const REFRESH_MS = 300_000;
@@ -126,7 +127,7 @@ function repeatUntil(closed: AbortSignal | undefined): NonNullable<ProviderOptio
 
 /** fetch only says "fetch failed", and has the reason in `cause`. A URL is left out: it may contain a password. */
 function describeFailure(error: unknown): string {
-  const { message, code } = Object(Object(error).cause ?? error);
+  const { message, code } = propertiesOf(propertiesOf(error)["cause"] ?? error);
   return String(message || code)
     .replace(/https?:\/\/\S+/g, "JWT_KEYS_URL")
     .trim();

@@ -1,4 +1,5 @@
 import type { JWTPayload } from "jose";
+import { propertiesOf } from "../../lib/properties.js";
 import { isTenant } from "../../sequence/text.js";
 import { isRole, ROLES, type Role } from "./roles.js";
 
@@ -108,5 +109,5 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 
 function readClaim(payload: JWTPayload, claim: string): unknown {
   if (Object.hasOwn(payload, claim)) return payload[claim];
-  return claim.split(".").reduce<unknown>((value, name) => Object(value)[name], payload);
+  return claim.split(".").reduce<unknown>((value, name) => propertiesOf(value)[name], payload);
 }

@@ -1,5 +1,6 @@
 import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
+import { propertiesOf } from "../../lib/properties.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { KeyTokens } from "../auth/token-issuer.js";
 import { readClientCredentials } from "../rest/hooks/auth.js";
@@ -45,7 +46,7 @@ function oauthCode({ code, errors }: Problem, body: unknown): string {
     case "FORBIDDEN":
       return "unauthorized_client";
     case "VALIDATION_ERROR":
-      return errors[0]?.field === "grant_type" && Object(body).grant_type !== undefined
+      return errors[0]?.field === "grant_type" && propertiesOf(body)["grant_type"] !== undefined
         ? "unsupported_grant_type"
         : "invalid_request";
     case "RATE_LIMIT_EXCEEDED":

@@ -1,4 +1,5 @@
 import type { Static, TObject, TProperties } from "typebox";
+import { propertiesOf } from "../../lib/properties.js";
 import { fieldsValidator } from "../schema/validator.js";
 
 // Converts between protobuf messages (camelCase, bigint) and the JSON that schemas describe (snake_case, number).
@@ -43,7 +44,7 @@ function fieldReader(properties: TProperties, unset: "" | undefined): (message: 
 function valueReader({ properties, items }: SchemaNode, unset: "" | undefined): (value: unknown) => unknown {
   if (properties !== undefined) {
     const read = fieldReader(properties, unset);
-    return (value) => read(Object(value));
+    return (value) => read(propertiesOf(value));
   }
   if (items !== undefined) {
     const read = valueReader(items, "");

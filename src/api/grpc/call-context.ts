@@ -1,4 +1,5 @@
 import type { Metadata, ServerUnaryCall } from "@grpc/grpc-js";
+import { propertiesOf } from "../../lib/properties.js";
 import { type Authorisation, bearerToken, type CallerAccess } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
 import type { RateLimiter } from "../auth/rate-limit.js";
@@ -84,7 +85,7 @@ export function requireInScope<Request>(
     if (tenantError !== undefined) throw tenantError;
     return;
   }
-  const { prefix, reservationId, kind } = Object(request) as Partial<Readonly<Record<string, unknown>>>;
+  const { prefix, reservationId, kind } = propertiesOf(request);
   const namedPrefixes = () => rpc.sequencesIn?.(request) ?? [prefix, reservedPrefix(reservationId)];
   const problem = checkRestrictions(caller, { named: namedPrefixes, kind, isChange: rpc.access !== "reader" });
   if (problem !== undefined) throw problem;

@@ -1,5 +1,6 @@
 import { type Static, type TProperties, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
+import { propertiesOf } from "../../lib/properties.js";
 import type { CommandResult, Provenance } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { declaresUnused } from "../../sequence/definition-checks/profiles.js";
@@ -120,7 +121,9 @@ const response = Type.Object({
 });
 
 const shared = { access: "drawer", tag: "numbers", response } as const;
-const config = { sequencesIn: ({ params }: { readonly params: unknown }) => [reservedPrefix(Object(params).id)] };
+const config = {
+  sequencesIn: ({ params }: { readonly params: unknown }) => [reservedPrefix(propertiesOf(params)["id"])],
+};
 const invoice = { prefix: "INV", full_number: "INV2026-0003" };
 const settled = { ...invoice, period: "2026", count: 1, counter: 3, full_numbers: ["INV2026-0003"], replayed: false };
 const cancelled = { reason: "the order was cancelled" };

@@ -1,5 +1,6 @@
 import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
 import type { FastifyRequest } from "fastify";
+import { propertiesOf } from "../../lib/properties.js";
 
 // How /swagger looks, and how its copy of the OpenAPI document differs from /openapi.json.
 
@@ -64,7 +65,7 @@ export function pageOptions(olderPaths?: RegExp): FastifySwaggerUiOptions {
     },
     transformSpecificationClone: false,
     transformSpecification: (document, request) => {
-      const isPage = "page" in Object(request.query);
+      const isPage = "page" in propertiesOf(request.query);
       // The browser resolves ".." against /swagger/json. Behind a proxy that serves the node under /folio, "Try it out"
       // therefore calls /folio/api/v1/…, even if the proxy doesn't tell the node about that prefix.
       const servers = [{ url: isPage ? ".." : pathPrefix(request) || "/", description: THIS_NODE }];
@@ -79,7 +80,7 @@ function withOlderLast({ tags = [], paths = {}, ...document }: Document, olderPa
     Object.fromEntries(Object.entries(methods).map(([method, one]) => [method, { ...one, tags: [OLDER_TAG.name] }]));
   const grouped = Object.entries(paths).map(([path, item]) => [path, olderPaths.test(path) ? retagged(item) : item]);
   // Swagger UI puts undeclared tags after all declared ones.
-  const declared = new Set(tags.map((tag) => Object(tag).name));
+  const declared = new Set(tags.map((tag) => propertiesOf(tag)["name"]));
   const used = Object.values(paths).flatMap((item) => Object.values(item).flatMap((one) => one.tags ?? ["default"]));
   const undeclared = [...new Set(used)].filter((name) => !declared.has(name)).map((name) => ({ name }));
   return { ...document, tags: [...tags, ...undeclared, OLDER_TAG], paths: Object.fromEntries(grouped) };

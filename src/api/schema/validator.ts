@@ -1,5 +1,6 @@
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 import { Compile } from "typebox/schema";
+import { propertiesOf } from "../../lib/properties.js";
 import { isOneEditAway } from "../../lib/similar-names.js";
 import { isPattern } from "../../sequence/tenants.js";
 import { PREFIX_EXPECTED } from "./fields.js";
@@ -135,7 +136,7 @@ function missingField(path: readonly string[], schema: TSchema, value: unknown):
   const field = displayPath(path);
   const parent = path.slice(0, -1);
   const known = Object.keys(nodeAt(schema, parent)?.properties ?? {});
-  const misspelt = Object.keys(Object(memberAt(value, parent)))
+  const misspelt = Object.keys(propertiesOf(memberAt(value, parent)))
     .slice(0, known.length + ERRORS_MAX)
     .find((name) => !known.includes(name) && nearName(name, known) === path.at(-1));
   const advice = misspelt === undefined ? `it must be ${expected}` : `the request spells it ${displayName(misspelt)}`;

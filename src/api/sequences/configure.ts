@@ -1,5 +1,6 @@
 import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
+import { propertiesOf } from "../../lib/properties.js";
 import type { Configure } from "../../sequence/command.js";
 import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequence/definition/definition.js";
@@ -144,7 +145,7 @@ export const DEFINITION_ENDPOINTS = [
   defineEndpoint({
     rpc: "updateConfig",
     access: "operator",
-    sequencesIn: (message) => [Object(message).config?.prefix],
+    sequencesIn: (message) => [propertiesOf(propertiesOf(message)["config"])["prefix"]],
     request: {
       config: Type.Object(
         { prefix: prefixField, version: Type.Optional(versionField), ...configSettings },

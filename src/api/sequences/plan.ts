@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
+import { propertiesOf } from "../../lib/properties.js";
 import { type Configure, commandNeeds } from "../../sequence/command.js";
 import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import {
@@ -152,8 +153,8 @@ function needsUpgrade(command: Configure, { before }: ConfigureDryRun, rules: Ru
 
 /** The prefixes that a plan names, for checking a restricted key. The body hasn't been validated yet. */
 function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {
-  const { sequences } = Object(body) as { readonly sequences?: unknown };
-  return Array.isArray(sequences) ? sequences.map((one) => Object(one).prefix) : [];
+  const { sequences } = propertiesOf(body);
+  return Array.isArray(sequences) ? sequences.map((one) => propertiesOf(one)["prefix"]) : [];
 }
 
 function rejectedOutcome({ prefix, before }: ConfigureDryRun, code: string, detail: string): Static<typeof planned> {

@@ -3,6 +3,7 @@ import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { OperatingFailure } from "../../lib/errors.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
 import { SnapshotDamaged, StorageFailure } from "../../raft/offline.js";
 
@@ -12,7 +13,7 @@ export function explainFileError(path: string, error: unknown): unknown {
     const finding = `${error.message.charAt(0).toLowerCase()}${error.message.slice(1)}`;
     return new CommandFailure(exitCode.usage, `${path} is not a valid backup: ${finding}`);
   }
-  const { code } = Object(error) as NodeJS.ErrnoException;
+  const { code } = propertiesOf(error);
   if (code === "ENOENT") return new CommandFailure(exitCode.usage, `file ${path} does not exist`);
   if (code === "EISDIR") return new CommandFailure(exitCode.usage, `${path} is a folder, not a file`);
   return error;

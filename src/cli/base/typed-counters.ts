@@ -4,6 +4,7 @@ import { readConfig } from "../../api-calls/format-history.js";
 import { type Resolved, resolveSettings, type Settings } from "../../api-calls/typed-counters.js";
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { mapCounters, plainCounter, typedCounters } from "../../sequence/format/typed-counter.js";
 import { connect } from "./connection.js";
 import type { ManyOptions } from "./many-sequences.js";
@@ -59,7 +60,9 @@ export async function withTyped<Value>(
 }
 
 function isRejection(error: unknown): boolean {
-  return REJECTIONS.includes(error instanceof FolioError ? exitCodeOf(error.code) : Object(error).exitCode);
+  return REJECTIONS.includes(
+    error instanceof FolioError ? exitCodeOf(error.code) : Number(propertiesOf(error)["exitCode"]),
+  );
 }
 
 /** Like `withTyped`, for the counters among a sequence's settings. */

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, request, type Server, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { makeFolders, writeFileAtomic } from "../../lib/atomic-file.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import { localPorts } from "./ports.js";
 
@@ -105,7 +106,7 @@ async function readBody(incoming: IncomingMessage): Promise<string> {
 
 function parseRequest(text: string): ControlRequest | undefined {
   try {
-    const { kind, id } = Object(JSON.parse(text)) as { readonly kind?: unknown; readonly id?: unknown };
+    const { kind, id } = propertiesOf(JSON.parse(text));
     if (kind === "add") return { kind };
     if (kind === "remove" && typeof id === "number" && Number.isInteger(id)) return { kind, id };
   } catch (error) {

@@ -1,6 +1,7 @@
 import { styleText } from "node:util";
 import { property } from "../../api-calls/json.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { type TableParts, tableLines, widthOf, wrapped } from "./box-table.js";
 
 /** One column: its heading, the property it shows, and how. */
@@ -71,7 +72,7 @@ function formatParagraph(headings: readonly string[], row: readonly string[], av
 }
 
 /** Writes the named properties of one object, one per line. Arrays and nested objects are shown as JSON. */
-export function writeProperties(body: unknown, names = Object.keys(Object(body))): void {
+export function writeProperties(body: unknown, names = Object.keys(propertiesOf(body))): void {
   const values = names.map((name) => formatCell(property(body, name)));
   const [longest, natural] = [names, values].map((texts) => Math.max(0, ...texts.map(widthOf))) as [number, number];
   const room = process.stdout.isTTY ? process.stdout.columns - longest - TWO_COLUMN_FRAME : natural;

@@ -5,6 +5,7 @@ import { OTLPTraceExporter as JsonTraces } from "@opentelemetry/exporter-trace-o
 import { OTLPTraceExporter as ProtobufTraces } from "@opentelemetry/exporter-trace-otlp-proto";
 import type { PushMetricExporter } from "@opentelemetry/sdk-metrics";
 import type { SpanExporter } from "@opentelemetry/sdk-trace";
+import { propertiesOf } from "../../lib/properties.js";
 import type { Destination } from "./open-telemetry-settings.js";
 
 /** Each kind of warning is logged at most this often. */
@@ -55,7 +56,7 @@ export class Exporters {
     exporter.export = (items, done) =>
       send(items, (result) => {
         if (result.error !== undefined) {
-          const { code, message } = Object(result.error);
+          const { code, message } = propertiesOf(result.error);
           const cause = typeof code === "number" ? `HTTP ${code} ${message}` : message || code;
           this.#log(what, `${what} could not be exported to ${new URL(url).origin}: ${cause}`);
         }

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { propertiesOf } from "../../lib/properties.js";
 import { indexKey } from "../../raft/machine.js";
 import { type BlockId, decodeEntries, type Entry, encodeEntries, type LogIndex } from "../../raft/offline.js";
 import type { HistoryEnd } from "../../sequence/state/state.js";
@@ -432,6 +433,6 @@ export async function readSegment(target: ArchiveTarget, { key, first, block }: 
 
 /** Describes a target's error. Node's error for a host with several addresses has no message. */
 export function describeFailure(error: unknown): string {
-  const { message, code, name } = Object(error) as NodeJS.ErrnoException;
-  return (message || code || name || String(error)).replace(/\.$/, "");
+  const { message, code, name } = propertiesOf(error);
+  return String(message || code || name || error).replace(/\.$/, "");
 }

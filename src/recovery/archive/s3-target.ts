@@ -12,6 +12,7 @@ import {
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import type { ArchiveLocation } from "../../config/parsers.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { nameOf } from "../placeholders.js";
 import { type Bytes, type Listing, ObjectLocked } from "./layout.js";
 import type { Store } from "./store.js";
@@ -161,7 +162,7 @@ export class S3Target implements Store {
       try {
         return await send(content);
       } catch (error) {
-        if (Object(error).$metadata?.httpStatusCode !== 501) throw error;
+        if (propertiesOf(propertiesOf(error)["$metadata"])["httpStatusCode"] !== 501) throw error;
       }
     }
     this.#omitsMd5 = false;

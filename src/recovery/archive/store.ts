@@ -1,4 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { propertiesOf } from "../../lib/properties.js";
 import { type ArchiveTarget, describeFailure } from "./layout.js";
 
 /** An archive target with the extra operations of the folder and S3 adapters. */
@@ -15,10 +16,10 @@ const LASTING_STATUSES: readonly unknown[] = [301, 401, 403, 404];
 
 /** Whether the store has refused, so that asking again is pointless. */
 function isLasting(error: unknown): boolean {
-  const { code, name, $metadata } = Object(error);
+  const { code, name, $metadata } = propertiesOf(error);
   return (
-    LASTING_CODES.includes(code) ||
-    LASTING_STATUSES.includes($metadata?.httpStatusCode) ||
+    LASTING_CODES.includes(String(code)) ||
+    LASTING_STATUSES.includes(Number(propertiesOf($metadata)["httpStatusCode"])) ||
     name === "CredentialsProviderError"
   );
 }

@@ -1,3 +1,4 @@
+import { propertiesOf } from "../../lib/properties.js";
 import type { Change } from "./period-records.js";
 import type { ExportedRecord } from "./records.js";
 
@@ -35,7 +36,7 @@ function describeClosing({ period, mode, first_day: firstDay, hard_until: until 
 
 function describeSettings({ version, change }: ExportedRecord): string {
   if (version === 1) return "sequence created";
-  const settings = Object.entries(Object(change)).map(
+  const settings = Object.entries(propertiesOf(change)).map(
     // A list of ranges can be too long for a line.
     ([name, value]) => `${name} ${Array.isArray(value) ? `(${value.length} listed)` : JSON.stringify(value)}`,
   );

@@ -2,6 +2,7 @@ import { tenantProblem } from "../../api/endpoint/restricted-keys.js";
 import { addDialectRoutes } from "../../api/rest/route.js";
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
+import { propertiesOf } from "../../lib/properties.js";
 import type { StockPort } from "./inventory/backend.js";
 import { auditEndpoints } from "./orders/audit-routes.js";
 import type { OrdersPort } from "./orders/backend.js";
@@ -50,7 +51,7 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
   // Shop data isn't separated by tenant, so a tenant's key or token is rejected.
   app.addHook("preValidation", (request, _reply, done) => done(tenantProblem(request)));
   app.addHook("preHandler", async ({ isRestricted, method, routeOptions, principal, body }) => {
-    const { hold_seconds: holdSeconds } = Object(body);
+    const { hold_seconds: holdSeconds } = propertiesOf(body);
     // A restricted key may only place an order if it may draw the invoice number, which apply checks. A held order
     // draws no number yet, so it would escape that check and is rejected here.
     const isCheckedByApply =

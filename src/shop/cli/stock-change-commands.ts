@@ -4,6 +4,7 @@ import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { dayOrTime, isRelative, noteZone, resolveDates } from "../../cli/base/dates.js";
 import { count, counter, pageLimit } from "../../cli/base/option-values.js";
 import { type Listing, writeLine, writePages, writeRecord } from "../../cli/output/output.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { callList, connectToStock, readStockToday, withStockServer } from "./stock-connection.js";
 
 interface ChangeOptions extends ConnectionOptions {
@@ -90,10 +91,14 @@ const CHANGES: Listing = {
     ["TIME", "time"],
     ["PRODUCT", "product_id"],
     ["KIND", "kind"],
-    ["PIECES", "pieces", (_, row) => piecesIn(Object(row))],
+    ["PIECES", "pieces", (_, row) => piecesIn(propertiesOf(row))],
     ["AVAILABLE", "available"],
     ["FOR", "reference"],
-    ["BY", "by", (by, row) => [by, Object(row).generated_by, Object(row).store_id].filter(Boolean).join(", ")],
+    [
+      "BY",
+      "by",
+      (by, row) => [by, propertiesOf(row)["generated_by"], propertiesOf(row)["store_id"]].filter(Boolean).join(", "),
+    ],
     ["REASON", "reason"],
   ],
   names: [

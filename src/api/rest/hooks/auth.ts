@@ -1,5 +1,6 @@
 import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
 import type { FastifyContextConfig, FastifyRequest, onRequestHookHandler } from "fastify";
+import { propertiesOf } from "../../../lib/properties.js";
 import { ANONYMOUS, type Authorisation, bearerToken, type CallerAccess } from "../../auth/api-keys.js";
 import type { RateLimiter } from "../../auth/rate-limit.js";
 import { budgetKey } from "../../auth/rate-limit-key.js";
@@ -73,7 +74,7 @@ export async function controlAccess(
  * Turns a ticket into the headers that it stands for. @returns whether there was one @throws Problem UNAUTHENTICATED
  */
 async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptions["tickets"]): Promise<boolean> {
-  const { ticket } = Object(query);
+  const { ticket } = propertiesOf(query);
   if (ticket === undefined) return false;
   const credentials = await tickets?.open(String(ticket));
   if (credentials === undefined) throw new Problem("UNAUTHENTICATED", "the ticket has expired: request a new one");
@@ -112,9 +113,9 @@ function restrictionProblem(
   const named = () => {
     // A route without a body schema ignores its body, so a prefix in there says nothing about what it will do.
     const body = request.routeOptions.schema?.body === undefined ? undefined : request.body;
-    return config.sequencesIn?.({ params, body }) ?? [query, params, body].map((part) => Object(part).prefix);
+    return config.sequencesIn?.({ params, body }) ?? [query, params, body].map((part) => propertiesOf(part)["prefix"]);
   };
-  const { kind } = Object(query);
+  const { kind } = propertiesOf(query);
   return checkRestrictions(caller, { named, preset: config.defaultPrefix, kind, isChange: config.access !== "reader" });
 }
 
@@ -130,7 +131,7 @@ function authorise(access: CallerAccess, config: FastifyContextConfig, request: 
  * sequence in `drawersPrefix`, and a reader may ask for a preview, which changes nothing.
  */
 function roleFor(config: FastifyContextConfig, query: unknown): Role {
-  const { prefix = config.defaultPrefix, preview } = Object(query);
+  const { prefix = config.defaultPrefix, preview } = propertiesOf(query);
   if (config.drawersPrefix !== undefined && prefix === config.drawersPrefix) return "drawer";
   return config.hasPreview === true && preview === "true" ? "reader" : (config.access ?? "reader");
 }
@@ -147,7 +148,7 @@ interface ClientCredentials {
 export function readClientCredentials({ headers, body }: Pick<FastifyRequest, "headers" | "body">): ClientCredentials {
   const pair = BASIC.exec(headers.authorization ?? "")?.groups?.["pair"];
   if (pair === undefined) {
-    const { client_id: name, client_secret: secret } = Object(body);
+    const { client_id: name, client_secret: secret } = propertiesOf(body);
     return { names: [name].filter(isText), secret: isText(secret) ? secret : undefined };
   }
   const text = Buffer.from(pair, "base64").toString();

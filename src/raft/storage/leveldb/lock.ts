@@ -3,6 +3,7 @@ import { type FileHandle, mkdtemp, open, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { Level } from "level";
+import { propertiesOf } from "../../../lib/properties.js";
 import { claimForProcess, isClaimedByProcess } from "./process-lock.js";
 
 /** An operating system lock, held until it is released or the process ends. */
@@ -84,7 +85,7 @@ async function openUnlessLocked(folder: string): Promise<Level | undefined> {
   } catch (error) {
     await level.close();
     const { cause } = error as Error;
-    if (Reflect.get(Object(cause), "code") === "LEVEL_LOCKED") return undefined;
+    if (propertiesOf(cause)["code"] === "LEVEL_LOCKED") return undefined;
     throw error;
   }
 }
