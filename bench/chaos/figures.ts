@@ -2,6 +2,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { http2Load } from "../http2-load.js";
 import { disagreement, rate } from "../load.js";
+import { processorSeconds } from "../processor-time.js";
 import { SEQUENCES } from "./callers.js";
 import { LONGER_ROUTE, VARYING_DELAY } from "./changing-delay.js";
 import { FROZEN_LEADER } from "./frozen-leader.js";
@@ -106,17 +107,22 @@ async function measureJoin(trial: Trial): Promise<void> {
 async function measureRate(trial: Trial): Promise<void> {
   const draw = async (sequence: string, inFlight: number, seconds: number) => {
     const leader = await trial.leaders.current();
+    const cpuSeconds = () => processorSeconds([trial.system.pid(leader) as number]);
+    const cpuBefore = cpuSeconds();
     const outcome = await http2Load.run({ ...trial.system.loadTarget(leader, sequence), inFlight, seconds });
+    const cpuUs = ((cpuSeconds() - cpuBefore) * 1e6) / outcome.acknowledged;
     const wrong = disagreement(await counterAt(trial, leader, sequence), outcome);
     if (wrong !== "") throw new Error(wrong);
-    return rate(outcome);
+    return { perSecond: rate(outcome), cpuUs };
   };
   // Warm up on the shaped links. After a warm-up on loopback, the nodes would still be adapting to the longer round
   // trip during the measurement.
   await draw("WARM-UP", 4 * CALLERS, WARM_UP_SECONDS);
   await sleep(QUIET_MS);
   for (const inFlight of [CALLERS, 4 * CALLERS]) {
-    trial.record(`draws/s, ${inFlight} callers`, await draw(`RATE-${inFlight}`, inFlight, RATE_SECONDS));
+    const { perSecond, cpuUs } = await draw(`RATE-${inFlight}`, inFlight, RATE_SECONDS);
+    trial.record(`draws/s, ${inFlight} callers`, perSecond);
+    if (Number.isFinite(cpuUs)) trial.record(`µs of the leader's CPU per draw, ${inFlight} callers`, cpuUs);
   }
 }
 

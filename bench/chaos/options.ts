@@ -50,6 +50,8 @@ ${FAULT_KINDS.map((kind) => `                       ${kind.padEnd(10)} ${FAULTS[
   --capacity N       with overload, assume this many draws per second instead of measuring them
   --through NAME     how overload, varying-delay and longer-route draw: ${INTERFACES.join(", ")}
                      (default typescript). etcd gets its own Go client with go, and otherwise unary gRPC
+  --connections N    with overload through grpc, spread the calls over this many connections (default 1)
+  --in-flight N      with overload through grpc, fail a draw unsent while this many are in flight (default: no limit)
   --target ROLE      leader, follower or any (default: any, which hits the leader two times in three)
   --round-trip MS    the round trip between any two nodes, such as 30 (default: loopback's)
   --bandwidth MBIT   Mbit/s from each node to each other node, such as 2 or 0.5 (default: unlimited)
@@ -111,6 +113,8 @@ function readArguments(parameters: readonly string[]) {
     through: text,
     cores: text,
     capacity: text,
+    connections: text,
+    "in-flight": text,
     baseline: text,
     against: text,
     compose: flag,
@@ -170,7 +174,8 @@ function readLoad(values: ReturnType<typeof readArguments>, figures: readonly Fi
     if (unused !== undefined) throw new UsageError(`--${unused} needs ${needed}`);
   };
   requireFor(["runs"], figures.length > 0, "--measure or --faults overload");
-  requireFor(["cores", "capacity"], figures.includes("overload"), "--faults overload");
+  requireFor(["cores", "capacity", "connections", "in-flight"], figures.includes("overload"), "--faults overload");
+  requireFor(["connections", "in-flight"], values.through === "grpc", "--through grpc");
   requireFor(["through"], isGenerated, `one of ${GENERATED.join(", ")}`);
   requireFor(["seconds"], isGenerated || figures.length === 0, `a schedule, or one of ${GENERATED.join(", ")}`);
   return {
@@ -180,6 +185,9 @@ function readLoad(values: ReturnType<typeof readArguments>, figures: readonly Fi
     through: oneOf("through", values.through ?? "typescript", INTERFACES),
     cores: values.cores === undefined ? undefined : readCores(values.cores),
     capacity: values.capacity === undefined ? undefined : wholeNumber("capacity", values.capacity, CAPACITY_MAX),
+    connections: wholeNumber("connections", values.connections ?? "1", 1000),
+    inFlightMax:
+      values["in-flight"] === undefined ? undefined : wholeNumber("in-flight", values["in-flight"], BURST_MAX),
   };
 }
 

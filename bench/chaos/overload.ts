@@ -40,11 +40,13 @@ export function overloadRows(draws: readonly Draw[], { fromMs, toMs }: Phases, c
   const offered = startedBetween(draws, fromMs, toMs);
   const successful = succeeded(draws);
   const successRate = endedBetween(successful, fromMs, toMs).length / seconds;
+  const lateRate = endedBetween(successful, (fromMs + toMs) / 2, toMs).length / (seconds / 2);
   const unreceived = issued - successful.length;
   return {
     "offered/s": offered.length / seconds,
     "successful/s": successRate,
     "% of the capacity succeeded": (100 * successRate) / capacity,
+    "% in the second half": (100 * lateRate) / capacity,
     "numbers reached no caller": unreceived,
     // The light load's numbers are left out, since they would make the share look smaller.
     "% of the issued numbers": unreceived === 0 ? 0 : (100 * unreceived) / (unreceived + succeeded(offered).length),
@@ -80,7 +82,8 @@ async function overload(trial: Trial, phases: Phases) {
     { perSecond: capacity * LIGHT_LOAD, seconds: (phases.endMs - phases.toMs) / 1000 },
   ]);
   let startedAtMs = 0;
-  const draws = await offer(trial, { sequence: SEQUENCE, deadlineMs: DEADLINE_MS, arrivalsMs }, () => {
+  const load = { sequence: SEQUENCE, deadlineMs: DEADLINE_MS, arrivalsMs, inFlightMax: trial.inFlightMax };
+  const draws = await offer(trial, load, () => {
     startedAtMs = performance.now() + phases.fromMs;
   });
   return { capacity, arrivalsMs, draws, startedAtMs };

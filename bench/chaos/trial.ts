@@ -9,7 +9,7 @@ import type { LocalSystem } from "./system.js";
 import type { LinkShape } from "./wire.js";
 
 /** The options of the figures whose draws come from a load generator. */
-export interface LoadOptions {
+export interface LoadOptions extends Pick<Plan, "connections" | "inFlightMax"> {
   readonly through: Interface;
   readonly seconds: number;
   /** Each node's CPU quota during an overload. */
@@ -74,13 +74,13 @@ export async function counterAt({ system }: Trial, node: number, sequence: strin
 
 /** Runs the trial's generator. @param onStart called when the generator's clock starts */
 export async function offer(trial: Trial, load: Partial<Plan> & Pick<Plan, "sequence">, onStart?: () => void) {
-  const { system, nodes, leaders, generator } = trial;
+  const { system, nodes, leaders, generator, connections } = trial;
   const leader = await leaders.current();
   const addresses = (generator.calls === "all nodes" ? nodes : [leader]).map((node) =>
     system.address(node, generator.calls === "the leader's REST" ? "rest" : "grpc"),
   );
-  const idle = { deadlineMs: DEFAULT_DEADLINE_MS, callers: 0, loopMs: 0, arrivalsMs: [] };
-  return generate(generator, { ...idle, addresses, ...load }, onStart);
+  const idle = { deadlineMs: DEFAULT_DEADLINE_MS, callers: 0, loopMs: 0, arrivalsMs: [], inFlightMax: undefined };
+  return generate(generator, { ...idle, addresses, connections, ...load }, onStart);
 }
 
 /** Draws as fast as the cluster responds, which also warms it up. @throws Error if no draw succeeds */

@@ -60,7 +60,7 @@ function restCaller({ addresses, sequence: prefix, deadlineMs }: Plan): Caller {
 }
 
 /** Every failure counts as unknown, because etcd's statuses don't say whether a call was executed. */
-function unaryCaller({ addresses, deadlineMs }: Plan, call: GrpcCall): Caller {
+function connectionCaller({ addresses, deadlineMs }: Plan, call: GrpcCall): Caller {
   let session: ClientHttp2Session | undefined;
   return async () => {
     if (session === undefined || session.closed || session.destroyed) {
@@ -69,6 +69,19 @@ function unaryCaller({ addresses, deadlineMs }: Plan, call: GrpcCall): Caller {
       session.on("error", () => undefined);
     }
     return (await callOn(session, call, deadlineMs)) === "0" ? "ok" : UNKNOWN;
+  };
+}
+
+function unaryCaller(plan: Plan, call: GrpcCall): Caller {
+  const connections = Array.from({ length: plan.connections }, () => connectionCaller(plan, call));
+  let sent = 0;
+  let inFlight = 0;
+  return async () => {
+    if (inFlight === plan.inFlightMax) return "NOT_EXECUTED";
+    inFlight += 1;
+    const outcome = await (connections[sent++ % connections.length] as Caller)();
+    inFlight -= 1;
+    return outcome;
   };
 }
 

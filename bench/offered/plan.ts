@@ -12,6 +12,10 @@ export interface Plan {
   readonly loopMs: number;
   /** A draw starts at each of these times, however many are in flight. */
   readonly arrivalsMs: readonly number[];
+  /** Only for unary gRPC: the calls take turns on this many connections. */
+  readonly connections: number;
+  /** Only for unary gRPC: while this many calls are in flight, a new draw fails unsent. */
+  readonly inFlightMax: number | undefined;
 }
 
 /** The times are on the generator's clock. The outcome is "ok", "NOT_EXECUTED" or another error code. */

@@ -3,7 +3,11 @@ import { existsSync, readFileSync } from "node:fs";
 import t from "tap";
 import { limitCpu, requireCpuQuota } from "../../bench/chaos/cpu-quota.js";
 import { overloadRows, recoveryMs } from "../../bench/chaos/overload.js";
+import { generate, prepareGenerator } from "../../bench/offered/generators.js";
 import { arrivalTimes, type Draw, requireOffered } from "../../bench/offered/plan.js";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { startTestServer } from "../api/harness/grpc.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
 
 /** The overload lasts from `fromMs` to `toMs`. The load is light before that, and afterwards until `endMs`. */
 const PHASES = { fromMs: 1000, toMs: 3000, endMs: 7000 };
@@ -25,9 +29,11 @@ t.test("only draws that succeed during the overload count towards its rate", asy
     "offered/s": 3,
     "successful/s": 0.5,
     "% of the capacity succeeded": 25,
+    "% in the second half": 0,
     "numbers reached no caller": 3,
     "% of the issued numbers": 60,
   });
+  t.equal(overloadRows([[1900, 2100, "ok"]], PHASES, 2, 1)["% in the second half"], 50);
 });
 
 t.test("a cluster has recovered once no draw fails for a second", async (t) => {
@@ -51,6 +57,17 @@ t.test("a generator that stalls is reported, even if it catches up", async (t) =
   t.doesNotThrow(() => requireOffered(arrivalsMs, failedAt(...arrivalsMs.map((atMs) => atMs + 20)), 0, 3000));
   const stalled = failedAt(...arrivalsMs.map((atMs) => Math.max(atMs, 1000)));
   t.throws(() => requireOffered(arrivalsMs, stalled, 0, 3000), /too slow: 50 of 300 draws started over 500 ms late/);
+});
+
+t.test("unary callers send no more than their limit, over all their connections", async (t) => {
+  const { address } = await startTestServer(t, { backend: await domainBackend(t) });
+  const plan = { addresses: [address], sequence: "SG", deadlineMs: WAIT_MS, callers: 0, loopMs: 0 };
+  const burst = { arrivalsMs: [0, 0, 0, 0, 0], connections: 2, inFlightMax: 3 };
+  const draws = await generate(await prepareGenerator("folio", "grpc"), { ...plan, ...burst });
+  t.same(
+    draws.map(([, , outcome]) => outcome),
+    ["NOT_EXECUTED", "NOT_EXECUTED", "ok", "ok", "ok"],
+  );
 });
 
 t.test("a CPU quota applies until it is lifted, or else the error says what it needs", async (t) => {
