@@ -4,11 +4,12 @@ import { type Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-j
 import type { Logger } from "pino";
 import { listenFailure } from "../../lib/errors.js";
 import { type ConnectionBudget, ConnectionLimit } from "../../lib/net/connection-limit.js";
-import { IdleConnections } from "../../lib/net/idle-connections.js";
+import { http2ServersOf, IdleConnections } from "../../lib/net/idle-connections.js";
 import type { Lookup } from "../../lib/net/listen-all.js";
 import { TlsAcceptor } from "../../lib/tls/tls-acceptor.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
 import { Listener } from "./listener.js";
+import { dropEndlessTimeout } from "./timeout-header.js";
 
 const MEBIBYTE = 1024 * 1024;
 const SECOND_MS = 1000;
@@ -86,6 +87,9 @@ const NEVER_MS = 2 ** 31 - 1;
 export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServer {
   const { connectionsMax, budget, logger, isHandedOver, ends } = options;
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
+  for (const http2 of http2ServersOf(server)) {
+    http2.prependListener("stream", (_stream, headers) => dropEndlessTimeout(headers));
+  }
   // `edge` is this port's name in the connection limit's log lines.
   const limits = { edge: "gRPC", budget, logger, isHandedOver };
   const cap = connectionsMax === undefined ? undefined : new ConnectionLimit({ ...limits, connectionsMax });
