@@ -735,6 +735,24 @@
     - next: { prefix: "${prefix}" }
       gives: { counter: 2 }
 
+- name: a deadline of 90 days works, although it overflows a timer
+  steps:
+    - client: { deadline_ms: 7776000000 }
+    - next: { prefix: "${prefix}" }
+      times: 20
+      gives: { prefix: "${prefix}" }
+
+- name: the largest safe integer works as a deadline
+  # A time.Duration ends at 292 years, and the fetch client has no events.
+  not_in: Go fetch
+  steps:
+    - client: { deadline_ms: 9007199254740991 }
+    - next: { prefix: "${prefix}" }
+      times: 300
+      gives: { prefix: "${prefix}" }
+    - events: { prefix: "${prefix}", take: 1 }
+      gives: [{ prefix: "${prefix}" }]
+
 - name: a client that has never reached a node gives up, however long its deadline
   steps:
     - client: { at: [nobody, nobody, nobody, nobody], deadline_ms: 86400000 }

@@ -69,7 +69,8 @@ func (c *connections) dial(address, target string, extra ...grpc.DialOption) (*c
 		if c.options.APIKey != "" {
 			headers.Set(apiKeyHeader, c.options.APIKey)
 		}
-		opened.draws = &drawRouter{client: client, address: address, headers: headers, timeoutMax: c.options.Deadline}
+		timeoutMax := shorter(c.options.Deadline, attemptMax)
+		opened.draws = &drawRouter{client: client, address: address, headers: headers, timeoutMax: timeoutMax}
 	}
 	return opened, nil
 }

@@ -26,6 +26,8 @@ const (
 	// A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown. A deadline
 	// shorter than two of these is still halved.
 	attemptMin = time.Second
+	// Nodes before 0.16.0 misread a timeout of over 24 days.
+	attemptMax = 24 * time.Hour
 	// No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter.
 	lastAttemptMin = time.Second
 )
@@ -62,6 +64,8 @@ type attempts struct {
 	reachedNode   bool
 	// shortest is the least time that a whole attempt gets.
 	shortest time.Duration
+	// withRetry is the time for an attempt that times out, and a retry.
+	withRetry time.Duration
 }
 
 func newAttempts(limits RetryLimits, deadline time.Duration, repeatability repeatability, nodes int) attempts {
@@ -70,14 +74,16 @@ func newAttempts(limits RetryLimits, deadline time.Duration, repeatability repea
 		share = 1
 	}
 	endsAt, shortest := time.Now().Add(deadline), shorter(attemptMin, deadline/2)
+	last := shorter(lastAttemptMin, deadline/4)
 	return attempts{
 		limits:        limits,
 		repeatability: repeatability,
 		nodes:         nodes,
 		endsAt:        endsAt,
-		lastBeginsAt:  endsAt.Add(-shorter(lastAttemptMin, deadline/4)),
-		attemptTime:   longer(shortest, deadline/share),
+		lastBeginsAt:  endsAt.Add(-last),
+		attemptTime:   longer(shortest, shorter(deadline/share, attemptMax)),
 		shortest:      shortest,
+		withRetry:     longer(shortest, deadline/repeatableAttemptsInDeadline) + last,
 	}
 }
 

@@ -42,6 +42,7 @@ type drawWindow struct {
 	// queued counts the draws that have ever waited.
 	queued       int
 	lastQueuedAt time.Time
+	growth       queueGrowth
 	isTicking    bool
 }
 
@@ -136,6 +137,7 @@ func (w *drawWindow) admitOrQueue(prefix string, attempts attempts) (*place, *wa
 		queue.turn, w.queues[prefix] = w.rotation.PushBack(queue), queue
 	}
 	w.queued, w.lastQueuedAt = w.queued+1, now
+	w.growth.countQueued(now, attempts.endsAt.Sub(now))
 	draw := &waitingDraw{attempts: attempts, queuedAt: now, ordinal: w.queued, queue: queue, decided: make(chan struct{})}
 	draw.element = queue.waiting.PushBack(draw)
 	if !w.isTicking {
@@ -175,6 +177,7 @@ func (w *drawWindow) leave(held *place, failure *Error) {
 		held.node.load.quietSince = now
 	}
 	if failure == nil {
+		w.growth.countSuccess()
 		if len(w.succeededAt) < inFlightMax {
 			w.succeededAt = append(w.succeededAt, time.Time{})
 		}
@@ -202,12 +205,15 @@ func (w *drawWindow) admit(now time.Time) {
 	}
 }
 
-// isTooLate reports whether a draw gives up. While calls keep arriving, it already does when it can't have a whole
-// attempt. Otherwise lasting overload would send every draw at its last moment.
+// isTooLate reports whether a draw gives up. While calls keep arriving, it does so early, or every draw would be sent
+// at its last moment. It needs time for one attempt, and under lasting overload also for a retry.
 func (w *drawWindow) isTooLate(draw *waitingDraw, now time.Time) bool {
 	needed := draw.attempts.endsAt.Sub(draw.attempts.lastBeginsAt)
 	if w.queued-draw.ordinal >= inFlightMin && w.lastQueuedAt.Sub(draw.queuedAt) > needed {
 		needed = draw.attempts.shortest
+		if w.growth.isLasting(now) {
+			needed = draw.attempts.withRetry
+		}
 	}
 	return draw.attempts.endsAt.Sub(now) <= needed
 }

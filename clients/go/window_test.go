@@ -62,3 +62,23 @@ func TestDrawsThatWereMadeTogetherExpireTogether(t *testing.T) {
 		t.Error("only the draw with the long deadline should have been sent")
 	}
 }
+
+func TestOnlyLastingOverloadKeepsTimeForARetry(t *testing.T) {
+	const callsPerSecond = 150
+	// The cluster is overloaded, catching up, or down.
+	for successesPerSecond, givesUp := range map[int]bool{100: true, 200: false, 0: false} {
+		window, now := newDrawWindow(nil), time.Now()
+		draw := &waitingDraw{attempts: within(15 * time.Second), queuedAt: now}
+		for second := -10; second <= 10; second++ {
+			window.lastQueuedAt = now.Add(time.Duration(second) * time.Second)
+			for count := 0; count < callsPerSecond; count++ {
+				window.queued++
+				window.growth.countQueued(window.lastQueuedAt, 15*time.Second)
+			}
+			window.growth.succeeded += successesPerSecond
+		}
+		if window.isTooLate(draw, window.lastQueuedAt) != givesUp {
+			t.Errorf("with %d successes a second, giving up after 10 s should be %v", successesPerSecond, givesUp)
+		}
+	}
+}

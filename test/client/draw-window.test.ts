@@ -115,6 +115,26 @@ t.test("under sustained overload, draws are sent in order, and with time for a w
   t.ok(Math.max(...waitsMs.slice(0, 12_000)) <= 1000);
 });
 
+t.test("once overload has lasted for a whole deadline, draws are sent with time for a retry", async (t) => {
+  // Calls keep arriving for a minute, in which the node completes 12 000. An attempt takes up to 5 s.
+  const load = { deadlineMs: 15_000, roundTripMs: 0, capacity: () => 200, perTick: 3, total: 18_000 };
+  const failover = (nowMs: number) => (nowMs >= 45_000 && nowMs < 46_000 ? 0 : 200);
+  for (const change of [{}, { sequences: 5000 }, { capacity: failover }]) {
+    const { waitsMs, succeeded } = await simulate({ ...load, ...change });
+    const longestMs = Math.max(...waitsMs.slice(0, 12_000));
+    t.ok(longestMs < 9000 && succeeded > 12_000, `${succeeded} succeed, after up to ${longestMs} ms in the queue`);
+  }
+  // Here, the node completes 24 000 while calls arrive.
+  const waitsMs = (await simulate(OVERLOAD)).waitsMs.slice(0, 24_000);
+  const late = waitsMs.filter((waitedMs) => waitedMs > 500).length;
+  t.ok(late < 0.1 * waitsMs.length, `with a deadline of 2 s, ${late} of ${waitsMs.length} waited for over 500 ms`);
+});
+
+t.test("a surge that fits into its deadline completes, even if it lasts for longer than that", async (t) => {
+  const surge = { deadlineMs: 15_000, roundTripMs: 0, capacity: () => 400, perTick: 6, total: 15_000 };
+  t.match(await simulate(surge), { succeeded: 15_000 });
+});
+
 t.test("the draws of a burst that don't fit into their deadline are its last ones", async (t) => {
   for (const roundTripMs of [0, 130, 200]) {
     const { succeededOnes, unsent, lost } = await simulate({ ...OVERLOAD, roundTripMs, perTick: 200, total: 6000 });

@@ -11,6 +11,7 @@ import { WAIT_MS } from "../cluster/harness/wait.js";
 import { yearsAgo } from "../support/clock.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { testAnyLanguage } from "./any-language.js";
+import { testDenials } from "./denials.js";
 import type { Certificate } from "./faulty-proxy.js";
 import { go } from "./go.js";
 import { drawsInLanes } from "./lanes.js";
@@ -96,6 +97,7 @@ t.test("all clients behave the same", async (t) => {
     if (!usesRest) await drawsInLanes(t, driver);
     if (!usesRest) await testSparseDraws(t, driver, language !== python.name);
     if (!usesRest) await testOverload(t, driver);
+    if (!usesRest) await testDenials(t, driver);
     await t.test("tokens", (t) => testTokens(t, driver, usesRest));
     for (const [number, { name, steps, not_in = "", only_in = language }] of behaviours.entries()) {
       if (not_in.split(" ").some((one) => one === language || one === variant) || only_in !== language) continue;

@@ -41,6 +41,29 @@ class Window(unittest.TestCase):
             self.window.leave(self.in_flight.pop())
         self.assertEqual([place.address for place in places], ["", "", "node"])
 
+    def longest_wait(self, burst: int, calls_per_second: int) -> float:
+        """Simulates a minute in which 100 draws a second succeed, and returns the longest that one was queued."""
+        now, longest = 0.0, 0.0
+        with mock.patch("time.monotonic", lambda: now):
+            waiting = [self.enter("RUN", 15_000) for _ in range(burst)]
+            while now < 60:
+                now += 0.5
+                waiting += [self.enter("RUN", 15_000) for _ in range(calls_per_second // 2)]
+                for place in self.in_flight[:50]:
+                    place.at_leader = True
+                    self.window.leave(place)
+                sent = [place for place in waiting if place.address]
+                longest = max([longest] + [now - place.queued_at for place in sent if place.decided])
+                self.in_flight = self.in_flight[50:] + sent
+                waiting = [place for place in waiting if place in place.sequence.waiting]
+        return longest
+
+    def test_under_lasting_overload_draws_are_sent_with_time_for_a_retry(self) -> None:
+        self.assertEqual(self.longest_wait(burst=0, calls_per_second=150), 8.5)
+
+    def test_a_burst_beside_other_calls_uses_its_whole_deadline(self) -> None:
+        self.assertEqual(self.longest_wait(burst=1350, calls_per_second=50), 13.5)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,4 +1,5 @@
 import type { LoadBalancer, Turn } from "../balancer.js";
+import type { FolioErrorCode } from "../error.js";
 
 // Chooses the node for each draw. clients/README.md#which-node explains the rules.
 /** This many draws may be in flight however slow the cluster is, so that a stall can't lock the client out. */
@@ -9,11 +10,16 @@ export const TICK_MS = 250;
 const SILENT_TICKS = 6;
 /** A sequence that has tried every address without finding the leader stays where it is for this long. */
 const REST_TICKS = 8;
+/** Each node has its own keys and rate limits, so another one may accept a caller that was denied with these codes. */
+const DENIALS: readonly FolioErrorCode[] = ["UNAUTHENTICATED", "FORBIDDEN", "RATE_LIMIT_EXCEEDED"];
+/** After a denial, the search for the leader prefers other nodes for this long. */
+const AVOID_TICKS = 4;
 
 interface Load {
   inFlight: number;
   /** When the node last completed a draw, or had none in flight. */
   quietSinceTick: number;
+  avoidedUntilTick: number;
 }
 
 /** Where the draws of one sequence go. */
@@ -34,7 +40,11 @@ export class DrawPlacement<Node> {
 
   constructor(balancer: LoadBalancer<Node>) {
     this.#balancer = balancer;
-    this.#loads = Array.from({ length: balancer.size }, () => ({ inFlight: 0, quietSinceTick: 0 }));
+    this.#loads = Array.from({ length: balancer.size }, () => ({
+      inFlight: 0,
+      quietSinceTick: 0,
+      avoidedUntilTick: 0,
+    }));
   }
 
   tick(): void {
@@ -81,7 +91,16 @@ export class DrawPlacement<Node> {
     if (route.turn?.index === index) route.turn = undefined;
   }
 
-  /** A node has executed or rejected a draw. If it isn't the leader, the sequence tries the next node. */
+  /** A known leader keeps its draws even after a denial, or one tenant's expired token would slow down all others. */
+  rejected(route: Route<Node>, turn: Turn<Node>, code: FolioErrorCode): void {
+    const load = this.#load(turn.index);
+    load.quietSinceTick = this.#tick;
+    if (!DENIALS.includes(code)) return;
+    load.avoidedUntilTick = this.#tick + AVOID_TICKS;
+    this.leave(route, turn);
+  }
+
+  /** A node has executed a draw. If it isn't the leader, the sequence tries the next node. */
   completed(route: Route<Node>, turn: Turn<Node>, atLeader: boolean | undefined): void {
     this.#load(turn.index).quietSinceTick = this.#tick;
     if (atLeader === true) route.followersTried = 0;
@@ -91,11 +110,12 @@ export class DrawPlacement<Node> {
     else route.turn = undefined;
   }
 
-  /** Picks a silent node only if all others have just failed, and a stuck one only if there is no other. */
+  /** Prefers healthy nodes, then those that denied a draw, silent ones, those that have just failed, and stuck ones. */
   #anotherNode(): Turn<Node> {
     return this.#balancer.next("draws", (index) => {
       if (this.#isStuck(index)) return Number.POSITIVE_INFINITY;
-      return this.#isSilent(index) ? 1 : 0;
+      if (this.#isSilent(index)) return 2;
+      return this.#tick < this.#load(index).avoidedUntilTick ? 1 : 0;
     });
   }
 

@@ -10,6 +10,7 @@ import {
   shortestAttemptMs,
 } from "../failover.js";
 import { DrawPlacement, IN_FLIGHT_MIN, Route, TICK_MS } from "./draw-placement.js";
+import { QueueGrowth } from "./queue-growth.js";
 
 // Client-side limit on draws in flight. clients/README.md#overload explains the rules.
 /** Enough for 20 000 draws a second that take 400 ms each. */
@@ -92,6 +93,7 @@ export class DrawWindow<Node> {
   readonly #sequences = new Map<string, Sequence<Node>>();
   /** The sequences with waiting draws, in the order of their turns. */
   readonly #rotation = new Set<Sequence<Node>>();
+  readonly #growth = new QueueGrowth();
   #successes = 0;
   /** A ring with the times of the latest successes. */
   readonly #succeededAt: number[] = [];
@@ -131,11 +133,12 @@ export class DrawWindow<Node> {
       const queuedBehind = atOnce === undefined ? placement.inFlightFor(turn) : 0;
       const result = await send({ waitedMs: this.#clock.now() - began, queuedBehind, pickNode });
       this.#succeededAt[this.#successes++ % IN_FLIGHT_MAX] = this.#clock.now();
+      this.#growth.countSuccess();
       placement.completed(sequence, turn, atLeaderOf(result));
       return result;
     } catch (error) {
-      if (error instanceof FolioError && isNodeFault(error)) placement.leave(sequence, turn);
-      else placement.completed(sequence, turn, undefined);
+      if (error instanceof FolioError && !isNodeFault(error)) placement.rejected(sequence, turn, error.code);
+      else placement.leave(sequence, turn);
       throw error;
     } finally {
       placement.count(sequence, turn, -1);
@@ -175,6 +178,7 @@ export class DrawWindow<Node> {
   #wait(sequence: Sequence<Node>, draw: WindowedDraw, queuedAt: number): Promise<Turn<Node> | undefined> {
     const waitMsMax = draw.deadlineMs - lastAttemptMs(draw.deadlineMs);
     this.#lastQueuedAt = queuedAt;
+    this.#growth.countQueued(queuedAt, draw.deadlineMs);
     return new Promise((resolve) => {
       const waiting: WaitingDraw<Node> = {
         draw,
@@ -214,13 +218,15 @@ export class DrawWindow<Node> {
   }
 
   /**
-   * While calls keep arriving, a draw already gives up when it can't have a whole attempt. Otherwise lasting overload
-   * would send every draw at its last moment. The end of a burst has no newer draws to make room for.
+   * While calls keep arriving, a draw gives up early, or every draw would be sent at its last moment. It needs time for
+   * one attempt, and under lasting overload also for a retry. The end of a burst has no newer draws to make room for.
    */
   #isTooLate({ draw: { deadlineMs }, queuedAt, expiresAt, ordinal }: WaitingDraw<Node>, now: number): boolean {
-    const isLasting =
-      this.#queued - ordinal >= IN_FLIGHT_MIN && this.#lastQueuedAt - queuedAt > lastAttemptMs(deadlineMs);
-    return now >= (isLasting ? queuedAt + deadlineMs - shortestAttemptMs(deadlineMs) : expiresAt);
+    const hasNewerCalls =
+      this.#queued - ordinal >= IN_FLIGHT_MIN && this.#lastQueuedAt - queuedAt >= lastAttemptMs(deadlineMs);
+    if (!hasNewerCalls) return now >= expiresAt;
+    if (this.#growth.isLasting(now)) return now >= expiresAt - attemptMsOf(deadlineMs, { repeatability: "keyed" });
+    return now >= queuedAt + deadlineMs - shortestAttemptMs(deadlineMs);
   }
 
   /**

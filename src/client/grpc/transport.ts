@@ -56,6 +56,9 @@ type Attempt<Request, Response> = (
 /** Decoding an empty buffer gives a message in which every field has its default value. */
 const NO_BYTES = Buffer.alloc(0);
 
+/** A day. After 24 days, timers overflow: in this process, and in nodes before 0.16.0. */
+const ATTEMPT_MS_MAX = 86_400_000;
+
 /** Sends calls over gRPC, with failover and the retries that are safe for each. */
 export class GrpcTransport implements Transport {
   readonly #balancer: LoadBalancer<NodeConnection>;
@@ -219,7 +222,7 @@ function invoke<Request, Response>(
   metadata: Metadata,
   { timeoutMs, requestId }: { readonly timeoutMs: number; readonly requestId: string },
 ): Promise<Response> {
-  const deadline = Date.now() + timeoutMs;
+  const deadline = Date.now() + Math.min(timeoutMs, ATTEMPT_MS_MAX);
   return new Promise((resolve, reject) => {
     const answered = (error: ServiceError | null, response?: Response): void => {
       if (error !== null) reject(folioErrorOf(error, node.address, requestId));
@@ -315,7 +318,7 @@ class ResponseStream<Response extends object> {
       const call = channel.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
       const stream = new ResponseStream(call, failure, signal);
       try {
-        stream.#first = await stream.#next(timeoutMs);
+        stream.#first = await stream.#next(Math.min(timeoutMs, ATTEMPT_MS_MAX));
         return stream;
       } catch (error) {
         stream.close();

@@ -138,7 +138,7 @@ class Invocation(Generic[Result]):
         self._balancer.has_reached_node = True
         self._balancer.succeeded(self.address, answer.at_leader if self._call.is_draw else None)
         if self._place is not None:
-            self._place.is_completed, self._place.at_leader = True, answer.at_leader
+            self._place.at_leader = answer.at_leader
         if self._lane is not None:
             self._lanes.release(self._lane, None)
         return self._call.read(answer)
@@ -162,7 +162,7 @@ class Invocation(Generic[Result]):
         if is_about_node(error):
             self._balancer.failed(self.address)
         elif self._place is not None:
-            self._place.is_completed = True
+            self._place.rejection = error.code
         self._balancer.has_reached_node |= not error.is_unreached
         pause_seconds = self._attempts.pause_seconds(error, self._balancer.has_reached_node)
         if pause_seconds is None:

@@ -25,6 +25,8 @@ REPEATABLE_ATTEMPTS_IN_DEADLINE = 3
 #: A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown.
 #: A deadline that is shorter than two of them is still halved.
 ATTEMPT_MIN_MS = 1000.0
+#: A day. Much longer timeouts overflow in gRPC, in Python's locks, and in nodes before 0.16.0.
+ATTEMPT_MAX_MS = 86_400_000.0
 #: No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter.
 LAST_ATTEMPT_MIN_MS = 1000.0
 
@@ -61,6 +63,8 @@ class Attempts:
         #: The least time that a whole attempt gets.
         self.shortest_ms = min(ATTEMPT_MIN_MS, deadline_ms / 2)
         self._attempt_ms = max(self.shortest_ms, deadline_ms / share)
+        #: The time for an attempt that times out, and a retry.
+        self.with_retry_ms = max(self.shortest_ms, deadline_ms / REPEATABLE_ATTEMPTS_IN_DEADLINE) + self.last_ms
         self._count = 0
         self._unknown: Optional[FolioError] = None
         self.reached_node = False
@@ -68,7 +72,7 @@ class Attempts:
     def timeout_seconds(self) -> Optional[float]:
         """For the attempt that begins now; None if it has no end."""
         timeout_ms = max(1.0, min(self._ends_at - _now_ms(), self._attempt_ms))
-        return None if timeout_ms == math.inf else timeout_ms / 1000
+        return None if timeout_ms == math.inf else min(timeout_ms, ATTEMPT_MAX_MS) / 1000
 
     def seconds_left(self) -> Optional[float]:
         """Until the deadline; None if there is none."""

@@ -6,6 +6,7 @@ import math
 from typing import Optional
 
 from .balancer import Balancer
+from .errors import FolioErrorCode
 
 #: This many draws may be in flight however slow the cluster is, so that a stall can't lock the client out.
 IN_FLIGHT_MIN = 256
@@ -13,6 +14,10 @@ IN_FLIGHT_MIN = 256
 SILENT_SECONDS = 1.5
 #: A sequence that has tried every address without finding the leader stays where it is for this long.
 REST_SECONDS = 2.0
+#: Each node has its own keys and rate limits, so another one may accept a caller that was denied with these codes.
+DENIALS = ("UNAUTHENTICATED", "FORBIDDEN", "RATE_LIMIT_EXCEEDED")
+#: After a denial, the search for the leader prefers other nodes for this long.
+AVOID_SECONDS = 1.0
 
 
 class Route:
@@ -43,6 +48,7 @@ class Placement:
         self._in_flight = dict.fromkeys(balancer.addresses, 0)
         #: When each node last completed a draw, or had none in flight.
         self._quiet_since = dict.fromkeys(balancer.addresses, 0.0)
+        self._avoided_until = dict.fromkeys(balancer.addresses, -math.inf)
 
     def next_node(self, route: Route) -> Optional[str]:
         """The node for a sequence's next draw; None while that draw could overtake earlier ones at another node."""
@@ -79,12 +85,19 @@ class Placement:
         self.count(route, address, 1)
         return address
 
-    def completed(self, route: Route, address: str, at_leader: Optional[bool]) -> None:
-        """A node has executed or rejected a draw. If it isn't the leader, the sequence tries the next node."""
+    def rejected(self, route: Route, address: str, code: FolioErrorCode) -> None:
+        """A known leader keeps its draws even after a denial, or one tenant's expired token would slow down all others."""
+        self._quiet_since[address] = self.now
+        if code in DENIALS:
+            self._avoided_until[address] = self.now + AVOID_SECONDS
+            route.leave(address)
+
+    def completed(self, route: Route, address: str, at_leader: bool) -> None:
+        """A node has executed a draw. If it isn't the leader, the sequence tries the next node."""
         self._quiet_since[address] = self.now
         if at_leader:
             route.followers_tried = 0
-        if at_leader is not False or route.address != address or self.now < route.rests_until:
+        if at_leader or route.address != address or self.now < route.rests_until:
             return
         route.followers_tried += 1
         # Each move waits for the draws in flight, and the leader may not be among the addresses at all.
@@ -97,10 +110,12 @@ class Placement:
         return self._unless_silent(route.address) or self._balancer.take_for_draws(self._postponed_seconds)
 
     def _postponed_seconds(self, address: str) -> float:
-        """A silent node comes after the healthy ones, and a stuck one also after those that have failed."""
+        """Prefers healthy nodes, then those that denied a draw, silent ones, those that have failed, and stuck ones."""
         if self._is_stuck(address):
             return math.inf
-        return 0.001 if self._is_silent(address) else 0.0
+        if self._is_silent(address):
+            return 0.002
+        return 0.001 if self.now < self._avoided_until[address] else 0.0
 
     def _unless_silent(self, address: Optional[str]) -> Optional[str]:
         return None if address is None or self._is_silent(address) else address

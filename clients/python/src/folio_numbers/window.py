@@ -11,9 +11,10 @@ from collections import OrderedDict, deque
 from typing import Any, Callable, Optional
 
 from .balancer import Balancer
-from .errors import FolioError
+from .errors import FolioError, FolioErrorCode
 from .failover import Attempts
 from .placement import IN_FLIGHT_MIN, Placement, Route
+from .queue_growth import QueueGrowth
 
 #: Enough for 20 000 draws a second that take 400 ms each.
 IN_FLIGHT_MAX = 8192
@@ -43,8 +44,9 @@ class Place:
         self.attempts = attempts
         #: The draw's node; "" unless it was admitted.
         self.address = ""
-        #: Whether that node has executed or rejected the draw. Only a success says whether it leads.
-        self.is_completed = False
+        #: Set if that node rejected the draw.
+        self.rejection: Optional[FolioErrorCode] = None
+        #: Set if it executed the draw.
         self.at_leader: Optional[bool] = None
         #: The rest is only for a draw that must wait. This future resolves when it is admitted or has expired.
         self.decided: Any = None
@@ -85,6 +87,7 @@ class DrawWindow:
         self._sequences: dict[str, SequenceDraws] = {}
         #: The sequences with waiting draws, in the order of their turns.
         self._rotation: OrderedDict[SequenceDraws, None] = OrderedDict()
+        self._growth = QueueGrowth()
         self._queued = 0
         self._last_queued_at = 0.0
 
@@ -113,8 +116,10 @@ class DrawWindow:
             self._keep_time()
             if place.at_leader is not None:
                 self._succeeded_at.append(time.monotonic())
-            if place.is_completed:
+                self._growth.count_success()
                 self._placement.completed(sequence, place.address, place.at_leader)
+            elif place.rejection is not None:
+                self._placement.rejected(sequence, place.address, place.rejection)
             else:
                 sequence.leave(place.address)
             if place.address:
@@ -136,6 +141,7 @@ class DrawWindow:
         place.queued_at = self._last_queued_at = time.monotonic()
         if (seconds_left := place.attempts.seconds_left()) is not None:
             place.ends_at = place.queued_at + seconds_left
+        self._growth.count_queued(place.queued_at, place.ends_at - place.queued_at)
         place.sequence.waiting[place] = None
         self._rotation[place.sequence] = None
         self._admit()
@@ -159,13 +165,15 @@ class DrawWindow:
                 self._end_wait(place)
 
     def _is_too_late(self, place: Place) -> bool:
-        """While calls keep arriving, a draw already gives up when it can't have a whole attempt. Otherwise lasting
-        overload would send every draw at its last moment. The end of a burst has no newer draws to make room for.
+        """While calls keep arriving, a draw gives up early, or every draw would be sent at its last moment. It needs
+        time for one attempt, and under lasting overload also for a retry. The end of a burst has no newer draws to make
+        room for.
         """
+        now = time.monotonic()
         needed_ms = place.attempts.last_ms
         if self._queued - place.ordinal >= IN_FLIGHT_MIN and self._last_queued_at - place.queued_at > needed_ms / 1000:
-            needed_ms = place.attempts.shortest_ms
-        return time.monotonic() >= place.ends_at - needed_ms / 1000
+            needed_ms = place.attempts.with_retry_ms if self._growth.is_lasting(now) else place.attempts.shortest_ms
+        return now >= place.ends_at - needed_ms / 1000
 
     def _expire(self, late: Place) -> None:
         """Fails a draw, and its sequence's next ones if they are nearly as late. Calls that were made together expire
