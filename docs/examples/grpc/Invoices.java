@@ -7,6 +7,7 @@ import com.google.gson.reflect.TypeToken;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.NameResolverRegistry;
+import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import sequentialid.SequentialIDServiceGrpc;
@@ -34,6 +36,9 @@ public class Invoices {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
     private static final Set<Code> RETRYABLE =
             Set.of(Code.UNAVAILABLE, Code.DEADLINE_EXCEEDED, Code.RESOURCE_EXHAUSTED, Code.INTERNAL, Code.UNKNOWN);
+
+    /** Without a limit, an overloaded node would spend all its time on calls whose callers have given up. */
+    private static final Semaphore IN_FLIGHT = new Semaphore(256, true);
 
     /** Keep this private. It hedges GetNext, so a draw without document_ref could use up several numbers. */
     private static final SequentialIDServiceBlockingStub FOLIO = connect();
@@ -97,7 +102,7 @@ public class Invoices {
         Instant deadline = Instant.now().plus(CALL_TIMEOUT);
         while (true) {
             try {
-                return call.get();
+                return withinLimit(call);
             } catch (StatusRuntimeException e) {
                 if (!RETRYABLE.contains(e.getStatus().getCode()) || Instant.now().isAfter(deadline)) {
                     throw e;
@@ -105,6 +110,18 @@ public class Invoices {
                 System.err.println("retrying " + method + " after " + e.getMessage());
             }
             Thread.sleep(500);
+        }
+    }
+
+    /** Waits here instead of in the channel, so that an attempt's timeout only starts when it can be sent. */
+    private static <T> T withinLimit(Supplier<T> call) throws InterruptedException {
+        if (!IN_FLIGHT.tryAcquire(1, TimeUnit.SECONDS)) {
+            throw Status.RESOURCE_EXHAUSTED.withDescription("too many calls are in flight").asRuntimeException();
+        }
+        try {
+            return call.get();
+        } finally {
+            IN_FLIGHT.release();
         }
     }
 
