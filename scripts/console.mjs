@@ -62,6 +62,7 @@ const options = {
     findings: join(root, "src/console/cluster/findings.ts"),
     lists: join(root, "src/console/import/lists.ts"),
     plot: join(root, "src/console/components/plot.ts"),
+    "product-lists": join(root, "src/shop/console/parts/product-lists.ts"),
     "report-text": join(root, "src/console/sequences/report-text.ts"),
     samples: join(root, "src/console/sequences/samples.ts"),
     zip: join(root, "src/console/month-end/zip.ts"),

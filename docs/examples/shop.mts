@@ -67,14 +67,15 @@ const next: Record<string, readonly string[]> = {
 };
 
 async function orderPage(id: number): Promise<string> {
-  const { status, totalPrice, invoiceNumber } = await shop.order(id);
+  const { status, totalPrice, invoiceNumber, creditNotes = [], fullyCredited } = await shop.order(id);
   const invoice = `<a href="http://localhost:8080/api/v1/orders/${id}/invoice">Invoice ${invoiceNumber}</a>`;
   const note = status === "delivered" ? `<p>Delivery note ${(await deliveryNote(id)).fullNumber}</p>` : "";
-  const buttons = (next[status] ?? []).map(
+  const refunds = creditNotes.map(({ number }) => `<p>Refunded with credit note ${number}</p>`);
+  const buttons = (fullyCredited ? [] : (next[status] ?? [])).map(
     (step) => `<form method="post" action="/orders/${id}/${step}"><button>${step}</button></form>`,
   );
   return `<h1>Order ${id}</h1><p>${totalPrice.toFixed(2)} EUR, ${status}</p>
-    ${invoiceNumber === "" ? "" : invoice}${note}${buttons.join("")}`;
+    ${invoiceNumber === "" ? "" : invoice}${note}${refunds.join("")}${buttons.join("")}`;
 }
 
 const server = createServer(async (request, response) => {

@@ -28,13 +28,6 @@ export function clock(date: Date): string {
   return time.format(date);
 }
 
-const price = new Intl.NumberFormat("en", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
-
-/** Formats a price without a currency, which only the application knows. */
-export function money(value: number): string {
-  return price.format(value);
-}
-
 export function capitalised(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }

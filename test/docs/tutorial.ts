@@ -100,7 +100,8 @@ async function buy(t: Test, cwd: string, shop: string): Promise<void> {
   await step(url, "pay");
   const delivered = await step(url, "deliver");
   t.match(delivered, /Delivery note DN-\d{4}-0001/);
-  t.equal(await step(url, "return"), delivered);
-  t.equal(await step(url, "return"), delivered, "a repeated request gets the same response");
+  const returned = await step(url, "return");
+  t.match(returned, /Delivery note DN-\d{4}-0001.*Refunded with credit note INV\d{4}-\d{4}<\/p>$/);
+  t.equal(await step(url, "return"), returned, "a repeated request gets the same response");
   t.match(await (await fetch(shop)).text(), /Teapot, 24.50 \(2 left\)/);
 }

@@ -4,23 +4,22 @@ import type { FastifyPluginAsync } from "fastify";
 import type { Backend } from "../backend.js";
 import { memberOrigins, type Scheme } from "./hooks/cors.js";
 
+const BUNDLES = [
+  "console",
+  "findings",
+  "lists",
+  "plot",
+  "product-lists",
+  "report-text",
+  "samples",
+  "shop-views",
+  "zip",
+];
+
 /** The build output of src/console. */
 const FILES = [
   { path: "", file: "index.html", type: "text/html; charset=utf-8" },
-  ...[
-    "console.js",
-    "findings.js",
-    "lists.js",
-    "plot.js",
-    "report-text.js",
-    "samples.js",
-    "shop-views.js",
-    "zip.js",
-  ].map((file) => ({
-    path: file,
-    file,
-    type: "text/javascript; charset=utf-8",
-  })),
+  ...BUNDLES.map((name) => ({ path: `${name}.js`, file: `${name}.js`, type: "text/javascript; charset=utf-8" })),
   ...["console.css", "plot.css"].map((file) => ({ path: file, file, type: "text/css; charset=utf-8" })),
 ] as const;
 

@@ -1,7 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
+import type { Connection } from "../../console/api/connection.js";
 import { count } from "../../console/format.js";
-import { useShared } from "../../console/state.js";
+import { useLoaded, useShared } from "../../console/state.js";
 import type { ProductResponse } from "../domain/inventory/product-fields.js";
+import { decimalsOf } from "../domain/orders/money.js";
 
 /** The responses for users, orders and products, as far as the pages read them. */
 
@@ -22,6 +24,8 @@ export interface Order {
   readonly product_id: string;
   readonly quantity: number;
   readonly total_price: number;
+  /** Only an order with lines has one. */
+  readonly currency?: string;
   readonly status: OrderStatus;
   readonly created_at: string;
   readonly updated_at: string;
@@ -34,6 +38,37 @@ export interface Order {
   readonly lines?: readonly { readonly line: number; readonly product_id: string; readonly quantity: number }[];
   /** Not in lists, nor while the user service is unreachable. */
   readonly user?: Pick<User, "id" | "email" | "name">;
+}
+
+export interface Invoice {
+  readonly void: boolean;
+  readonly currency: string;
+  readonly billing_address: string;
+  readonly taxes_included: boolean;
+  readonly lines: readonly InvoiceLine[];
+  readonly taxes: readonly Tax[];
+  readonly credit_notes: readonly {
+    readonly id: number;
+    readonly number: string;
+    readonly total_price: number;
+    readonly void?: boolean;
+  }[];
+}
+
+export interface InvoiceLine {
+  readonly line: number;
+  readonly name: string;
+  readonly quantity: number;
+  readonly unit_price?: number;
+  readonly discount?: number;
+  readonly tax_rate?: number;
+  readonly amount: number;
+}
+
+export interface Tax {
+  readonly tax_rate: number;
+  readonly net: number;
+  readonly tax: number;
 }
 
 export type Product = ProductResponse;
@@ -72,6 +107,34 @@ export interface List<Item> {
     readonly previous_cursor?: string;
     readonly next_cursor?: string;
   };
+}
+
+/** Formats an amount with its currency, if that is known: "39.90 EUR", "500 JPY". */
+export function priceText(amount: number, currency = ""): string {
+  // A price in stock may have more decimals than its currency, which rounding would hide.
+  const digits = { minimumFractionDigits: decimalsOf(currency), maximumFractionDigits: 6 };
+  return `${amount.toLocaleString("en", digits)} ${currency}`.trim();
+}
+
+export function describeTax({ tax_rate: rate, net, tax }: Tax, currency: string): string {
+  return `${rate}% tax on ${priceText(net, currency)}: ${priceText(tax, currency)}`;
+}
+
+export async function readProduct(connection: Connection, id: string, signal?: AbortSignal): Promise<Product> {
+  return (await connection.get<One<Product>>(`api/v1/products/${encodeURIComponent(id)}`, { signal })).data;
+}
+
+const PRODUCTS_PER_PAGE = 20;
+const PRODUCTS_EVERY_MS = 3000;
+
+/** Loads a page of products. A search reads all of them on the node, so it isn't polled. */
+export function useProducts(query: { readonly search: string; readonly cursor?: string; readonly page?: number }) {
+  const { connection } = useShared();
+  return useLoaded<List<Product>>(
+    (signal) => connection.get("api/v1/products", { query: { ...query, page_size: PRODUCTS_PER_PAGE }, signal }),
+    JSON.stringify(query),
+    query.search === "" ? PRODUCTS_EVERY_MS : undefined,
+  );
 }
 
 /** Describes an order's pieces. */

@@ -304,7 +304,8 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await fill("E-mail", "ada@example.com");
     await fill("Age", "36");
     await submit("Add the customer");
-    await press("Order for 79.80");
+    await fill("Tax rate (%)", "0");
+    await press("Order for 79.80 EUR");
     await page.getByRole("heading", { name: "Order 1", exact: true }).waitFor();
     await page.getByText("<b>Lamp</b>: 8 left").waitFor();
     const invoice = await page

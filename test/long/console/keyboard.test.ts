@@ -241,7 +241,8 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await reach(page, page.getByRole("radio", { name: /^Ada Lovelace/ }));
     await page.keyboard.press("Space");
     await requireAccessible(t, page, "a cart");
-    await press(page, "Order for 39.90");
+    await write(page, "Tax rate (%)", "19");
+    await press(page, "Order for 39.90 EUR");
     await page.getByRole("heading", { name: "Order 1", exact: true }).waitFor();
     await page.getByText(/Order 1 was placed by/).waitFor();
     t.notMatch(await page.locator("main").textContent(), /key:/, "the page shows no internal codes");

@@ -1,41 +1,51 @@
-import { CallFailure } from "../../../console/api/connection.js";
+import { CallFailure, type Connection } from "../../../console/api/connection.js";
 import { DialogButton } from "../../../console/components/dialog-button.js";
 import { Failure } from "../../../console/components/feedback.js";
 import { ChoiceField, Field } from "../../../console/components/field.js";
+import type { FormDialogProps } from "../../../console/components/form-dialog.js";
 import { Records } from "../../../console/components/records.js";
-import { callerName, count, instant, money } from "../../../console/format.js";
+import { callerName, count, instant } from "../../../console/format.js";
 import { findNumbers } from "../../../console/numbers/numbers-page.js";
 import { saveAs } from "../../../console/page.js";
 import { linkTo } from "../../../console/router.js";
 import { useAttempt, useLoaded, useShared } from "../../../console/state.js";
+import { useWrite, WriteFailure } from "../../../console/writes/use-write.js";
+import { InvoiceCard } from "../parts/invoice-card.js";
 import { Status } from "../parts/status.js";
 import {
   describeItems,
+  type Invoice,
   type List,
   NEXT_STATUS,
   type One,
   type Order,
   type OrderStatus,
-  type Product,
+  priceText,
+  readProduct,
 } from "../shop.js";
 
 const EVERY_MS = 2000;
 /** The page shows at most this many changes of an order. */
 const CHANGES_MAX = 50;
 
+/** Only the invoice has the taxes and the refunded amounts, and knows whether its number was voided. */
+async function readOrder(connection: Connection, path: string, signal: AbortSignal) {
+  const order = await connection.versioned<One<Order>>(path, { signal });
+  const isInvoiced = order.data.invoice_number !== "";
+  const invoice = isInvoiced ? await connection.get<One<Invoice>>(`${path}/invoice`, { signal }) : undefined;
+  return { ...order, invoice: invoice?.data };
+}
+
 /** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
   const { connection, may, showToast } = useShared();
-  // Runs an action, and shows its failure as a toast.
+  // Runs a download, and shows its failure as a toast.
   const attempt = useAttempt();
+  const statusWrite = useWrite();
   const path = `api/v1/orders/${encodeURIComponent(id)}`;
-  const { value, error, reload } = useLoaded(
-    (signal) => connection.versioned<One<Order>>(path, { signal }),
-    id,
-    EVERY_MS,
-  );
+  const { value, error, reload } = useLoaded((signal) => readOrder(connection, path, signal), id, EVERY_MS);
   if (value === undefined) return <Failure error={error} onRetry={reload} />;
-  const { data: order, etag } = value;
+  const { data: order, etag, invoice } = value;
   // An order with line items can't be reopened once its invoice was cancelled.
   const isFinal = order.status === "cancelled" && order.lines !== undefined && order.invoice_number !== "";
   // "everything" requires an API key that isn't restricted to some sites or prefixes.
@@ -53,9 +63,9 @@ export function OrderPage({ id }: { readonly id: string }) {
     );
     reload();
   };
-  const credit = async ({ reason, restock }: Readonly<Record<string, string>>): Promise<void> => {
+  const credit: FormDialogProps["save"] = async ({ reason, restock }, { key }) => {
     const body = { reason, restock: restock === "yes" };
-    const { data } = await connection.post<One<{ readonly number: string }>>(`${path}/credit-notes`, { body });
+    const { data } = await connection.post<One<{ readonly number: string }>>(`${path}/credit-notes`, { body, key });
     showToast(`${data.number} credits ${order.invoice_number}`);
     reload();
   };
@@ -68,7 +78,7 @@ export function OrderPage({ id }: { readonly id: string }) {
     <>
       <div class="title">
         <h1>Order {order.id}</h1>
-        <Status status={order.status} />
+        <Status order={order} />
         {order.invoice_number !== "" && (
           <button type="button" onClick={() => void save("invoice", order.invoice_number)}>
             Save the invoice
@@ -100,22 +110,36 @@ export function OrderPage({ id }: { readonly id: string }) {
           action="Credit it"
           if={isOpen && order.invoice_number !== ""}
           save={credit}
+          isRepeatable
         >
           <Field label="Reason" name="reason" required maxLength={500} placeholder="the goods were returned" />
           <ChoiceField label="Can be sold again" name="restock" choices={["yes", "no"].map((word) => [word, word])} />
         </DialogButton>
-        {next !== undefined && (
-          <button type="button" class="primary" onClick={() => void attempt(() => advance(next.status)).then(reload)}>
+        {next !== undefined && !statusWrite.isLocked && (
+          <button
+            type="button"
+            class="primary"
+            disabled={statusWrite.isBusy}
+            onClick={() => void statusWrite.run(() => advance(next.status)).then(reload)}
+          >
             {next.action}
           </button>
         )}
+        {/* The order may have moved on, and a second click must not take it a further step. */}
+        {statusWrite.isLocked && (
+          <button type="button" class="primary" onClick={statusWrite.discard}>
+            Show the current state
+          </button>
+        )}
       </div>
+      <WriteFailure write={statusWrite} />
       <Failure error={error} onRetry={reload} />
       <Steps status={order.status} />
-      <Facts order={order} />
+      <Facts order={order} invoice={invoice} />
+      {invoice !== undefined && <InvoiceCard invoice={invoice} />}
       <div class="columns">
         <History order={order} />
-        {order.invoice_number !== "" && <NumberHistory order={order} />}
+        {order.invoice_number !== "" && <NumberHistory key={invoice?.void} order={order} />}
         <Stock order={order} />
       </div>
     </>
@@ -144,14 +168,17 @@ function Steps({ status }: { readonly status: OrderStatus }) {
   );
 }
 
-function Facts({ order }: { readonly order: Order }) {
-  const { user, invoice_number: invoice, status } = order;
+function Facts({ order, invoice }: { readonly order: Order; readonly invoice: Invoice | undefined }) {
+  const { user, invoice_number: number, currency } = order;
+  const notes = invoice?.credit_notes ?? [];
+  const refunded = notes.reduce((sum, note) => sum + note.total_price, 0);
   return (
     <dl class="figures">
       <div>
         <dt>Invoice</dt>
-        <dd class={`full-number ${status === "cancelled" ? "void" : ""}`}>
-          {invoice === "" ? "once it is paid" : invoice}
+        <dd class="full-number">
+          <span class={invoice?.void ? "void" : ""}>{number || "once it is paid"}</span>{" "}
+          {invoice?.void && <span class="status cancelled">void</span>}
         </dd>
       </div>
       <div>
@@ -164,7 +191,8 @@ function Facts({ order }: { readonly order: Order }) {
       </div>
       <div>
         <dt>Total</dt>
-        <dd>{money(order.total_price)}</dd>
+        <dd>{priceText(order.total_price, currency)}</dd>
+        {notes.length > 0 && <dd class="bad-text">{priceText(refunded, currency)} refunded</dd>}
       </div>
     </dl>
   );
@@ -213,9 +241,16 @@ function NumberHistory({ order: { id, invoice_number: invoice, updated_at: versi
   // A tenant's sequence may have issued the same text. Orders belong to no tenant, so prefer numbers without one.
   const withoutTenant = value?.numbers.filter(({ tenant }) => tenant === undefined);
   const numbers = withoutTenant?.length ? withoutTenant : value?.numbers;
-  // The number's timeline: its draw, and then its later changes, such as a void.
+  // The number's timeline: its draw, and then its later changes, such as a void. If it was drawn more than once,
+  // not every draw is this order's.
   const records = numbers?.flatMap(({ generated_at: time, changes, ...draw }) => [
-    { ...draw, kind: "drawn", time, first_full_number: invoice, document_ref: `order ${id}` },
+    {
+      ...draw,
+      kind: "drawn",
+      time,
+      first_full_number: invoice,
+      document_ref: numbers.length === 1 ? `order ${id}` : draw.document_ref,
+    },
     ...changes,
   ]);
   return (
@@ -231,11 +266,7 @@ function NumberHistory({ order: { id, invoice_number: invoice, updated_at: versi
 
 function Stock({ order: { product_id: id } }: { readonly order: Order }) {
   const { connection } = useShared();
-  const { value, error } = useLoaded<One<Product>>(
-    (signal) => connection.get(`api/v1/products/${encodeURIComponent(id)}`, { signal }),
-    id,
-    EVERY_MS,
-  );
+  const { value, error } = useLoaded((signal) => readProduct(connection, id, signal), id, EVERY_MS);
   const isUnknown = error instanceof CallFailure && error.status === 404;
   return (
     <section class="card">
@@ -243,7 +274,7 @@ function Stock({ order: { product_id: id } }: { readonly order: Order }) {
       {isUnknown && <p class="aside">{id} is not tracked in stock.</p>}
       {value !== undefined && (
         <p>
-          {value.data.name}: <strong>{count(value.data.available)}</strong> left
+          {value.name}: <strong>{count(value.available)}</strong> left
         </p>
       )}
     </section>

@@ -1,17 +1,17 @@
 import { Empty, Failure } from "../../../console/components/feedback.js";
 import { ChoiceField, Field } from "../../../console/components/field.js";
 import { type Column, Table } from "../../../console/components/table.js";
-import { count, instant, money } from "../../../console/format.js";
+import { count, instant } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
 import { useLoaded, useShared } from "../../../console/state.js";
 import { Pager } from "../parts/pager.js";
 import { Status } from "../parts/status.js";
-import { describeItems, type List, type Order, useNames } from "../shop.js";
+import { describeItems, type List, type Order, priceText, useNames } from "../shop.js";
 
 const PAGE = 20;
 const EVERY_MS = 3000;
 const STATUSES = ["", "pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
-const FILTERS = ["status", "product_id", "user_id"] as const;
+const FILTERS = ["invoice_number", "status", "product_id", "user_id"] as const;
 
 /**
  * Lists orders, newest first. The filters are in the URL, so each view can be linked to. `may("drawer", "allSites")`
@@ -44,6 +44,12 @@ export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
         )}
       </div>
       <form class="draw filters" key={query.toString()} onSubmit={choose}>
+        <Field
+          label="Invoice or credit note"
+          name="invoice_number"
+          maxLength={200}
+          defaultValue={filters["invoice_number"]}
+        />
         <ChoiceField
           label="Status"
           name="status"
@@ -108,11 +114,11 @@ function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[];
     },
     {
       title: "Total",
-      cell: ({ total_price: total }) => money(total),
+      cell: ({ total_price: total, currency }) => priceText(total, currency),
       sortKey: ({ total_price: total }) => total,
-      class: "number",
+      class: "number short",
     },
-    { title: "Status", cell: ({ status }) => <Status status={status} />, sortKey: ({ status }) => status },
+    { title: "Status", cell: (order) => <Status order={order} />, sortKey: ({ status }) => status },
     {
       title: "Ordered",
       cell: ({ created_at: time }) => instant(time),

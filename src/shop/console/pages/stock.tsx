@@ -1,16 +1,17 @@
-import { useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { Opener } from "../../../console/components/dialog-button.js";
 import { Empty, Failure } from "../../../console/components/feedback.js";
 import { Field } from "../../../console/components/field.js";
-import { FormDialog } from "../../../console/components/form-dialog.js";
+import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
 import { type Column, Table } from "../../../console/components/table.js";
 import { callerName, count, fieldLabel, instant } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
-import { newIdempotencyKey } from "../../../console/sequences/use-drawing.js";
-import { useLoaded, useShared } from "../../../console/state.js";
+import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
+import { ImportProducts } from "../parts/import-products.js";
 import { NoProducts } from "../parts/no-products.js";
 import { ProductForm } from "../parts/product-form.js";
-import type { List, One, Product, StockChange } from "../shop.js";
+import { ProductSearch } from "../parts/product-search.js";
+import { type List, type One, type Product, priceText, readProduct, type StockChange, useProducts } from "../shop.js";
 
 const PAGE = 20;
 const EVERY_MS = 3000;
@@ -20,59 +21,88 @@ const EVERY_MS = 3000;
  * that role, and isn't restricted to some sites or prefixes.
  */
 export function StockPage({ query }: { readonly query: URLSearchParams }) {
-  const { connection, may } = useShared();
-  const [changing, setChanging] = useState<Product>();
-  const [task, setTask] = useState<StockTask>();
-  const cursor = query.get("cursor") ?? "";
-  const { value, error, reload } = useLoaded<List<Product>>(
-    (signal) => connection.get("api/v1/products", { query: { page_size: PAGE, cursor }, signal }),
-    cursor,
-    EVERY_MS,
+  const productId = query.get("product_id") ?? "";
+  return (
+    <>
+      {productId === "" ? <AllProducts query={query} /> : <OneProduct id={productId} query={query} />}
+      <History query={query} />
+    </>
   );
+}
+
+/** The search and the page of the list of products. Links carry them along, so that the user can return there. */
+function placeIn(query: URLSearchParams) {
+  return { search: query.get("search") ?? "", cursor: query.get("cursor") ?? "" };
+}
+
+function AllProducts({ query }: { readonly query: URLSearchParams }) {
+  const { may } = useShared();
+  const linked = placeIn(query);
+  const [text, setText] = useState(linked.search);
+  useLayoutEffect(() => setText(linked.search), [linked.search]);
+  const search = useDebounced(text.trim());
+  // A new search starts at its first page.
+  const cursor = search === linked.search ? linked.cursor : "";
+  const { value, error, reload } = useProducts({ search, cursor });
   const next = value?.meta.next_cursor;
   return (
     <>
       <div class="title">
         <h1>Stock</h1>
         <span class="aside">{value !== undefined && count(value.meta.total_count)}</span>
+        <ProductSearch text={text} onText={setText} />
+        <Opener label="Import a list" if={may("operator", "everything")}>
+          {(close) => <ImportProducts onClose={close} onSaved={reload} />}
+        </Opener>
         <Opener label="New product" class="primary" if={may("operator", "everything")}>
           {(close) => <ProductForm onClose={close} onSaved={reload} />}
         </Opener>
       </div>
       <Failure error={error} onRetry={reload} />
-      {value?.meta.total_count === 0 && <NoProducts onAdded={reload} />}
-      {value !== undefined && value.data.length > 0 && (
-        <ProductTable products={value.data} onTask={setTask} onChange={setChanging} />
-      )}
+      {value?.meta.total_count === 0 &&
+        (search === "" ? <NoProducts onAdded={reload} /> : <Empty>No product matches.</Empty>)}
+      <ProductTable products={value?.data ?? []} place={{ search, cursor }} onSaved={reload} />
       {(cursor !== "" || next !== undefined) && (
         <nav class="pager" aria-label="Pages of products">
-          {cursor !== "" && <a href={linkTo(["stock"])}>First products</a>}
-          {next !== undefined && <a href={linkTo(["stock"], { cursor: next })}>More products</a>}
+          {cursor !== "" && <a href={linkTo(["stock"], { search })}>First products</a>}
+          {next !== undefined && <a href={linkTo(["stock"], { search, cursor: next })}>More products</a>}
         </nav>
       )}
-      <History productId={query.get("product_id") ?? ""} before={query.get("before") ?? ""} />
-      {changing !== undefined && (
-        <ProductForm product={changing} onClose={() => setChanging(undefined)} onSaved={reload} />
-      )}
-      {task !== undefined && <StockForm task={task} onClose={() => setTask(undefined)} onSaved={reload} />}
+    </>
+  );
+}
+
+function OneProduct({ id, query }: { readonly id: string; readonly query: URLSearchParams }) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded((signal) => readProduct(connection, id, signal), id, EVERY_MS);
+  return (
+    <>
+      <div class="title">
+        <h1>{value?.name ?? id}</h1>
+        <a href={linkTo(["stock"], placeIn(query))}>Back to the products</a>
+      </div>
+      <Failure error={error} onRetry={reload} />
+      <ProductTable products={value === undefined ? [] : [value]} place={placeIn(query)} onSaved={reload} />
     </>
   );
 }
 
 interface TableProps {
   readonly products: readonly Product[];
-  readonly onTask: (task: StockTask) => void;
-  readonly onChange: (product: Product) => void;
+  readonly place: ReturnType<typeof placeIn>;
+  readonly onSaved: () => void;
 }
 
-function ProductTable({ products, onTask, onChange }: TableProps) {
-  const { may } = useShared();
+function ProductTable({ products, place, onSaved }: TableProps) {
+  const { cluster, may } = useShared();
+  const [changing, setChanging] = useState<Product>();
+  const [task, setTask] = useState<StockTask>();
   const columns: readonly Column<Product>[] = [
     {
       title: "Product",
       cell: (product) => (
         <>
-          <a href={linkTo(["stock"], { product_id: product.product_id })}>{product.name}</a>
+          <a href={linkTo(["stock"], { ...place, product_id: product.product_id })}>{product.name}</a>
           {product.reorder_level > 0 && product.available <= product.reorder_level && (
             <span class="status cancelled">reorder</span>
           )}
@@ -87,6 +117,12 @@ function ProductTable({ products, onTask, onChange }: TableProps) {
       sortKey: ({ available }) => available,
       class: "number",
     },
+    {
+      title: "Price",
+      cell: ({ price }) => priceText(price, cluster?.orders_currency),
+      sortKey: ({ price }) => price,
+      class: "number short",
+    },
     { title: "Location", cell: ({ location }) => location, sortKey: ({ location }) => location },
     {
       title: "Actions",
@@ -98,13 +134,13 @@ function ProductTable({ products, onTask, onChange }: TableProps) {
                 key={kind}
                 type="button"
                 aria-label={`${kind} ${product.name}`}
-                onClick={() => onTask({ kind, product })}
+                onClick={() => setTask({ kind, product })}
               >
                 {kind}
               </button>
             ))}
             {may("operator", "everything") && (
-              <button type="button" aria-label={`Change ${product.name}`} onClick={() => onChange(product)}>
+              <button type="button" aria-label={`Change ${product.name}`} onClick={() => setChanging(product)}>
                 Change
               </button>
             )}
@@ -112,14 +148,25 @@ function ProductTable({ products, onTask, onChange }: TableProps) {
         ),
     },
   ];
-  return <Table label="Products" rows={products} columns={columns} keyOf={(product) => product.product_id} />;
+  return (
+    <>
+      {products.length > 0 && (
+        <Table label="Products" rows={products} columns={columns} keyOf={(product) => product.product_id} />
+      )}
+      {changing !== undefined && (
+        <ProductForm product={changing} onClose={() => setChanging(undefined)} onSaved={onSaved} />
+      )}
+      {task !== undefined && <StockForm task={task} onClose={() => setTask(undefined)} onSaved={onSaved} />}
+    </>
+  );
 }
 
-function History({ productId, before }: { readonly productId: string; readonly before: string }) {
+function History({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
-  const query = { product_id: productId, cursor: before, page_size: PAGE };
+  const [productId, before] = [query.get("product_id") ?? "", query.get("before") ?? ""];
+  const params = { product_id: productId, cursor: before, page_size: PAGE };
   const { value, error, reload } = useLoaded<List<StockChange>>(
-    (signal) => connection.get("api/v1/stock/changes", { query, signal }),
+    (signal) => connection.get("api/v1/stock/changes", { query: params, signal }),
     `${productId} ${before}`,
     EVERY_MS,
   );
@@ -127,7 +174,6 @@ function History({ productId, before }: { readonly productId: string; readonly b
   return (
     <section class="card">
       <h2>Stock history{productId !== "" && `: ${productId}`}</h2>
-      {productId !== "" && <a href={linkTo(["stock"])}>All products</a>}
       <Failure error={error} onRetry={reload} />
       {value?.data.length === 0 && <Empty>Nothing has changed yet.</Empty>}
       <ol class="log">
@@ -137,7 +183,9 @@ function History({ productId, before }: { readonly productId: string; readonly b
           </li>
         ))}
       </ol>
-      {next !== undefined && <a href={linkTo(["stock"], { product_id: productId, before: next })}>Older</a>}
+      {next !== undefined && (
+        <a href={linkTo(["stock"], { ...placeIn(query), product_id: productId, before: next })}>Older</a>
+      )}
     </section>
   );
 }
@@ -175,9 +223,9 @@ interface StockFormProps {
 function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps) {
   const { connection, showToast } = useShared();
   const isCount = kind === "Count";
-  // All attempts share one idempotency key, so a lost response doesn't repeat the change.
-  const key = useRef(newIdempotencyKey()).current;
-  const save = async ({ pieces, reference, reason, generated_by }: Readonly<Record<string, string>>): Promise<void> => {
+  const [available, setAvailable] = useState(product.available);
+  const reload = async () => setAvailable((await readProduct(connection, product.product_id)).available);
+  const save: FormDialogProps["save"] = async ({ pieces, reference, reason, generated_by }, { key }) => {
     const { product_id } = product;
     const changed = isCount ? { counted: Number(pieces) } : { pieces: Number(pieces) };
     const given = Object.entries({ reference, reason, generated_by }).filter(([, text]) => text);
@@ -188,8 +236,15 @@ function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps
     onSaved();
   };
   return (
-    <FormDialog title={`${kind} ${product.name}`} action="Save" save={save} onClose={onClose}>
-      <p>{count(product.available)} are available.</p>
+    <FormDialog
+      title={`${kind} ${product.name}`}
+      action="Save"
+      save={save}
+      isRepeatable
+      reload={reload}
+      onClose={onClose}
+    >
+      <p>{count(available)} are available.</p>
       <div class="columns">
         <Field
           label={isCount ? "Counted quantity" : "Quantity received"}

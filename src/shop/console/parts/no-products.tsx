@@ -1,5 +1,6 @@
 import { Empty } from "../../../console/components/feedback.js";
-import { useAttempt, useShared } from "../../../console/state.js";
+import { useShared } from "../../../console/state.js";
+import { submitLabel, useWrite, WriteFailure } from "../../../console/writes/use-write.js";
 
 /** Samples for trying things out. */
 const SAMPLES = [
@@ -12,10 +13,11 @@ const SAMPLES = [
 /** The empty state of the stock page, with a button that adds samples. */
 export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
   const { connection, may, showToast } = useShared();
-  // Runs an action, and shows its failure as a toast.
-  const attempt = useAttempt();
+  // Products that already exist are left as they are.
+  const write = useWrite({ isRepeatable: true });
   const add = async (): Promise<void> => {
-    for (const body of SAMPLES) await connection.post("api/v1/products", { body });
+    await connection.put("api/v1/products", { products: SAMPLES });
+    onAdded();
     showToast(`${SAMPLES.length} products are in stock`);
   };
   // Creating products needs an operator's key that isn't restricted to some sites or prefixes.
@@ -23,8 +25,9 @@ export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
   return (
     <div class="card">
       <Empty>There are no products yet. Create one, or add some samples.</Empty>
-      <button type="button" onClick={() => void attempt(add).then(onAdded)}>
-        Add samples
+      <WriteFailure write={write} />
+      <button type="button" disabled={write.isBusy} onClick={() => void write.run(add)}>
+        {submitLabel(write, "Add samples")}
       </button>
     </div>
   );

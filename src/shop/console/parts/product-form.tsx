@@ -1,8 +1,10 @@
+import { useState } from "preact/hooks";
 import { Field } from "../../../console/components/field.js";
 import { FormDialog } from "../../../console/components/form-dialog.js";
 import { useShared } from "../../../console/state.js";
 import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
-import type { One, Product } from "../shop.js";
+import { decimalOf } from "../../domain/orders/money.js";
+import { type One, type Product, readProduct } from "../shop.js";
 
 interface ProductFormProps {
   /** undefined to create a product. */
@@ -17,12 +19,20 @@ interface Saved {
 }
 
 /** The input element's attributes for each kind of field. */
-const INPUTS = { text: {}, count: { type: "number", min: 0 }, amount: { type: "number", min: 0, step: 0.01 } } as const;
+const inputsFor = (currency = "") =>
+  ({
+    text: {},
+    count: { type: "number", min: 0 },
+    amount: { type: "number", min: 0, step: decimalOf(1, currency) },
+  }) as const;
 const PRESETS: Partial<Product> = { available: 10 };
 
 /** The form that creates or edits a product. */
-export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
-  const { connection, showToast } = useShared();
+export function ProductForm({ product: opened, onClose, onSaved }: ProductFormProps) {
+  const { connection, cluster, showToast } = useShared();
+  // After a reload, the inputs that the user hasn't edited follow their new default values.
+  const [product, setProduct] = useState(opened);
+  const reload = opened && (async () => setProduct(await readProduct(connection, opened.product_id)));
   const isNew = product === undefined;
   // An existing product's quantity isn't editable here. "Top up" and "Count" change it, and record why in the history.
   const editable = PRODUCT_FIELDS.filter(({ name }) => isNew || (name !== "product_id" && name !== "available"));
@@ -36,6 +46,13 @@ export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
     const list = { products: [{ ...body, ...known }], update: !isNew };
     const { data } = await connection.put<One<readonly [Saved]>>("api/v1/products", list);
     const [{ result, message = "a product with this id already exists" }] = data;
+    if (
+      result === "refused" &&
+      !isNew &&
+      (await readProduct(connection, product.product_id)).version !== product.version
+    ) {
+      throw new Error("Nothing was saved, because the product has changed. Check it, and save again.");
+    }
     // "kept" means that the server left an existing product unchanged, so a new product's id was already taken.
     if ((isNew && result === "kept") || result === "refused") throw new Error(message);
     showToast(isNew ? `${fields["name"]} is in stock` : `${fields["name"]} was updated`);
@@ -46,6 +63,7 @@ export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
       title={isNew ? "New product" : `Change ${product.name}`}
       action={isNew ? "Add product" : "Save"}
       save={save}
+      reload={reload}
       onClose={onClose}
     >
       <div class="columns">
@@ -57,10 +75,19 @@ export function ProductForm({ product, onClose, onSaved }: ProductFormProps) {
             required={!isDetail}
             maxLength={lengthMax}
             defaultValue={(product ?? PRESETS)[name]}
-            {...INPUTS[kind]}
+            {...inputsFor(cluster?.orders_currency)[kind]}
           />
         ))}
       </div>
+      {opened && product && <Changes before={opened} after={product} />}
     </FormDialog>
   );
+}
+
+function Changes({ before, after }: { readonly before: Product; readonly after: Product }) {
+  const shown = (value: string | number) => (typeof value === "number" ? value : `“${value}”`);
+  const changes = PRODUCT_FIELDS.filter(({ name }) => before[name] !== after[name]).map(
+    ({ name, label }) => `${label} from ${shown(before[name])} to ${shown(after[name])}`,
+  );
+  return changes.length === 0 ? null : <p role="status">Changed since you opened this form: {changes.join("; ")}.</p>;
 }

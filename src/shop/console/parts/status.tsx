@@ -1,5 +1,11 @@
-import type { OrderStatus } from "../shop.js";
+import type { Order } from "../shop.js";
 
-export function Status({ status }: { readonly status: OrderStatus }) {
-  return <span class={`status ${status}`}>{status}</span>;
+/** An order's status. A refund doesn't change that, so it gets a second badge. */
+export function Status({ order: { status, credit_notes: notes, fully_credited: isFull } }: { readonly order: Order }) {
+  return (
+    <span>
+      <span class={`status ${status}`}>{status}</span>{" "}
+      {notes !== undefined && <span class="status cancelled">{isFull ? "refunded" : "partly refunded"}</span>}
+    </span>
+  );
 }

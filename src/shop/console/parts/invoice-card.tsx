@@ -1,0 +1,40 @@
+import { type Column, Table } from "../../../console/components/table.js";
+import { count } from "../../../console/format.js";
+import { describeTax, type Invoice, type InvoiceLine, priceText } from "../shop.js";
+
+/** Shows what an order was invoiced and refunded for. */
+export function InvoiceCard({ invoice }: { readonly invoice: Invoice }) {
+  const { currency, lines, taxes, billing_address: address } = invoice;
+  const price = (amount: number | undefined) => amount !== undefined && priceText(amount, currency);
+  const figures: readonly Column<InvoiceLine>[] = [
+    { title: "Quantity", cell: ({ quantity }) => count(quantity) },
+    { title: "Price", cell: (line) => price(line.unit_price) },
+    { title: "Discount", cell: ({ discount }) => price(discount || undefined) },
+    { title: "Tax", cell: ({ tax_rate: rate }) => rate !== undefined && `${rate}%` },
+    { title: "Amount", cell: ({ amount }) => price(amount) },
+  ];
+  const columns: readonly Column<InvoiceLine>[] = [
+    { title: "Item", cell: ({ name }) => name },
+    ...figures.filter(({ cell }) => lines.some(cell)).map((column) => ({ ...column, class: "number short" })),
+  ];
+  return (
+    <section class="card invoice">
+      <h2>Items</h2>
+      {address !== "" && <p class="address aside">Billed to {address}</p>}
+      <Table label="Items" rows={lines} columns={columns} keyOf={({ line }) => line} />
+      <ul class="points">
+        {taxes.map((tax) => (
+          <li key={tax.tax_rate}>
+            {invoice.taxes_included ? "Includes" : "Plus"} {describeTax(tax, currency)}
+          </li>
+        ))}
+        {invoice.credit_notes.map((note) => (
+          <li key={note.number + note.id}>
+            Credit note <span class={note.void ? "void" : ""}>{note.number}</span>: −{price(note.total_price)}{" "}
+            {note.void && <span class="status cancelled">void</span>}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}

@@ -1,0 +1,207 @@
+import { readFile } from "node:fs/promises";
+import t, { type Test } from "tap";
+import { FolioOrders } from "../../../src/shop/client/folio-orders.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { fetch } from "../../cluster/harness/wait.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { lossyProxyTo } from "../../console/lossy-proxy.js";
+import { WOOCOMMERCE } from "../../shop/product-exports.js";
+
+t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
+  const cluster = await inProcessCluster(t, {
+    env: { ORDERS_ENABLED: "true", ORDERS_CURRENCY: "USD", ELECTION_TIMEOUT_MS: "3000" },
+  });
+  const shop = new FolioOrders({ servers: [cluster.rest(1)], apiKey: ADMIN_KEY });
+  const proxy = await lossyProxyTo(t, cluster.rest(1));
+  const page = await (await openBrowser(t)).newPage();
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+
+  const send = async (method: string, path: string, body: object) => {
+    const headers = { "x-api-key": ADMIN_KEY, "content-type": "application/json" };
+    const response = await fetch(`${cluster.rest(1)}/api/v1/${path}`, { method, headers, body: JSON.stringify(body) });
+    if (!response.ok) throw new Error(await response.text());
+  };
+  const putProducts = (...products: object[]) => send("PUT", "products", { products, update: true });
+  const lamp = async () => (await shop.products()).items.find(({ productId }) => productId === "lamp");
+  const visit = (path: string) => page.goto(`${proxy.origin}/console/#/${path}`);
+  const press = (name: string | RegExp) => page.getByRole("button", { name, exact: true }).click();
+  const follow = (name: string) => page.getByRole("link", { name, exact: true }).click();
+  const fill = (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text);
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+  const closed = () => page.getByRole("dialog").waitFor({ state: "detached" });
+  const pressAndLose = async (name: string) => {
+    proxy.lose(/^/);
+    await press(name);
+    await see("This may have gone through.");
+  };
+  const download = async (name: string | RegExp) => {
+    const [saved] = await Promise.all([page.waitForEvent("download"), press(name)]);
+    return readFile(await saved.path(), "utf8");
+  };
+  const photograph = camera(page);
+  const tooWide: string[] = [];
+  const checkLayout = async (name: string) => {
+    for (const width of [390, 1366]) {
+      await page.setViewportSize({ width, height: 900 });
+      if ((await page.evaluate<number>("document.documentElement.scrollWidth")) > width) tooWide.push(name);
+      await photograph(`${name}-${width}`);
+    }
+  };
+
+  // Each step builds on the previous ones, so after a failure the others would only wait for their timeouts.
+  const step = (name: string, run: (t: Test) => Promise<void>) => t.test(name, { skip: !t.passing() }, run);
+
+  await step("a product list is previewed, and imported with a chosen column", async (t) => {
+    await visit("stock");
+    await press("Import a list");
+    await page
+      .getByLabel("Drop a list")
+      .setInputFiles({ name: "products.csv", mimeType: "text/csv", buffer: Buffer.from(WOOCOMMERCE) });
+    await see("4 of 4 products would be created");
+    t.match(
+      await page.getByRole("dialog").textContent(),
+      /1 new product has no price.*price from "Regular price".*Ignored columns: ID.*without an id: 1 row/,
+    );
+    await checkLayout("import");
+    await page.getByText("Columns and encoding").click();
+    await page.getByLabel("Location column").selectOption("Description");
+    await see('location from "Description"');
+    await checkLayout("import-columns");
+    t.same((await shop.products()).items, []);
+    await press("Import");
+    await fill("Key", ADMIN_KEY);
+    await pressAndLose("Use this key");
+    await see("0 of 4 products would be created, 4 left unchanged");
+    await press("Import");
+    await closed();
+    t.match(await page.getByRole("row", { name: "Desk lamp" }).textContent(), /12.*59\.50 USD.*Brass/);
+    await checkLayout("stock");
+  });
+
+  await step("a cart is invoiced once with its taxes, despite a new price and a lost response", async (t) => {
+    await visit("orders/new");
+    await press("Add Tea book to the cart");
+    await fill("Find a product", "DESK");
+    await page.getByRole("heading", { name: "Tea book" }).waitFor({ state: "detached" });
+    await press("Add Desk lamp to the cart");
+    await press("New customer");
+    await fill("Name", "Ada Lovelace");
+    await fill("E-mail", "ada@example.com");
+    await fill("Age", "36");
+    await press("Add the customer");
+    await closed();
+    t.equal(await page.locator("[name=tax_rate]:invalid").count(), 1, "the tax rate is required");
+    await fill("Tax rate (%)", "19");
+    await fill("Tax (%): Tea book", "7");
+    await fill("Billing address", "12 Mill Lane\nBoston");
+    await page.getByLabel("Prices include tax").uncheck();
+    await see("Order for 82.26 USD");
+    await page.getByLabel("Prices include tax").check();
+    await putProducts({ product_id: "lamp", price: 119 });
+    await press("Order for 70.20 USD");
+    await see("The price changed from 59.50 USD to 119.00 USD.");
+    await see("Nothing was ordered.");
+    await checkLayout("cart");
+    await pressAndLose("Order for 129.70 USD");
+    t.ok(await page.getByLabel("Add Desk lamp").isDisabled());
+    await checkLayout("cart-unknown");
+    await putProducts({ product_id: "lamp", price: 120 });
+    await press("Send again");
+    t.match(
+      await download("Save the invoice"),
+      /12 Mill Lane\nBoston.*7% tax on 10\.00.*19% tax on 100\.00.*129\.70 USD/s,
+    );
+    t.match(await lamp(), { available: 11 });
+  });
+
+  await step("after a lost response, an order takes one step and gets one credit note", async (t) => {
+    await pressAndLose("Mark as paid");
+    await press("Show the current state");
+    await see("Mark as shipped");
+    await press("Issue a credit note");
+    await fill("Reason", "it came back");
+    await pressAndLose("Credit it");
+    await press("Send again");
+    await closed();
+    await see("129.70 USD refunded");
+    t.match(await download(/^Save credit note/), /it came back.*19% tax on 100\.00.*129\.70 USD/s);
+    t.match(await shop.order(1), { status: "confirmed", creditNotes: [{ id: 1 }] });
+    t.match(await lamp(), { available: 12 });
+    await checkLayout("order");
+  });
+
+  await step("an invoice number leads to its order, which shows if the number was voided", async (t) => {
+    const { invoiceNumber } = await shop.place({
+      userId: 1,
+      currency: "USD",
+      lines: [{ productId: "book", quantity: 1 }],
+    });
+    await visit("orders");
+    await see("refunded");
+    await checkLayout("orders");
+    await fill("Invoice or credit note", invoiceNumber);
+    await press("Show");
+    await page.getByText("refunded").waitFor({ state: "detached" });
+    await see("1 × book");
+    await send("POST", "void", { prefix: "INV", full_number: invoiceNumber, reason: "a test" });
+    await visit(`numbers?q=${invoiceNumber}`);
+    await see("The invoice of order 2");
+    await checkLayout("number");
+    await follow("order 2");
+    t.equal(await page.getByRole("definition").first().textContent(), `${invoiceNumber} void`);
+    await checkLayout("order-void");
+  });
+
+  await step("a rejected count can be corrected, and a lost top-up is added once", async (t) => {
+    await shop.place({ userId: 1, currency: "USD", lines: [{ productId: "lamp", quantity: 4 }], holdSeconds: 9000 });
+    await visit("stock");
+    await press("Count Desk lamp");
+    await fill("Counted quantity", "1");
+    await press("Save");
+    await page.getByRole("alert").waitFor();
+    await fill("Counted quantity", "10");
+    await pressAndLose("Save");
+    await press("Send again");
+    await closed();
+    t.match(await lamp(), { available: 6 });
+    await press("Top up Desk lamp");
+    await fill("Quantity received", "5");
+    await pressAndLose("Save");
+    await press("Send again");
+    await closed();
+    t.match(await lamp(), { available: 11 });
+  });
+
+  await step("a product's form shows what changed meanwhile, and then saves without undoing it", async (t) => {
+    await press("Change Desk lamp");
+    await fill("Name", "Brass lamp");
+    await putProducts({ product_id: "lamp", available: 9, price: 99 });
+    await press("Save");
+    await see(/Pieces from \d+ to 9; Price from 120 to 99/);
+    await see("Nothing was saved");
+    await checkLayout("product-changed");
+    await pressAndLose("Save");
+    await see("Name from “Desk lamp” to “Brass lamp”");
+    await press("Save");
+    await closed();
+    t.match(await lamp(), { name: "Brass lamp", available: 9, price: 99 });
+  });
+
+  await step("a product on the second page opens, and leads back to that page", async (t) => {
+    await putProducts(
+      ...Array.from({ length: 21 }, (_, n) => ({ product_id: `mug-${10 + n}`, name: `Mug ${10 + n}` })),
+    );
+    await fill("Find a product", "mug");
+    await see("Mug 29");
+    await follow("More products");
+    await follow("Mug 30");
+    await page.getByRole("heading", { name: "Mug 30" }).waitFor();
+    await checkLayout("product");
+    await follow("Back to the products");
+    await see("First products");
+    t.equal(await page.getByRole("table").getByRole("link").textContent(), "Mug 30");
+  });
+
+  t.same(tooWide, [], "every page fits the screen");
+});
