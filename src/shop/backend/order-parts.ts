@@ -31,7 +31,7 @@ export interface OrderPartsOptions {
 }
 
 /**
- * Tells the number service which numbers are the shop's: those whose draw is followed by an order's part. The numbers
+ * Tells the number service which numbers are the shop's: those drawn in one transaction with an order. The numbers
  * of stock changes aren't, because their callers write the documents.
  */
 export const SHOP_DOCUMENTS: DocumentOwner = {

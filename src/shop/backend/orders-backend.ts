@@ -284,7 +284,7 @@ export class OrdersBackend implements OrdersPort {
     }
   }
 
-  /** Proposes an order's transaction. The order's part must directly follow the number's: see SHOP_DOCUMENTS. */
+  /** Proposes an order's transaction, and looks up the earlier number if one blocked its draw. */
   async #withNumber(number: NumberPart | undefined, order: Part, stock: Part | undefined): Promise<OrderResults> {
     const joint = await this.#jointly([number, order, stock]);
     const documentRef = number?.documentRef;

@@ -1,4 +1,6 @@
 import t from "tap";
+import { callWith } from "../../../src/api-calls/calls.js";
+import { readUnsettled, SHOWN } from "../../../src/api-calls/unconfirmed.js";
 import { FolioClient as FetchClient } from "../../../src/client/fetch.js";
 import { FolioClient } from "../../../src/client/index.js";
 import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
@@ -120,4 +122,23 @@ t.test("a close explains the shop's share of the unconfirmed numbers, which is n
     await page.getByRole("link", { name: "Review INV" }).waitFor();
     t.match(await page.getByRole("row", { name: /^INV/ }).textContent(), /0\s*plus 2 from the shop.*Ready to close/s);
   });
+});
+
+t.test("a sequence's page finds a lost number behind many of the shop's", async (t) => {
+  stopClock(t, NOW);
+  const { call, place } = await startShopNode(t);
+  const lines = [{ product_id: "LAMP", quantity: 1 }];
+  await Promise.all(Array.from({ length: SHOWN + 1 }, (_, index) => place(`order ${index}`, { lines })));
+  const [confirmed, lost] = (await call("POST /batch", { prefix: "INV", count: 2 })).full_numbers;
+  await call("POST /confirm", { prefix: "INV", full_number: confirmed });
+  const nextDay = {
+    call: callWith(async ({ path, query }) => {
+      const body = await call(`GET ${path}?${new URLSearchParams(JSON.parse(JSON.stringify(query)))}`);
+      return path === "/cluster" ? { ...body, time: "2026-11-21T08:00:00Z" } : body;
+    }),
+  };
+  const found = await readUnsettled(nextDay, "INV", (period) =>
+    nextDay.call("reportPeriod", { prefix: "INV", period }),
+  );
+  t.match(found, { entries: [{ first_full_number: lost }], isComplete: true });
 });

@@ -164,7 +164,7 @@ export class NumberSearch {
       const next = uses[index + 1];
       // If the same epoch drew the slot again, this use must have ended with a release.
       const wasRedrawn = next !== undefined && next.epoch === use.epoch;
-      const owner = this.#owners.find(({ machine }) => machine === use.joinedMachine);
+      const owner = this.#owners.find(({ machine }) => use.joinedMachines.includes(machine));
       return {
         fullNumber: this.#machine.history.renderers.renderer(definition, date, scope)(counter),
         ...slot,

@@ -25,8 +25,8 @@ export interface SlotEvent {
   readonly earlier: readonly LastChange[];
   /** The slots that the command skipped. */
   readonly skipped: (SlotRange & Pick<DrawSkip, "end">) | undefined;
-  /** If the command began a transaction: the state machine of its next part. */
-  readonly joinedMachine: number | undefined;
+  /** If the command began a transaction: the state machines of its other parts. */
+  readonly joinedMachines: readonly number[];
 }
 
 export interface DrawnNumbers {
@@ -143,9 +143,8 @@ export class SlotEvents {
     const outcome = this.#machine.outcomeOf(payload, record, place);
     const taking = drawnNumbers(outcome);
     const earlier = taking?.reused ?? ("earlier" in outcome ? outcome.earlier : []);
-    const next = entry.commands[ordinal + 1];
-    const joinedMachine = next?.joined ? next.machine : undefined;
-    return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome), joinedMachine };
+    const joinedMachines = machinesJoinedTo(entry, ordinal);
+    return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome), joinedMachines };
   }
 
   #skippedBy(outcome: CommandResult): SlotEvent["skipped"] {
@@ -156,6 +155,12 @@ export class SlotEvents {
     // The oldest resets do not say which definition was in force.
     return { ...skipped, step: version === 0 ? 1 : this.#machine.history.definitionVersion(prefix, version).step };
   }
+}
+
+function machinesJoinedTo({ commands }: JournalEntry, ordinal: number): readonly number[] {
+  const machines: number[] = [];
+  for (let part = commands[ordinal + 1]; part?.joined; part = commands[part.ordinal + 1]) machines.push(part.machine);
+  return machines;
 }
 
 function rangesNamed(command: JournaledCommand): readonly RangeNamed[] {

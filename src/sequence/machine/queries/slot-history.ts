@@ -46,8 +46,8 @@ export interface SlotUse {
   readonly changes: readonly AuditRecord[];
   /** For a reserved number: the steady time at which it expires, ms. */
   readonly freeAt: number;
-  /** If the number was drawn in a transaction: the state machine that received it. */
-  readonly joinedMachine: number | undefined;
+  /** If the number was drawn in a transaction: the state machines of its other parts. */
+  readonly joinedMachines: readonly number[];
 }
 
 /** Slots that a command skipped, or whose range it added after the counter had passed them. */
@@ -408,13 +408,13 @@ function rangeWith<Range extends NumberRange>(ranges: readonly Range[], counter:
  */
 function groupByUse(events: readonly SlotEvent[], freeAt: number): SlotUse[] {
   const uses: (SlotUse & { readonly changes: AuditRecord[] })[] = [];
-  for (const { record, taking, joinedMachine } of events) {
+  for (const { record, taking, joinedMachines } of events) {
     if (taking === undefined) {
       uses.at(-1)?.changes.push(record);
       continue;
     }
     const { epoch, definition, date, scope } = taking;
-    uses.push({ epoch, definition, date, scope, draw: record, changes: [], freeAt, joinedMachine });
+    uses.push({ epoch, definition, date, scope, draw: record, changes: [], freeAt, joinedMachines });
   }
   return uses;
 }

@@ -172,7 +172,7 @@ export class UnconfirmedScan {
     const render = use && this.#machine.history.renderers.renderer(use.definition, use.date, use.scope);
     const numbers = render && { first: render(first), last: render(last) };
     const slots = { prefix, period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
-    const owner = this.#node.documentOwners?.find(({ machine }) => machine === use?.joinedMachine);
+    const owner = this.#node.documentOwners?.find(({ machine }) => use?.joinedMachines.includes(machine));
     return {
       ...slots,
       numbers,

@@ -154,3 +154,15 @@ t.test(
     );
   },
 );
+
+t.test("cancelling voids an invoice from the first releases, whose stock part came before the order's", async (t) => {
+  const { replica, place, setStatus, numbers } = await openShop(t, { level: 4 });
+  const propose = replica.propose.bind(replica);
+  replica.propose = (command, ...rest) =>
+    propose({ ...command, joined: [...(command.joined ?? [])].reverse() }, ...rest);
+  await place(SINGLE);
+  replica.propose = propose;
+  await setStatus(1, "cancelled");
+  const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
+  t.match(found.numbers, [{ state: "void", owner: { name: "shop" } }]);
+});
