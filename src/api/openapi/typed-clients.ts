@@ -47,7 +47,8 @@ export function withPlainType(schema: Schema): Schema {
  */
 export function forNswag(document: object): object {
   return JSON.parse(JSON.stringify(document), (name, value) => {
-    if (name.startsWith("application/") && name !== JSON_TYPE && value?.schema?.type === "string") {
+    const isDownload = name === "text/csv" || (name.startsWith("application/") && name !== JSON_TYPE);
+    if (isDownload && value?.schema?.type === "string") {
       return { ...value, schema: { ...value.schema, format: "binary" } };
     }
     return typeof value?.enum?.[0] === "string" ? { type: "string", ...value } : value;
