@@ -24,8 +24,15 @@ export interface Row extends Sharing {
   readonly disagreement: string;
 }
 
+/** The cluster's CPU time for reading all products page by page. */
+export interface ProductListing {
+  readonly products: number;
+  readonly processorMs: number;
+}
+
 /** Concurrent changes of stock, each to a different product. */
 export interface StockChanges {
+  readonly listings: readonly ProductListing[];
   readonly outcome: LoadOutcome;
   readonly processorUsPerNumber: number;
   /** How the products' versions disagree with what was acknowledged; "" when they agree. */
@@ -130,6 +137,11 @@ function stockTable(stock: readonly StockChanges[]): string {
   return plainTable(["changes of stock/s", "p50 ms", "p99 ms", "failed", "CPU µs/change", "count"], rows);
 }
 
+function listingTable(stock: readonly StockChanges[]): string {
+  const rows = stock.flatMap(({ listings }) => listings.map((one) => [one.products, decimal(one.processorMs, 0)]));
+  return plainTable(["products read page by page", "CPU ms"], rows);
+}
+
 function spreadTable(spread: readonly Spread[]): string {
   const rows = spread.map(({ sequences, outcome, processorUsPerNumber }) => [
     sequences,
@@ -227,6 +239,7 @@ export function formatTables({ rows, compared, steady, warm, spread, stock, kill
     shown(ratioRows(compared), (ratios) => plainTable(["ratio", "in flight", "numbers/s", "p50"], ratios)),
     shown(spread, spreadTable),
     shown(stock, stockTable),
+    shown(stock, listingTable),
     shown(kills, killTable),
   ].flat();
 }

@@ -12,7 +12,8 @@ import { frameOf } from "./grpc-frame.js";
 import { runHttp2Load } from "./http2-load.js";
 import { disagreement, type GrpcCall } from "./load.js";
 import { leaderOf, pidsOf } from "./measured-cluster.js";
-import type { StockChanges } from "./report.js";
+import { processorSeconds } from "./processor-time.js";
+import type { ProductListing, StockChanges } from "./report.js";
 
 const IN_FLIGHT = 64;
 /**
@@ -21,6 +22,10 @@ const IN_FLIGHT = 64;
  */
 const PRODUCTS = 4000;
 const PRODUCTS_PER_PAGE = 200;
+/** All products are read page by page at these two sizes, to show how the cost grows. */
+const [FEW_PRODUCTS, MANY_PRODUCTS] = [2000, 20_000];
+/** The default page of /v1/inventory. */
+const LISTED_PER_PAGE = 50;
 export const STOCK_KEY = "bench-admin";
 
 function productId(place: number): string {
@@ -48,9 +53,9 @@ function answered<Answer>(call: (done: (error: ServiceError | null, answer: Answ
   });
 }
 
-async function createProducts(client: StockServiceClient): Promise<void> {
-  const products = Array.from({ length: PRODUCTS }, (_, place) => ({
-    productId: productId(place),
+async function createProducts(client: StockServiceClient, first: number, end: number): Promise<void> {
+  const products = Array.from({ length: end - first }, (_, place) => ({
+    productId: productId(first + place),
     name: "Lamp",
     available: 1_000_000_000n,
     price: 1,
@@ -72,6 +77,29 @@ async function changesOf(client: StockServiceClient): Promise<number> {
   return changes;
 }
 
+/** Reads all products by offset. A short list is read several times, because CPU time is counted in coarse ticks. */
+async function readPages(client: StockServiceClient, products: number): Promise<void> {
+  for (let read = 0; read < MANY_PRODUCTS; read += LISTED_PER_PAGE) {
+    const page = { offset: BigInt(read % products), limit: BigInt(LISTED_PER_PAGE) };
+    const listed = await answered<ListProductsResponse>((done) => client.listProducts(page, done));
+    if (listed.products[0]?.productId !== productId(read % products))
+      throw new Error(`the page at ${page.offset} is wrong`);
+  }
+}
+
+async function listProducts(
+  cluster: LocalCluster,
+  client: StockServiceClient,
+  products: number,
+): Promise<ProductListing> {
+  // The first run warms up, while the nodes finish writing the new products to disk.
+  await readPages(client, products);
+  const before = processorSeconds(pidsOf(cluster));
+  await readPages(client, products);
+  const seconds = processorSeconds(pidsOf(cluster)) - before;
+  return { products, processorMs: (seconds * 1000 * products) / MANY_PRODUCTS };
+}
+
 export async function changeStock(
   cluster: LocalCluster,
   { seconds, warmUpSeconds }: { readonly seconds: number; readonly warmUpSeconds: number },
@@ -80,7 +108,9 @@ export async function changeStock(
   const [host = "", port] = address.split(":");
   const client = new StockServiceClient(address, credentials.createInsecure());
   try {
-    await createProducts(client);
+    await createProducts(client, 0, FEW_PRODUCTS);
+    const few = await listProducts(cluster, client, FEW_PRODUCTS);
+    await createProducts(client, FEW_PRODUCTS, PRODUCTS);
     let made = 0;
     const plan = { host, port: Number(port), prefix: "", inFlight: IN_FLIGHT };
     const next = () => changeAfter(made++);
@@ -90,7 +120,10 @@ export async function changeStock(
       () => pidsOf(cluster),
       () => runHttp2Load({ ...plan, seconds }, next),
     );
-    return { ...measured, disagreement: disagreement((await changesOf(client)) - before, measured.outcome) };
+    for (let first = PRODUCTS; first < MANY_PRODUCTS; first += PRODUCTS)
+      await createProducts(client, first, first + PRODUCTS);
+    const listings = [few, await listProducts(cluster, client, MANY_PRODUCTS)];
+    return { ...measured, listings, disagreement: disagreement((await changesOf(client)) - before, measured.outcome) };
   } finally {
     client.close();
   }
