@@ -5,7 +5,7 @@ import { SHOP_PAGES } from "../shop/console/pages.js";
 import { accessOf } from "./access.js";
 import { CallFailure, type Connection } from "./api/connection.js";
 import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";
-import { DemosPage } from "./cluster/demos-page.js";
+import { DEMO_SEQUENCE, DemosPage } from "./cluster/demos-page.js";
 import { Empty } from "./components/feedback.js";
 import { KeyDialog } from "./components/key-dialog.js";
 import { MonthEndPage } from "./month-end/month-end-page.js";
@@ -46,7 +46,7 @@ const PAGES: readonly Page[] = [
     isServed: (cluster) => cluster.serves_demos === true,
     // The demos draw from the sequence INVOICE, so the key must be allowed to.
     isOffered: ({ may, patterns }) =>
-      may("drawer", "allSites") && patterns.some((pattern) => pattern === "" || selects(pattern, "INVOICE")),
+      may("drawer", "allSites") && patterns.some((pattern) => pattern === "" || selects(pattern, DEMO_SEQUENCE)),
     view: () => <DemosPage />,
   },
 ];

@@ -26,9 +26,13 @@ export class CallFailure extends Error {
   readonly status: number;
   /** The request's field that caused it; "" if none. */
   readonly field: string;
+  /** A read changes nothing, even if its outcome is unknown. */
+  readonly isRead: boolean;
 
-  constructor(cause: FolioError, message = cause.message) {
-    super(message, { cause });
+  constructor(cause: FolioError, isRead: boolean) {
+    const isOffline = isRead && isNoResponse(cause);
+    super(isOffline ? "Can't reach any node. The page will reconnect automatically." : cause.message, { cause });
+    this.isRead = isRead;
     this.code = cause.code;
     this.field = cause.field;
     this.status = cause instanceof RestError ? cause.status : 0;
@@ -238,14 +242,7 @@ function isNoResponse(error: FolioError): boolean {
  */
 function finalFailure(method: string, errors: readonly FolioError[]): CallFailure {
   const unknown = errors.find(({ code }) => code === "OUTCOME_UNKNOWN" && method !== "GET");
-  if (unknown !== undefined) {
-    return new CallFailure(unknown, `${unknown.message}. Check whether the change went through before you try again.`);
-  }
-  const last = errors[0] as FolioError;
-  return new CallFailure(
-    last,
-    isNoResponse(last) ? "Can't reach any node. The page will reconnect automatically." : last.message,
-  );
+  return new CallFailure(unknown ?? (errors[0] as FolioError), method === "GET");
 }
 
 /**

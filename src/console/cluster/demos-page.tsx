@@ -1,8 +1,12 @@
 import { useState } from "preact/hooks";
 import type { Body } from "../../api-calls/responses.js";
-import { Empty, Failure } from "../components/feedback.js";
+import { Empty } from "../components/feedback.js";
+import { linkTo } from "../router.js";
 import { useShared } from "../state.js";
+import { useWrite, WriteFailure } from "../writes/use-write.js";
 import { FailoverPicture } from "./failover-picture.js";
+
+export const DEMO_SEQUENCE = "INVOICE";
 
 /** Long enough for any demonstration, even on a slow machine. */
 const TIMEOUT_MS = 60_000;
@@ -39,7 +43,7 @@ export function DemosPage() {
     <>
       <div class="title">
         <h1>Demos</h1>
-        <p class="aside">They draw from the sequence INVOICE.</p>
+        <p class="aside">They draw from the sequence {DEMO_SEQUENCE}.</p>
       </div>
       <ul class="demos">
         {DEMOS.filter(({ name }) => name !== "demoFailover" || may("administrator")).map((demo) => (
@@ -51,37 +55,32 @@ export function DemosPage() {
 }
 
 function Demo({ name, title, about }: (typeof DEMOS)[number]) {
-  const { connection, withKey } = useShared();
+  const { connection } = useShared();
   const [report, setReport] = useState<Body<"demoBasic">>();
-  const [error, setError] = useState<Error>();
-  const [isRunning, setRunning] = useState(false);
-  const run = async (): Promise<void> => {
-    setRunning(true);
-    setError(undefined);
-    try {
-      setReport(await withKey(() => connection.call(name, {}, { timeoutMs: TIMEOUT_MS })));
-    } catch (failure) {
-      setError(failure as Error);
-    } finally {
-      setRunning(false);
-    }
-  };
+  const write = useWrite();
+  const isRunning = write.isBusy;
+  const run = () => write.run(async () => setReport(await connection.call(name, {}, { timeoutMs: TIMEOUT_MS })));
   return (
     <li class={name === "demoFailover" ? "card featured" : "card"}>
       <h2>{title}</h2>
       <p>{about}</p>
       <div class="actions">
+        {write.isLocked && (
+          <a class="button" href={linkTo(["sequences", DEMO_SEQUENCE])}>
+            Show the current state
+          </a>
+        )}
         <button
           type="button"
           class={name === "demoFailover" ? "primary" : ""}
-          disabled={isRunning}
+          disabled={isRunning || write.isLocked}
           aria-label={isRunning ? undefined : `Run: ${title}`}
           onClick={() => void run()}
         >
           {isRunning ? "Running …" : "Run"}
         </button>
       </div>
-      <Failure error={error} />
+      <WriteFailure write={write} />
       {report !== undefined && (
         <div aria-live="polite">
           <p class={report.success ? "good-text" : "bad-text"}>{report.summary}</p>

@@ -12,7 +12,14 @@ interface ChartProps {
 const HEIGHT = 180;
 /** Room for a label such as 10:45:30 PM. */
 const TIME_LABEL_WIDTH = 100;
+const SPAN_MIN_SECONDS = 60;
 const DARK = "(prefers-color-scheme: dark)";
+
+/** Without a minimum span, uPlot stretches a single point over years, and labels every tick 00:00:00. */
+function timeRange({ data: [times] }: UPlot): UPlot.Range.MinMax {
+  const [first, last] = [times[0], times[times.length - 1]];
+  return first === undefined || last === undefined ? [null, null] : [Math.min(first, last - SPAN_MIN_SECONDS), last];
+}
 
 /** Tracks the colour scheme, which may change while the page is open. */
 function useIsDark(): boolean {
@@ -47,7 +54,7 @@ export function Chart({ label, times, values }: ChartProps) {
         width: element.clientWidth,
         height: HEIGHT,
         legend: { show: false },
-        scales: { y: { range: (_chart, _min, max) => [0, Math.max(1, max * 1.1)] } },
+        scales: { x: { range: timeRange }, y: { range: (_chart, _min, max) => [0, Math.max(1, max * 1.1)] } },
         axes: [
           {
             ...axis,

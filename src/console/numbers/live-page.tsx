@@ -6,6 +6,7 @@ import { Empty, Failure } from "../components/feedback.js";
 import { Records } from "../components/records.js";
 import { count } from "../format.js";
 import { useShared } from "../state.js";
+import { DemoDraws } from "./demo-draws.js";
 import { Patterns, usePattern } from "./patterns.js";
 
 const SCOPES_MAX = 12;
@@ -13,7 +14,8 @@ const SCOPES_MAX = 12;
 /** Shows draws as they happen. */
 export function LivePage({ query }: { readonly query: URLSearchParams }) {
   const prefix = usePattern(query);
-  const { draws, scopes, isSample, isFollowing, error } = useRecentDraws(useShared().connection, prefix);
+  const { connection, pages } = useShared();
+  const { draws, scopes, isSample, isFollowing, error } = useRecentDraws(connection, prefix);
   return (
     <>
       <div class="title">
@@ -22,6 +24,7 @@ export function LivePage({ query }: { readonly query: URLSearchParams }) {
       </div>
       <Failure error={error} />
       {prefix === "" && <Throughput />}
+      {prefix === "" && pages.some(({ name }) => name === "demos") && <DemoDraws />}
       <Scopes scopes={scopes} isSample={isSample} />
       <section class="card">
         <h2>Recent draws</h2>
@@ -36,7 +39,8 @@ export function LivePage({ query }: { readonly query: URLSearchParams }) {
 function Throughput() {
   const points = useThroughput(useShared().connection);
   const times = points.map(({ time }) => time);
-  const now = points.at(-1);
+  // The first sample has no rate yet, but gives the charts their time axis.
+  const now = points.length > 1 ? points.at(-1) : undefined;
   return (
     <div class="columns">
       <section class="card">
@@ -44,7 +48,7 @@ function Throughput() {
         <Chart label="Numbers per second" times={times} values={points.map((point) => point.numbersPerSecond)} />
       </section>
       <section class="card">
-        <h2>Draw latency: {now?.latencyMs == null ? "…" : `${now.latencyMs.toFixed(1)} ms`}</h2>
+        <h2>Draw latency: {now?.latencyMs == null ? "–" : `${now.latencyMs.toFixed(1)} ms`}</h2>
         <Chart label="Draw latency in milliseconds" times={times} values={points.map((point) => point.latencyMs)} />
       </section>
     </div>
@@ -62,7 +66,7 @@ function Scopes({ scopes, isSample }: { readonly scopes: ReadonlyMap<string, num
   const max = busiest[0]?.[1] ?? 1;
   return (
     <section class="card">
-      <h2>By site and partition</h2>
+      <h2>By site and partition, since this page was opened</h2>
       {isSample && <p class="aside">There are too many draws to show them all, so this is a sample.</p>}
       <ul class="bars">
         {busiest.map(([scope, numbers]) => (
@@ -107,13 +111,17 @@ function useRecentDraws(connection: Connection, prefix: string): RecentDraws {
     const { signal } = controller;
     const follow = async (): Promise<void> => {
       let after = "latest";
+      let earlier: readonly AuditEntry[] | undefined;
       while (!signal.aborted) {
         try {
           const { events, next } = await eventsAfter(after, prefix, connection, signal);
+          // Read after the first cursor, so that no draw falls between the two.
+          earlier ??= await latestDraws(prefix, connection, signal);
+          const opening = { ...NOTHING, draws: earlier };
           // After falling behind, skip to the newest events.
           const isBehind = events.length === PAGE;
           after = isBehind ? "latest" : next;
-          setRecent((before) => appendDraws(before, events, isBehind));
+          setRecent((before) => appendDraws(before.isFollowing ? before : opening, events, isBehind));
         } catch (error) {
           if (signal.aborted) return;
           after = cursorAfterError(error, after);
@@ -127,6 +135,12 @@ function useRecentDraws(connection: Connection, prefix: string): RecentDraws {
     return () => controller.abort();
   }, [connection, prefix]);
   return recent;
+}
+
+/** Reads only one page, so it may miss draws that lie far back in the audit trail. */
+async function latestDraws(prefix: string, connection: Connection, signal: AbortSignal) {
+  const request = { kind: "drawn", prefix, order: "desc", limit: SHOWN_MAX, with_numbers: true } as const;
+  return (await connection.call("listAllRecords", request, { signal })).records;
 }
 
 function eventsAfter(after: string, prefix: string, connection: Connection, signal: AbortSignal) {
@@ -149,7 +163,9 @@ function appendDraws(before: RecentDraws, events: readonly AuditEntry[], isBehin
     const scope = [event.site, event.partition].filter(Boolean).join(" / ") || "no site";
     scopes.set(scope, (scopes.get(scope) ?? 0) + (event.count ?? 1));
   }
-  return { ...following, draws: [...events.toReversed(), ...before.draws].slice(0, SHOWN_MAX), scopes };
+  // The draws that the page opened with can arrive again as events.
+  const older = before.draws.filter((draw) => !events.some((event) => event.message_id === draw.message_id));
+  return { ...following, draws: [...events.toReversed(), ...older].slice(0, SHOWN_MAX), scopes };
 }
 
 const EVERY_MS = 1000;
@@ -179,7 +195,7 @@ function useThroughput(connection: Connection): readonly Point[] {
         : await Promise.all(connection.bases.map((base) => sampleNode(connection, base, seen)));
       const now = Date.now() / 1000;
       const point = toPoint(changes, now, now - last);
-      if (last > 0) setPoints((before) => [...before, point].slice(-POINTS));
+      setPoints((before) => [...before, point].slice(-POINTS));
       last = now;
       if (!isOver) timer = setTimeout(() => void poll(), EVERY_MS);
     };
@@ -216,7 +232,7 @@ function toPoint(changes: readonly (DrawnSoFar | undefined)[], time: number, sec
     sum.seconds += change?.seconds ?? 0;
   }
   const latencyMs = sum.calls === 0 ? null : (sum.seconds / sum.calls) * 1000;
-  const isMeasured = changes.some((change) => change !== undefined);
+  const isMeasured = seconds > 0 && changes.some((change) => change !== undefined);
   return { time, numbersPerSecond: isMeasured ? sum.numbers / seconds : null, latencyMs };
 }
 

@@ -2,14 +2,13 @@ import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { orShared } from "../../api-calls/audit-reader.js";
 import { collect, items } from "../../api-calls/pages.js";
-import type { Body, Status } from "../../api-calls/responses.js";
+import type { Body, Definition, Status } from "../../api-calls/responses.js";
 import { fileStem, localName } from "../../sequence/tenants.js";
 import { DialogButton, Opener } from "../components/dialog-button.js";
 import { Empty, Failure, LoadState } from "../components/feedback.js";
-import { ChoiceField, Field, ScopeFields } from "../components/field.js";
-import { FormDialog } from "../components/form-dialog.js";
+import { ChoiceField, Field } from "../components/field.js";
 import { type Column, Table } from "../components/table.js";
-import { capitalised, count, fieldLabel, instant, span } from "../format.js";
+import { capitalised, count, fieldLabel, instant } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
 import { ImportList } from "../import/import-list.js";
 import { UnfinishedImports } from "../import/unfinished-imports.js";
@@ -21,14 +20,15 @@ import { Closings } from "./closings.js";
 import { DrawButton, useCanDraw } from "./draw.js";
 import { Gaps } from "./gaps.js";
 import { NextNumber, type TaskProps } from "./next-number.js";
+import { type PeriodCount, Periods, usePeriods } from "./periods.js";
 import { describeProfile } from "./profile-choice.js";
 import { AddRange, Ranges } from "./ranges.js";
 import { RecentNumbers } from "./recent-numbers.js";
 import { NoNextNumber, RefusalNote } from "./refusal.js";
+import { Reserve } from "./reserve.js";
 import { SequenceForm } from "./sequence-form.js";
 import { Snippets } from "./snippets.js";
 import { UnconfirmedNumbers } from "./unconfirmed.js";
-import { useClosedDayWarning } from "./use-drawing.js";
 
 /** How many series NextNumbers reads, and how many counters it shows. The page says so if there are more. */
 const SERIES_MAX = 1000;
@@ -120,6 +120,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   const hasNumbers = exists && (isCounted || Boolean(status.value?.total_generated));
   const canDraw = useCanDraw()(definition);
   const scope = definition?.scope ?? "global";
+  const counted = usePeriods(status.value, round);
   const refresh = (): void => {
     reload();
     status.reload();
@@ -127,24 +128,31 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   };
   return (
     <>
-      <div class="title">
-        <h1>{prefix}</h1>
-        <span class="aside">{definition?.description}</span>
-        <a class="button" href={linkTo(["numbers"], { prefix })}>
-          Activity
-        </a>
+      <div class="title with-tasks">
+        <hgroup>
+          <h1>{prefix}</h1>
+          <p class="aside">{definition?.description}</p>
+        </hgroup>
+        <div class="buttons">
+          {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
+          <a class="button" href={linkTo(["numbers"], { prefix })}>
+            Activity
+          </a>
+        </div>
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
       {definition !== undefined && <Notes definition={definition} />}
       <RefusalNote status={status.value} />
-      {status.value !== undefined && (isCounted || hasNumbers) && <StatusFigures status={status.value} scope={scope} />}
+      {status.value !== undefined && (isCounted || hasNumbers) && (
+        <StatusFigures status={status.value} definition={definition} periods={counted.periods} />
+      )}
       {hasNumbers && <RecentNumbers prefix={prefix} round={round} />}
-      {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
       <UnfinishedImports imports={status.value?.unfinished_imports} onDone={refresh} />
       {definition !== undefined && (
         <Ranges definition={definition} counter={status.value?.current_counter} onDone={refresh} />
       )}
       {hasNumbers && <UnconfirmedNumbers prefix={prefix} onSettled={refresh} />}
+      {status.value !== undefined && <Periods status={status.value} {...counted} />}
       {hasNumbers && <Closings prefix={prefix} />}
       {hasNumbers && scope !== "global" && (
         <NextNumbers key={scope} prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />
@@ -161,10 +169,10 @@ function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNum
   const { prefix, version, tenant_required: isOnlyShared } = definition;
   const canDraw = useCanDraw()(definition);
   return (
-    <div class="tasks">
-      {!isOnlyShared && <NextNumber definition={definition} onDone={onDone} />}
+    <>
       {canDraw && <DrawButton definition={definition} onDrawn={onDone} />}
       {canDraw && <Opener label="Reserve">{(onClose) => <Reserve {...{ definition, onDone, onClose }} />}</Opener>}
+      {!isOnlyShared && <NextNumber definition={definition} onDone={onDone} />}
       {!isOnlyShared && <ImportList prefix={prefix} onDone={onDone} />}
       {hasNumbers && <CompareList prefix={prefix} />}
       {version > 0 && <Export prefix={prefix} />}
@@ -173,7 +181,7 @@ function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNum
         {(close) => <SequenceForm definition={definition} onClose={close} onSaved={onDone} />}
       </Opener>
       {definition.per_tenant && <AddTenant />}
-    </div>
+    </>
   );
 }
 
@@ -200,13 +208,27 @@ function Notes({ definition }: { readonly definition: Body<"getDefinition"> }) {
   );
 }
 
-function StatusFigures({ status, scope }: { readonly status: Status; readonly scope: string }) {
+interface FiguresProps {
+  readonly status: Status;
+  readonly definition: Definition | undefined;
+  readonly periods: readonly PeriodCount[] | undefined;
+}
+
+/** The current period's count. Until that is known, the label says that the count covers all periods. */
+function issuedFigure({ period, total_generated: total }: Status, periods: FiguresProps["periods"]) {
+  if (period === "") return ["Issued", count(total)] as const;
+  if (periods === undefined) return ["Issued in all periods", count(total)] as const;
+  return [`Issued in ${period}`, count(periods.find((one) => one.period === period)?.issued ?? 0)] as const;
+}
+
+function StatusFigures({ status, definition, periods }: FiguresProps) {
+  const scope = definition?.scope ?? "global";
   const next = <span class="full-number">{status.next_full_number ?? "none"}</span>;
   const figures: readonly (readonly [string, ComponentChildren])[] = [
     ["Next number", scope === "global" ? next : `one for each ${fieldLabel(scope)}`],
-    ["Issued", count(status.total_generated)],
+    issuedFigure(status, periods),
     ...(scope === "global" && status.remaining !== null ? [["Left", count(status.remaining)] as const] : []),
-    ["Period", status.period === "" ? "all time" : status.period],
+    ["Format", definition?.format_template],
     ["Last drawn", status.last_generated === null ? "never" : instant(status.last_generated)],
   ];
   return (
@@ -239,34 +261,5 @@ function Export({ prefix }: { readonly prefix: string }) {
       <Field label="Period" name="period" placeholder="all, or 2026, 2026-Q4, 2026-11" />
       <ChoiceField label="For" name="format" choices={FORMATS} />
     </DialogButton>
-  );
-}
-
-const TIMES = [900, 3600, 86_400, 604_800].map((seconds) => [String(seconds), span(seconds)] as const);
-const COUNT_MAX = 10_000;
-
-/** Holds numbers until it is certain that a document needs them. */
-function Reserve({ definition, onDone, onClose }: TaskProps & { readonly onClose: () => void }) {
-  const { prefix } = definition;
-  const { connection, showToast } = useShared();
-  const { warnOnce, isWarned } = useClosedDayWarning();
-  const action = isWarned ? "Reserve anyway" : "Reserve";
-  const reserve = async ({ count, ttl_seconds: ttl, ...scope }: Readonly<Record<string, string>>): Promise<void> => {
-    await warnOnce({ prefix });
-    const request = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...scope };
-    const { full_numbers: numbers } = await connection.call("reserve", request);
-    const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;
-    showToast(`${held} reserved for ${span(Number(ttl))}`);
-    onDone();
-  };
-  return (
-    <FormDialog title={`Reserve numbers of ${prefix}`} action={action} save={reserve} onClose={onClose}>
-      <p>They are held for you. Any that you don't use in time are released automatically.</p>
-      <div class="columns">
-        <Field label="How many" name="count" type="number" required min={1} max={COUNT_MAX} defaultValue="1" />
-        <ChoiceField label="For how long" name="ttl_seconds" choices={TIMES} />
-        <ScopeFields definition={definition} />
-      </div>
-    </FormDialog>
   );
 }

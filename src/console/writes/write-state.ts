@@ -8,6 +8,8 @@ export interface Attempt {
   readonly key: string;
   /** An earlier attempt may have succeeded. */
   readonly isRetry: boolean;
+  /** Call this before a first attempt goes on without its key. The request is then never sent again. */
+  readonly dropKey: () => void;
 }
 
 /** Sends a request and shows its result. A retry calls it again, so it must not read the form itself. */
@@ -81,13 +83,17 @@ export function useWriteState(options: WriteOptions, onAbandoned?: () => void): 
     const isRetry = kept.current !== undefined;
     const request = kept.current ?? { send, key: randomHex(16) };
     update({ ...current.current, isBusy: true });
+    let { isRepeatable } = options;
+    const dropKey = (): void => {
+      isRepeatable = false;
+    };
     try {
-      await request.send({ key: request.key, isRetry });
+      await request.send({ key: request.key, isRetry, dropKey });
       discard();
       return true;
     } catch (failure) {
       // A rejected retry says nothing about the first attempt: a rate limit, for one, applies before the key is read.
-      const recovery = isRetry ? "retry" : await recover(failure, options);
+      const recovery = isRetry ? "retry" : await recover(failure, { ...options, isRepeatable });
       if (recovery === "retry") kept.current = request;
       update({ isBusy: false, error: failure as Error, recovery });
       if (recovery !== undefined && isUnmounted.current) onAbandoned?.();

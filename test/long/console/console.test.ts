@@ -168,7 +168,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("numbers appear live as they are drawn", async (t) => {
     const page = await open(t, "#/live");
-    await page.getByText("No draws since").waitFor();
+    await page.getByText("WEB-003 drawn").waitFor();
     await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();
     const headers = { "content-type": "application/json" };
     const body = JSON.stringify({ prefix: "WEB", site: "LYON", document_ref: "order-1" });
@@ -449,16 +449,18 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     t.pass();
   });
 
-  await t.test("a change with an unknown outcome is not sent again", async (t) => {
+  await t.test("a change without a key is not sent to another node after an unknown outcome", async (t) => {
     const page = await open(t, "#/sequences/WEB");
     let sent = 0;
-    await page.route("**/api/v1/reservations", (route) => {
+    await page.route("**/api/v1/reset", (route) => {
       sent += 1;
       return route.fulfill({ status: 503, json: { error: { code: "SERVICE_UNAVAILABLE", message: "it timed out" } } });
     });
-    await page.getByRole("button", { name: "Reserve" }).click();
-    await page.getByRole("dialog").getByRole("button", { name: "Reserve" }).click();
-    await page.getByText("Check whether the change went through").waitFor();
+    await page.getByRole("button", { name: "Set the next number" }).click();
+    await page.getByLabel("Next number", { exact: true }).fill("100");
+    await page.getByLabel("Reason").fill("a new book");
+    await page.getByRole("button", { name: "Set number" }).click();
+    await page.getByText("This may have gone through").waitFor();
     t.equal(sent, 1);
   });
 

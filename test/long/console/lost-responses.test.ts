@@ -1,3 +1,4 @@
+import type { Route } from "playwright-core";
 import t from "tap";
 import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
@@ -5,6 +6,12 @@ import { lossyProxyTo } from "../../console/lossy-proxy.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
 
 const UNKNOWN = "This may have gone through.";
+
+/** Rejects a reservation's idempotency key, as nodes up to 0.15.0 do. */
+function asOlderNode(route: Route): Promise<void> {
+  if (route.request().headers()["idempotency-key"] === undefined) return route.continue();
+  return route.fulfill({ status: 400, json: { code: "VALIDATION_ERROR", errors: [{ field: "idempotency-key" }] } });
+}
 
 t.test("a second click after a lost response leaves one effect", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);
@@ -59,6 +66,40 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await submitAndLose("Draw a number", /next$/);
     await submit("Close");
     await see("Your last change may have gone through");
+  });
+
+  await t.test("a reservation is made once, and a retry never drops its key", async (t) => {
+    await openSequence("R");
+    await press("Reserve");
+    await submitAndLose("Reserve", /reservations$/);
+    await page.route("**/reservations", asOlderNode, { times: 1 });
+    await submit("Send again");
+    await see("The retry failed");
+    await submit("Send again");
+    await see("R-0001 is reserved until");
+    t.has(await status("R"), { reserved: 1 });
+  });
+
+  await t.test("an older node reserves without a key, so the page shows the state instead of a retry", async (t) => {
+    await openSequence("O");
+    await page.route("**/reservations", asOlderNode);
+    await press("Reserve");
+    await submit("Reserve");
+    await see("O-0001 is reserved for");
+    await press("Reserve");
+    await submitAndLose("Reserve", /reservations$/);
+    await submit("Show the current state");
+    await page.getByRole("row", { name: "O-0002 Reserved" }).first().waitFor();
+    t.has(await status("O"), { reserved: 2 });
+    await page.unrouteAll();
+  });
+
+  await t.test("a failed download isn't taken for a write", async (t) => {
+    await page.route("**/export/**", (route) => route.abort(), { times: 1 });
+    await press("Export");
+    await submit("Save the file");
+    t.match(await dialog.getByRole("alert").textContent(), /^Can't reach any node/);
+    await submit("Cancel");
   });
 
   await t.test("a forced reset shows the counter again, and force is unticked", async (t) => {

@@ -66,7 +66,7 @@ export class StoreCalls {
     return this.#call("inventory/updates", sale);
   }
 
-  /** Returns the body of a response, even for a rejected sale. @throws KeyNeeded, or Error if there is no response */
+  /** Returns the body of a response, even for a rejected sale. @throws KeyNeeded, or Error for any other failure */
   async #call<Result>(path: string, body?: object): Promise<Result> {
     const method = body === undefined ? "GET" : "POST";
     const request = { method, body, headers: { "x-api-key": this.#key }, timeoutMs: TIMEOUT_MS };
@@ -75,7 +75,7 @@ export class StoreCalls {
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
       if (error.status === 401) throw new KeyNeeded("This store requires a different API key.");
-      if (body === undefined || error.body === undefined) throw error;
+      if (body === undefined || Object(error.body).errorType === undefined) throw error;
       return error.body as Result;
     }
   }

@@ -1,0 +1,81 @@
+import t from "tap";
+import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { until } from "../../cluster/harness/wait.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { draw } from "../../sequence/world.js";
+
+const DESK = { width: 1366, height: 768 };
+const PHONE = { width: 390, height: 844 };
+
+t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) => {
+  const { app, world, callRest, make } = await startServerWithKeys(t, { demo: { kill: () => undefined } });
+  const page = await (await openBrowser(t)).newPage({ viewport: DESK, timezoneId: "UTC" });
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+  const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
+  const shoot = camera(page);
+  const fitsPhone = async (name: string) => {
+    await shoot(name);
+    await page.setViewportSize(PHONE);
+    await until(() => page.evaluate<boolean>(`document.documentElement.scrollWidth <= ${PHONE.width}`));
+    await shoot(`phone-${name}`);
+    await page.setViewportSize(DESK);
+  };
+  const format = "{PREFIX}{YYYY}-{SEQ:4}";
+  await callRest("POST", "/config/INV", { format_template: format, reset_rule: "yearly", description: "Invoices" });
+  await callRest("POST", "/batch", { prefix: "INV", count: 7 });
+  await callRest("POST", "/void", { prefix: "INV", counter: 2, reason: "a test" });
+  world.time = Date.UTC(2027, 0, 4, 9, 30);
+  world.apply(draw("INV"));
+  const figure = (text: RegExp) => page.locator(".figures > div", { hasText: text }).waitFor();
+
+  await t.test("in January, a sequence's page counts each year separately", async (t) => {
+    await page.goto(`${home}#/sequences/INV?key=${await make("maria", "operator")}`);
+    await figure(/^Issued in 2027/);
+    t.same((await page.locator(".figures dd").allTextContents()).slice(0, 3), ["INV2027-0002", "1", format]);
+    const cells = await page.getByRole("table", { name: "Periods" }).locator("td").allTextContents();
+    t.same(cells, ["2027", "1", "0", "2026", "7", "1"]);
+    await fitsPhone("sequence");
+    await page.locator(".title").getByRole("button", { name: "Draw from INV" }).click();
+    await page.getByRole("button", { name: "Draw a number" }).click();
+    await page.locator(".figures").getByText("2", { exact: true }).waitFor();
+  });
+
+  await t.test("if the periods can't be counted, the total is labelled as such", async (t) => {
+    await page.route(/\/validate\?/, (route) => route.fulfill({ status: 500 }));
+    await page.reload();
+    await page.getByText("periods weren't counted").waitFor();
+    t.equal(await page.locator(".figures > div").nth(1).textContent(), "Issued in all periods9");
+  });
+
+  await t.test("Live opens with the latest draws, and lists a draw made meanwhile once", async (t) => {
+    await page.route(/\/audit\?/, async (route) => {
+      await callRest("POST", "/next", { prefix: "INV", site: "LYON" });
+      await route.continue();
+    });
+    // The axes are painted on a canvas.
+    await page.evaluate(`window.painted = [];
+      const { fillText } = CanvasRenderingContext2D.prototype;
+      CanvasRenderingContext2D.prototype.fillText = function (...args) {
+        painted.push(args[0]);
+        fillText.apply(this, args);
+      }; undefined`);
+    await page.clock.setFixedTime(world.time);
+    await page.goto(`${home}#/live`);
+    await page.locator(".bars").getByText("LYON").waitFor();
+    const lines = await page.locator(".log li").allTextContents();
+    t.match(lines, [/INV2027-0003/, /INV2027-0002/, /INV2027-0001/, /INV2026-0001 to INV2026-0007/]);
+    await until(() => page.evaluate<boolean>("painted.includes('09:29:30')"));
+  });
+
+  await t.test("in demo mode, Live's buttons draw for a site and partition", async (t) => {
+    const drawn = page.waitForResponse("**/api/v1/next");
+    await page.getByRole("button", { name: "site-2 / partition-b" }).click();
+    t.equal((await drawn).status(), 200);
+    await page.locator(".bars").getByText("site-2 / partition-b").waitFor();
+    const { body } = await callRest("GET", "/audit/INVOICE?order=desc&limit=1");
+    t.match(body["records"], [{ kind: "drawn", site: "site-2", partition: "partition-b" }]);
+    t.has((await callRest("GET", "/sequences/INVOICE")).body, { gap_policy: "reuse" });
+    await fitsPhone("live");
+  });
+});
