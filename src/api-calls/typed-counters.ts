@@ -71,7 +71,7 @@ export async function resolveSettings(
   const warnings: string[] = [];
   const value = mapCounters(settings, (text, setting) => {
     const { counter, warning } = requireCounter(setting, draft, text, { period, scopeKey: "" });
-    if (warning) warnings.push(`${setting} ${warning}`);
+    if (warning) warnings.push(warning);
     return counter;
   });
   return { value, warnings };

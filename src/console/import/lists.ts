@@ -1,6 +1,7 @@
 import { parseDefinition, readFormats } from "../../api-calls/format-history.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
 import type { Definition } from "../../api-calls/responses.js";
+import { resolveSettings } from "../../api-calls/typed-counters.js";
 import { findLostRange, voidAdvice } from "../../imports/after-restore.js";
 import { restartWarnings } from "../../imports/deleted.js";
 import { findProblem, seriesName } from "../../imports/importing/plan.js";
@@ -31,13 +32,16 @@ import { withLeftOut } from "../../imports/tally.js";
 import { checkNewSequence, readSingleTarget } from "../../imports/target.js";
 import { unfinishedLines } from "../../imports/unfinished.js";
 import { type CivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
+import { periodOf } from "../../sequence/definition/period.js";
 import { numberRenderer } from "../../sequence/format/render.js";
+import { type CounterReading, readTypedCounter } from "../../sequence/format/typed-counter.js";
+import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { Connection } from "../api/connection.js";
 
 // Folio's rules for formatting numbers and reading lists. This is a separate bundle, loaded when a dialog needs it.
 
 export type { Answer, Question };
-export { checkNewSequence, FORCED_RESET_WARNING, restartWarnings, widthWarning };
+export { checkNewSequence, FORCED_RESET_WARNING, resolveSettings, restartWarnings, widthWarning };
 
 /** Limits the size of the files, because parsing them keeps several copies in the browser's memory. */
 const LIST_BYTES_MAX = 64 * 1024 ** 2;
@@ -57,6 +61,17 @@ export function numberWriter(
 ): (counter: number) => string {
   const today = parseCivilDate(day) as CivilDate;
   return numberRenderer(parseDefinition(config.prefix, config), today, { site, partition, documentType });
+}
+
+/** Reads a typed counter, its text or its full number, for the series that `numberWriter` writes. */
+export function counterReader(
+  { config, site = "", partition = "", document_type: documentType = "" }: Scope,
+  day: string,
+): (text: string) => CounterReading {
+  const definition = parseDefinition(config.prefix, config);
+  const period = periodOf(parseCivilDate(day) as CivilDate, definition);
+  const scopeKey = scopeKeyOf(definition.scope, { site, partition, documentType });
+  return (text) => readTypedCounter(definition, text, { period, scopeKey });
 }
 
 /** The files that the user chose, and how to read them. */

@@ -1,5 +1,7 @@
 import type { Definition } from "../../api-calls/responses.js";
 import { withTenant } from "../../sequence/tenants.js";
+import type { Connection } from "../api/connection.js";
+import { loadLists } from "../import/load-lists.js";
 
 /**
  * The defaults of the newer settings. The form only sends such a setting if it differs from its default or the user has
@@ -65,7 +67,29 @@ export function initialFields(definition: Definition | undefined, tenant: string
   };
 }
 
-/** Converts the fields to the API's settings. */
+/** Replaces a first or last number that was typed as text with its integer. @throws Error if it doesn't fit the format */
+export async function withIntegers(connection: Connection, definition: Definition | undefined, fields: Fields) {
+  const stored = initialFields(definition, "");
+  const trimmed = { ...fields, start: fields.start.trim(), maximum: fields.maximum.trim() };
+  // What the form filled in is an integer, even if it looks like a text.
+  const [start, maximum] = (["start", "maximum"] as const).map((name) =>
+    trimmed[name] === stored[name] ? undefined : trimmed[name] || undefined,
+  );
+  if (start === undefined && maximum === undefined) return { fields: trimmed, warnings: [] };
+  const { resolveSettings } = await loadLists();
+  const { value, warnings } = await resolveSettings(connection, fields.prefix, definition, {
+    ...fields,
+    start,
+    maximum,
+  });
+  const integers = {
+    start: String(value["start"] ?? trimmed.start),
+    maximum: String(value["maximum"] ?? trimmed.maximum),
+  };
+  return { fields: { ...fields, ...integers }, warnings };
+}
+
+/** Converts the fields from `withIntegers` to the API's settings. */
 export function toSettings({ start, maximum, storedMaximum, ...fields }: Fields) {
   // `tenant_required` only applies to a shared sequence. The form hides its checkbox otherwise, so clear it here.
   if (fields.per_tenant === false && fields.tenant_required) fields.tenant_required = false;

@@ -4,7 +4,9 @@ import type { Definition } from "../../api-calls/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field } from "../components/field.js";
 import { type Column, Table } from "../components/table.js";
+import { loadLists } from "../import/load-lists.js";
 import { useShared } from "../state.js";
+import { useTwoReadings } from "./risk.js";
 
 interface RangesProps {
   readonly definition: Definition;
@@ -61,8 +63,20 @@ export function AddRange({ definition, onDone }: Omit<RangesProps, "counter">) {
    * was edited and so causes a different warning.
    */
   const [warned, setWarned] = useState<string>();
-  const add = async ({ start, maximum, valid_from = "", valid_until = "" }: Readonly<Record<string, string>>) => {
-    const range = { start: Number(start), maximum: Number(maximum), valid_from, valid_until };
+  const readings = useTwoReadings();
+  const add = async ({
+    start,
+    maximum,
+    digits,
+    valid_from = "",
+    valid_until = "",
+  }: Readonly<Record<string, string>>) => {
+    const { value, warnings } = await (await loadLists()).resolveSettings(connection, prefix, definition, {
+      start,
+      maximum,
+    });
+    readings.confirm(warnings, digits);
+    const range = { start: Number(value["start"]), maximum: Number(value["maximum"]), valid_from, valid_until };
     const gaps = await addedGapsWarning(connection, prefix, range);
     setWarned(gaps);
     if (gaps !== undefined && gaps !== warned) throw new Error(`Warning: ${gaps}.`);
@@ -83,11 +97,12 @@ export function AddRange({ definition, onDone }: Omit<RangesProps, "counter">) {
     >
       <p>For numbers that an authority or a carrier has granted. Draws only use the listed ranges, lowest first.</p>
       <div class="columns">
-        <Field label="First number" name="start" type="number" required min={0} />
-        <Field label="Last number" name="maximum" type="number" required min={0} />
+        <Field label="First number" name="start" required />
+        <Field label="Last number" name="maximum" required />
         <Field label="Valid from" name="valid_from" type="date" />
         <Field label="Valid until" name="valid_until" type="date" />
       </div>
+      {readings.question}
     </DialogButton>
   );
 }

@@ -7,8 +7,17 @@ import { FormDialog } from "../components/form-dialog.js";
 import { settingIn, withLabels } from "../components/form-labels.js";
 import { fieldLabel } from "../format.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
-import { changedFields, type Fields, initialFields, RULE_DEFAULTS, toSettings, withToken } from "./form-fields.js";
+import {
+  changedFields,
+  type Fields,
+  initialFields,
+  RULE_DEFAULTS,
+  toSettings,
+  withIntegers,
+  withToken,
+} from "./form-fields.js";
 import { askedFields, ProfileChoice, profileProblem } from "./profile-choice.js";
+import { useTwoReadings } from "./risk.js";
 import { useSaving } from "./use-saving.js";
 
 interface FormProps {
@@ -47,8 +56,8 @@ const TOKENS = ["{PREFIX}", "{YYYY}", "{YY}", "{MM}", "{DD}", "{SEQ:4}", "{SEQ:6
 
 /** Inputs that are normally under "More settings", but move to the top if the chosen profile needs them. */
 const INPUTS = [
-  { name: "start", label: "First number", type: "number", min: 0 },
-  { name: "maximum", label: "Last number", type: "number", min: 1, placeholder: "no limit" },
+  { name: "start", label: "First number" },
+  { name: "maximum", label: "Last number", placeholder: "no limit" },
   { name: "valid_from", label: "Valid from", type: "date" },
   { name: "valid_until", label: "Valid until", type: "date" },
   { name: "series_code", label: "Series code", hint: "From the tax authority, without spaces." },
@@ -82,19 +91,22 @@ function useFields(definition: Definition | undefined) {
 
 /** Creates or changes a sequence, with a live preview of its next numbers. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
-  const { showToast } = useShared();
+  const { connection, showToast } = useShared();
   const { fields, set, merge, changedMeanwhile } = useFields(definition);
   const { save: send, reload, created } = useSaving(definition, merge);
+  const readings = useTwoReadings();
   const [isOnce, setOnce] = useState(true);
   const write = ({ currentTarget: { name, value } }: { readonly currentTarget: HTMLInputElement }) =>
     set({ [name]: value });
 
   // `isOnce` is the checkbox that limits the first number to the current period (see FirstNumber).
   const isNew = definition === undefined;
-  const save = async (_fields: unknown, _attempt: unknown, form: HTMLFormElement): Promise<void> => {
-    await send(fields, isNew && isOnce && canStartOnce(fields)).catch((failure: unknown) => {
+  const save = async ({ digits }: { digits?: string }, _attempt: unknown, form: HTMLFormElement): Promise<void> => {
+    const { fields: read, warnings } = await withIntegers(connection, definition, fields);
+    readings.confirm(warnings, digits);
+    await send(read, isNew && isOnce && canStartOnce(read)).catch((failure: unknown) => {
       const isRejected = failure instanceof CallFailure && [400, 409].includes(failure.status);
-      throw isRejected ? new Error(explain(failure.message, fields, form)) : failure;
+      throw isRejected ? new Error(explain(failure.message, read, form)) : failure;
     });
     showToast(`${fields.prefix} ${isNew ? "is ready" : "was changed"}`);
     onSaved();
@@ -120,17 +132,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
         </div>
       )}
       <Field label="Format" name="format_template" value={fields.format_template} onInput={write} />
-      <p class="tokens">
-        {TOKENS.map((token) => (
-          <button
-            key={token}
-            type="button"
-            onClick={() => set({ format_template: withToken(fields.format_template, token) })}
-          >
-            {token}
-          </button>
-        ))}
-      </p>
+      <Tokens fields={fields} onChange={set} />
       <ChoiceField
         label="Restarts"
         name="reset_rule"
@@ -138,7 +140,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
         chosen={fields.reset_rule}
         onChoice={(rule) => set({ reset_rule: rule as Fields["reset_rule"] })}
       />
-      <Preview fields={fields} />
+      <Preview definition={definition} fields={fields} />
       {/* The browser can only point at an invalid field that is visible. */}
       <details open={!isNew} onInvalidCapture={(event) => event.currentTarget.setAttribute("open", "")}>
         <summary>More settings</summary>
@@ -149,6 +151,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
           <Rules fields={fields} onChange={set} />
         </div>
       </details>
+      {readings.question}
       <CurrentState created={created} changed={changedMeanwhile} />
     </FormDialog>
   );
@@ -177,6 +180,22 @@ function CurrentState({
 interface PartProps {
   readonly fields: Fields;
   readonly onChange: (change: Partial<Fields>) => void;
+}
+
+function Tokens({ fields, onChange }: PartProps) {
+  return (
+    <p class="tokens">
+      {TOKENS.map((token) => (
+        <button
+          key={token}
+          type="button"
+          onClick={() => onChange({ format_template: withToken(fields.format_template, token) })}
+        >
+          {token}
+        </button>
+      ))}
+    </p>
+  );
 }
 
 /** Renders the INPUTS that the chosen profile needs if `areAsked` is true, and the remaining ones otherwise. */
@@ -282,19 +301,20 @@ function Rules({ fields, onChange }: PartProps) {
 }
 
 /** Shows the next numbers as the cluster would format them. */
-function Preview({ fields }: { readonly fields: Fields }) {
+function Preview({ definition, fields }: { readonly definition: Definition | undefined; readonly fields: Fields }) {
   const { connection } = useShared();
   const output = useRef<HTMLOutputElement>(null);
   const settled = useDebounced(fields);
   const subject = JSON.stringify(settled);
   const { value, error } = useLoaded(async (signal) => {
     if (localName(settled.prefix) === "") return undefined;
-    const request = { sequences: [toSettings(settled)], preview: true };
+    const read = await withIntegers(connection, definition, settled);
+    const request = { sequences: [toSettings(read.fields)], preview: true };
     return (await connection.call("planSequences", request, { signal })).sequences[0];
   }, subject);
   // If the preview needs an API key, don't interrupt the user's typing with a prompt. Saving will ask for the key.
   const isLocked = error instanceof CallFailure && error.needsKey;
-  const problem = error instanceof CallFailure ? error.message : value?.detail;
+  const problem = error?.message ?? value?.detail;
   const form = output.current?.form ?? null;
   return (
     <>
@@ -328,9 +348,12 @@ interface Start {
   readonly scope: string;
 }
 
+/** Matches 0, 1 and nothing. */
+const USUAL_START = /^\s*0*1?\s*$/;
+
 /** Whether the first number can be limited to the current period: that only works with a single counter. */
 function canStartOnce({ start, reset_rule: rule, scope }: Start): boolean {
-  return Number(start) > 1 && rule !== "never" && scope === "global";
+  return !USUAL_START.test(start) && rule !== "never" && scope === "global";
 }
 
 interface FirstNumberProps {
@@ -356,7 +379,7 @@ function FirstNumber({ fields, isNew, isOnce, onChange }: FirstNumberProps) {
     );
   }
   const counters = [unit, scope !== "global" && fieldLabel(scope)].filter(Boolean).join(" and ");
-  if (Number(start) <= 1 || counters === "") return null;
+  if (USUAL_START.test(start) || counters === "") return null;
   return (
     <p class="hint">
       Every new {counters} starts at {start}. To move just one counter, keep 1 and use “Set the next number”.

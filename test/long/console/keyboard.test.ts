@@ -80,7 +80,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
       await page.getByText(`287 numbers from INV${year}-4713 to INV${year}-4999 are skipped.`).waitFor();
       await write(page, "Reason", "a new book");
       await close(page, "Set number");
-      await page.getByText("The next number of INV is no. 5000").waitFor();
+      await page.getByText(`The next number of INV is INV${year}-5000`).waitFor();
       await backAt("Set the next number");
 
       await open(page, "Reserve");

@@ -2,7 +2,7 @@ import t from "tap";
 import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 
-t.test("a counter with letters is previewed, widened and found", { skip: noBrowser }, async (t) => {
+t.test("a counter with letters is previewed, widened, found and typed", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);
   const page = await (await openBrowser(t)).newPage();
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
@@ -40,4 +40,41 @@ t.test("a counter with letters is previewed, widened and found", { skip: noBrows
   await page.getByText("No number or document matches 0010").waitFor();
   await page.goto(`${home}#/numbers?q=d-j`);
   await page.getByRole("button", { name: /^Void/ }).waitFor();
+
+  const nextOf = async (prefix: string) => (await callRest("GET", `/status/${prefix}`)).body["next_full_number"];
+  const setNext = async (prefix: string, text: string) => {
+    await page.goto(`${home}#/sequences/${prefix}`);
+    await press("Set the next number");
+    await fill("Next number", text);
+    await dialog.getByLabel("Reason").fill("from the old system");
+    await press("Set number");
+  };
+  await setNext("D", "0151");
+  await dialog.getByText("confirm how it is read").waitFor();
+  await dialog.getByText("also the text of the counter 337 (D-0151)").waitFor();
+  t.equal(await nextOf("D"), "D-001B");
+  await dialog.getByLabel("Continue with the first reading").check();
+  await press("Set number");
+  await page.getByText("The next number of D is D-0097").waitFor();
+  await setNext("D", "1E03");
+  await page.getByText("The next number of D is D-1E03").waitFor();
+  t.equal(await nextOf("D"), "D-1E03");
+
+  await page.goto(`${home}#/sequences`);
+  await press("New sequence");
+  await fill("Prefix", "H");
+  await fill("Format", "H{YYYY}-{SEQ:0000..FFFF}");
+  await dialog.getByText("More settings").click();
+  await fill("First number", "0E12");
+  await dialog.getByLabel("This year only").waitFor();
+  await fill("Last number", "9000");
+  await press("Create the sequence");
+  await dialog.getByLabel("Continue with the first reading").check();
+  t.equal((await callRest("GET", "/sequences/H")).status, 404);
+  await press("Create the sequence");
+  await page.getByText("H is ready").waitFor();
+  t.match(await nextOf("H"), /-0E12$/);
+  t.has((await callRest("GET", "/sequences/H")).body, { start: 1, maximum: 9000 });
+  await setNext("H", "H2001-0FFF");
+  await dialog.getByText("belongs to the period 2001").waitFor();
 });

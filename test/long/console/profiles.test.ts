@@ -4,8 +4,12 @@ import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { requireAccessible } from "../../console/keyboard.js";
 
-/** What a user copies from the tax authority's letter, by the input's type. */
-const ANSWERS: Readonly<Record<string, string>> = { text: "CSDF7T5H", number: "500", date: "2099-12-31" };
+/** What a user copies from the tax authority's letter, by the input's name. */
+const ANSWERS: Readonly<Record<string, string>> = {
+  series_code: "CSDF7T5H",
+  maximum: "500",
+  valid_until: "2099-12-31",
+};
 
 t.test("profiles in the form of a sequence", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);
@@ -38,7 +42,7 @@ t.test("profiles in the form of a sequence", { skip: noBrowser }, async (t) => {
       const prefix = profile.slice(0, 3).toUpperCase();
       await begin(prefix, profile);
       const missing = dialog.locator("input:invalid:visible").first();
-      while (await missing.count()) await missing.fill(ANSWERS[(await missing.getAttribute("type")) ?? ""] ?? "");
+      while (await missing.count()) await missing.fill(ANSWERS[(await missing.getAttribute("name")) ?? ""] ?? "");
       await create(prefix);
       await press(`Draw from ${prefix}`);
       await press("Draw a number");

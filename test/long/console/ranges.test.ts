@@ -19,7 +19,7 @@ t.test(
     await page.goto(`${cluster.rest(1)}/console/#/sequences/FE?key=${ADMIN_KEY}`);
     await button("Add a range").click();
     await folio.updateConfig("FE", { ranges: [101, 301].map((start) => ({ start, maximum: start + 99 })) });
-    await page.getByLabel("First number").fill("501");
+    await page.getByLabel("First number").fill("FE501");
     await page.getByLabel("Last number").fill("600");
     await page.getByLabel("Valid until").fill("2099-12-31");
     await button("Add the range").click();

@@ -120,7 +120,7 @@ t.test("a new cluster takes its time zone from the configuration, and keeps it a
 for (const [content, message] of [
   ["sequences:\n  INV:\n    start: -1\n", /line 3: INV: start must be an integer/],
   ["sequences:\n  SG:\n  INV:\n    reset_rule: yearly\n", /line 3: INV: .*\./],
-  ["sequences:\n  INV:\n    time_zone: Mars/Olympus\n", /line 2: INV: time_zone must be the name of an IANA time zone/],
+  ["sequences:\n  INV:\n    time_zone: Mars/Olympus\n", /line 3: INV: time_zone must be the name of an IANA time zone/],
   [
     'sequences:\n  C1:\n    format_template: "1{SEQ:8}"\n  C10:\n    format_template: "10{SEQ:7}"\n',
     /line 4: C10 and C1 could both produce numbers such as 10\d{7}/,

@@ -1,0 +1,44 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+
+interface RiskProps {
+  readonly name: string;
+  readonly warning: string;
+  readonly children: ComponentChildren;
+}
+
+/** A warning, with the checkbox that accepts it. */
+export function Risk({ name, warning, children }: RiskProps) {
+  return (
+    <>
+      <p class="failure">{warning}</p>
+      <label class="check">
+        <input type="checkbox" name={name} />
+        {children}
+      </label>
+    </>
+  );
+}
+
+/** Asks about digits that are also the text of another counter. Its checkbox is the form's field `digits`. */
+export function TwoReadings({ warning }: { readonly warning: string | undefined }) {
+  if (!warning) return null;
+  return (
+    <Risk key={warning} name="digits" warning={`${warning}.`}>
+      Continue with the first reading
+    </Risk>
+  );
+}
+
+export const UNCONFIRMED_READING = "Nothing was changed. Correct the number, or confirm how it is read.";
+
+/** For a form that reads its counters when it is submitted. `confirm` throws until these very warnings are accepted. */
+export function useTwoReadings() {
+  const [shown, setShown] = useState("");
+  const confirm = (warnings: readonly string[], checkbox: string | undefined): void => {
+    const warning = warnings.join(". ");
+    setShown(warning);
+    if (warning !== "" && (warning !== shown || checkbox !== "on")) throw new Error(UNCONFIRMED_READING);
+  };
+  return { confirm, question: <TwoReadings warning={shown} /> };
+}
