@@ -114,7 +114,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   const inner = new NodeBackend({
     nodeId: config.nodeId,
     replica,
-    queries: createQueries(state, sequence, replica, mounted),
+    queries: createQueries(host, sequence, replica, mounted),
     requestDeadlineMs: config.requestDeadlineMs,
     wallClock: systemClock.wall,
     seed,
@@ -272,13 +272,13 @@ function createKeys(sequence: SequenceMachine, replica: Replica): ReplicatedKeys
 }
 
 function createQueries(
-  state: StateStore,
+  { state, pauseRead }: ReplicaHost,
   machine: SequenceMachine,
   replica: Replica,
   plugins: readonly MountedPlugin[],
 ): SequenceQueries {
   return new SequenceQueries(state, machine, {
-    pause: systemPause,
+    pause: pauseRead,
     appliedIndex: () => replica.appliedIndex,
     setBackMs: () => replica.setBackMs,
     documentOwners: plugins.flatMap(({ documentOwner }) => documentOwner ?? []),

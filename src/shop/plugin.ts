@@ -1,4 +1,4 @@
-import { systemClock, systemPause } from "../lib/system-clock.js";
+import { systemClock } from "../lib/system-clock.js";
 import type { Exposure, OpenPlugin, Plugin, PluginHost, Risk } from "../node/plugins/plugin.js";
 import { stockProtocol, stockService } from "./api/grpc/stock-rpcs.js";
 import { shopRoutes } from "./api/rest-scope.js";
@@ -24,16 +24,16 @@ export const shop: Plugin = {
 
 async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>): Promise<OpenPlugin> {
   const { config, replica, numbers } = host;
-  const { state } = host.stores;
+  const { state, pauseRead } = host.stores;
   const log = { replica, requestDeadlineMs: config.requestDeadlineMs, prepareDraws: () => numbers.prepareDraws() };
-  const products = new InventoryQueries(state, machines.inventory, systemPause);
-  const queries = new OrdersQueries(state, machines.orders, systemPause);
+  const products = new InventoryQueries(state, machines.inventory, pauseRead);
+  const queries = new OrdersQueries(state, machines.orders, pauseRead);
   const stock = new StockBackend({ ...log, machine: machines.inventory, queries: products, orders: queries });
   const orders = new OrdersBackend({
     ...log,
     ...config.orders,
     queries,
-    trail: new AuditTrail(state, systemPause),
+    trail: new AuditTrail(state, pauseRead),
     products,
     numbers,
     // The steady time, by which the holds of unconfirmed orders expire.

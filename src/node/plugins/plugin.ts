@@ -44,7 +44,7 @@ export interface MountedPlugin {
 export interface PluginHost {
   readonly config: Config;
   readonly logger: Logger;
-  readonly stores: Pick<ReplicaHost, "state" | "directories">;
+  readonly stores: Pick<ReplicaHost, "state" | "directories" | "pauseRead">;
   readonly replica: Replica;
   /** Reads sequences. Call `prepareDraws` before proposing a transaction that draws a number. */
   readonly numbers: Pick<NodeBackend, "query" | "prepareDraws">;

@@ -136,8 +136,9 @@ export function directoriesOf({ state }: Stores, dataDir: string): readonly stri
   return [join(dataDir, LOG), stateDirectory(join(dataDir, STATE), state.generation)];
 }
 
-export async function closeStores({ log, state }: Stores): Promise<void> {
-  await state.close();
+/** @param refusal what later reads of the state throw */
+export async function closeStores({ log, state }: Stores, refusal?: Error): Promise<void> {
+  await state.close(refusal);
   await log.close();
 }
 

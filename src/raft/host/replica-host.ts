@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Administration } from "../../lib/administration.js";
 import { invariant } from "../../lib/assert.js";
-import { systemClock, systemRandomness, systemTimers } from "../../lib/system-clock.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import { systemClock, systemPause, systemRandomness, systemTimers } from "../../lib/system-clock.js";
 import { FIRST_JOINER_ID } from "../../lib/tls/node-names.js";
 import { describePairs } from "../../lib/topology.js";
 import { NO_REASON } from "../causes.js";
@@ -9,6 +10,7 @@ import { clearDirectory, writeClaim } from "../data-dir/identity.js";
 import { replacedDataVeto } from "../data-dir/known-files.js";
 import { closeStores, directoriesOf, openStores } from "../data-dir/open-stores.js";
 import type { Stores } from "../offline/stores.js";
+import { STOPPING } from "../replica/lifecycle.js";
 import { Replica } from "../replica/replica.js";
 import type { Machine } from "../state-machine/state-machine.js";
 import type { StateStore } from "../storage/state-store.js";
@@ -48,6 +50,8 @@ export class ReplicaHost {
   #mounted: Mounted | undefined;
   #tasks: readonly { stop(): unknown }[] | undefined;
   #closed: Promise<void> | undefined;
+  /** When the grace period of a stop ends, on the monotonic clock. */
+  #graceEndsAt: number | undefined;
 
   private constructor(options: Defaulted<HostOptions>, stores: Stores, security: PeerSecurity) {
     const { nodeId, listen, logger } = options;
@@ -212,14 +216,21 @@ export class ReplicaHost {
     await Promise.all((this.#tasks ?? []).map((task) => task.stop()));
   }
 
+  /** A long read awaits this between its slices. It rejects with OperatingFailure once a stop's grace period is over. */
+  readonly pauseRead = async (): Promise<void> => {
+    await systemPause();
+    if (this.#graceEndsAt !== undefined && systemClock.monotonic() >= this.#graceEndsAt) throw stoppingFailure();
+  };
+
   /**
    * The optional third step: takes no more commands, transfers leadership, and waits for pending calls.
-   * @param graceMs the limit for both waits
+   * @param graceMs the limit for both waits, and for long reads
    * @param isIdle whether the program has no calls left
    */
   async handOver(graceMs: number, isIdle: () => boolean): Promise<void> {
     const { replica } = this.#requireMounted();
     const deadline = systemClock.monotonic() + graceMs;
+    this.#graceEndsAt = deadline;
     const until = async (isDone: () => boolean) => {
       while (!isDone() && systemClock.monotonic() < deadline) await pause(POLL_MS);
     };
@@ -249,7 +260,8 @@ export class ReplicaHost {
 
   /** Closes the stores of a host that was never started. It does nothing after `stop`. */
   close(): Promise<void> {
-    this.#closed ??= closeStores(this.#stores);
+    // No server waits for a read whose caller has left, so one may still be running.
+    this.#closed ??= closeStores(this.#stores, stoppingFailure());
     return this.#closed;
   }
 
@@ -257,4 +269,9 @@ export class ReplicaHost {
     invariant(this.#mounted !== undefined, "a host's machines must be mounted first");
     return this.#mounted;
   }
+}
+
+/** Not NOT_EXECUTED: the read may be building the response to a command that has taken effect. */
+function stoppingFailure(): OperatingFailure {
+  return new OperatingFailure("OUTCOME_UNKNOWN", STOPPING);
 }

@@ -110,6 +110,9 @@ export interface StateStore {
    * scans and views finish on the old rows, which are then removed in the background.
    */
   adopt(builder: StateBuilder): void;
-  /** Ends views and builders that are still open. */
-  close(): Promise<void>;
+  /**
+   * Ends views and builders that are still open.
+   * @param refusal what `get` and `scan` throw from now on. Without it, such a call is a bug
+   */
+  close(refusal?: Error): Promise<void>;
 }

@@ -42,6 +42,7 @@ export class OverlayStateStore implements StateStore {
   /** Disks that are being created or removed. */
   readonly #pending = new Set<Promise<void>>();
   #closed = false;
+  #refusal: Error | undefined;
   #failure: StorageFailure | undefined;
   /**
    * "required": the next flush raises the store's format, so that versions from before feature levels refuse to open
@@ -86,7 +87,7 @@ export class OverlayStateStore implements StateStore {
 
   /** The caller must not modify the result. @throws StorageFailure DAMAGED */
   get(key: string): Uint8Array | undefined {
-    invariant(!this.#closed, "the state store must not be read after it is closed");
+    this.#requireReadable();
     const change = this.#active.get(key) ?? this.#frozen?.get(key);
     if (change !== undefined) return change === "deleted" ? undefined : rowValue(change);
     if (this.#filter.isAbsent(key)) return undefined;
@@ -151,7 +152,7 @@ export class OverlayStateStore implements StateStore {
   }
 
   scan(range: StateRange, done: (failure: StorageFailure | undefined, rows: StateRow[]) => void): void {
-    invariant(!this.#closed, "the state store must not be read after it is closed");
+    this.#requireReadable();
     invariant(Number.isSafeInteger(range.limit) && range.limit > 0, "a scan's row limit must be positive");
     const reverse = range.reverse ?? false;
     let { gte } = range;
@@ -223,8 +224,9 @@ export class OverlayStateStore implements StateStore {
     this.#discard(disk, generation, () => {});
   }
 
-  async close(): Promise<void> {
+  async close(refusal?: Error): Promise<void> {
     this.#closed = true;
+    this.#refusal = refusal;
     this.#filter.close();
     for (const view of this.#views) view.end();
     await Promise.all(this.#pending);
@@ -285,6 +287,11 @@ export class OverlayStateStore implements StateStore {
       if (operation.type === "put") this.#filter.add(operation.key);
       yield operation;
     }
+  }
+
+  #requireReadable(): void {
+    if (this.#refusal !== undefined) throw this.#refusal;
+    invariant(!this.#closed, "the state store must not be read after it is closed");
   }
 
   #checkChange(key: string): void {
