@@ -45,8 +45,3 @@ async function closedDayWarning(api: Api, { prefix, document_date: date }: DrawR
   if (closingOf(closings, [day])?.mode !== "soft") return undefined;
   return `${day} is in a closed period. A new number changes its report, where it is listed as added after the close.`;
 }
-
-/** Generates an idempotency key. randomUUID is only available over HTTPS and on localhost. */
-export function newIdempotencyKey(): string {
-  return [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("-");
-}

@@ -81,16 +81,18 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
 
   await step("a cart is invoiced once with its taxes, despite a new price and a lost response", async (t) => {
     await visit("orders/new");
-    await press("Add Tea book to the cart");
-    await fill("Find a product", "DESK");
-    await page.getByRole("heading", { name: "Tea book" }).waitFor({ state: "detached" });
-    await press("Add Desk lamp to the cart");
     await press("New customer");
     await fill("Name", "Ada Lovelace");
     await fill("E-mail", "ada@example.com");
     await fill("Age", "36");
-    await press("Add the customer");
+    await pressAndLose("Add the customer");
+    await press("Show the current state");
     await closed();
+    await press("Add Tea book to the cart");
+    await fill("Find a product", "DESK");
+    await page.getByRole("heading", { name: "Tea book" }).waitFor({ state: "detached" });
+    await press("Add Desk lamp to the cart");
+    await page.getByRole("radio", { name: "Ada Lovelace" }).check();
     t.equal(await page.locator("[name=tax_rate]:invalid").count(), 1, "the tax rate is required");
     await fill("Tax rate (%)", "19");
     await fill("Tax (%): Tea book", "7");

@@ -5,6 +5,7 @@ import { ChoiceField, Field } from "../../../console/components/field.js";
 import type { FormDialogProps } from "../../../console/components/form-dialog.js";
 import { Records } from "../../../console/components/records.js";
 import { callerName, count, instant } from "../../../console/format.js";
+import { changesOf } from "../../../console/numbers/document-numbers.js";
 import { findNumbers } from "../../../console/numbers/numbers-page.js";
 import { saveAs } from "../../../console/page.js";
 import { linkTo } from "../../../console/router.js";
@@ -243,15 +244,15 @@ function NumberHistory({ order: { id, invoice_number: invoice, updated_at: versi
   const numbers = withoutTenant?.length ? withoutTenant : value?.numbers;
   // The number's timeline: its draw, and then its later changes, such as a void. If it was drawn more than once,
   // not every draw is this order's.
-  const records = numbers?.flatMap(({ generated_at: time, changes, ...draw }) => [
+  const records = numbers?.flatMap((found) => [
     {
-      ...draw,
+      ...found,
       kind: "drawn",
-      time,
+      time: found.generated_at,
       first_full_number: invoice,
-      document_ref: numbers.length === 1 ? `order ${id}` : draw.document_ref,
+      document_ref: numbers.length === 1 ? `order ${id}` : found.document_ref,
     },
-    ...changes,
+    ...changesOf(found),
   ]);
   return (
     <section class="card">

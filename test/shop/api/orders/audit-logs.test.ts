@@ -36,6 +36,24 @@ t.test("the audit log lists every change to a user or an order", async (t) => {
   t.match((await audits("GET", "/metrics")).text, /audit_log_service_requests_total\{/);
 });
 
+t.test("the retry of a credit note doesn't read like a second refund", async (t) => {
+  const { users, orders, audits } = await startServices(t);
+  await users("POST", "/api/v1/users", USER);
+  await orders("POST", "/api/v1/orders", {
+    user_id: 1,
+    currency: "EUR",
+    lines: [{ product_id: "P", quantity: 2, unit_price: 1 }],
+  });
+  for (const key of ["first", "second", "first"]) {
+    await orders("POST", "/api/v1/orders/1/credit-notes", { lines: [{ line: 1, quantity: 1 }], idempotency_key: key });
+  }
+  t.has((await audits("GET", "/api/v1/audit-logs?action=order.credit")).body.data, [
+    { id: 5, description: "Order 1 was credited (a retry, without a new credit note)" },
+    { id: 4, description: "Order 1 was credited" },
+    { id: 3, description: "Order 1 was credited" },
+  ]);
+});
+
 t.test("when token login is enabled, the audit log records the logged-in caller", async (t) => {
   const settings = { secret: "0123456789abcdef0123456789abcdef", issuer: "i", audience: "a", lifetimeMinutes: 5 };
   const client = { clientId: "erp", clientSecret: "s", clientRoles: ["admin"], serviceSubject: "s", serviceRoles: [] };

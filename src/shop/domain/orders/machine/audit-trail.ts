@@ -1,4 +1,4 @@
-import { Command, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
+import { Command, type Order, Outcome } from "../../../../generated/folio/orders/v1/orders.js";
 import { eachJournalEntry, type JournaledCommand, readJournal, type StateStore } from "../../../../raft/machine.js";
 import { ORDER_STATUSES } from "../orders.js";
 import { type AuditEntry, type AuditFilter, type Page, PageCollector, type Window } from "../pages.js";
@@ -55,8 +55,10 @@ export class AuditTrail {
   readonly #resources = new GrowingColumn((length) => new Float64Array(length));
   readonly #actors = new GrowingColumn((length) => new Uint32Array(length));
   readonly #actorCodes = new Map<string, number>();
-  /** The reasons of cancellations, which their descriptions end with. */
+  /** What some descriptions end with, such as the reason of a cancellation. */
   readonly #remarks = new Map<number, string>();
+  /** How many credit notes each credited order has. */
+  readonly #noteCounts = new Map<number, number>();
   #newest = 0;
   #newestOrder = 0;
   #nextIndex = 0;
@@ -136,7 +138,17 @@ export class AuditTrail {
     this.#kinds.set(id, kind);
     this.#resources.set(id, resource.id);
     this.#actors.set(id, actorCode);
-    if (action !== "order.update" || order?.cancellation === undefined) return;
+    if (order !== undefined) this.#addRemark(id, action, order);
+  }
+
+  #addRemark(id: number, action: string, order: Order): void {
+    if (action === "order.credit") {
+      // Skipping a retry would change the ids of all later entries, which callers may have stored.
+      const isRetry = this.#noteCounts.get(order.id) === order.creditNotes.length;
+      if (isRetry) this.#remarks.set(id, " (a retry, without a new credit note)");
+      this.#noteCounts.set(order.id, order.creditNotes.length);
+    }
+    if (action !== "order.update" || order.cancellation === undefined) return;
     const { reason, numberGone } = order.cancellation;
     const gone = numberGone ? ` (its number ${order.invoiceNumber} is gone from the sequence, and was not voided)` : "";
     this.#remarks.set(id, `${reason && `: ${reason}`}${gone}`);
