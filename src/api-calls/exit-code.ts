@@ -17,7 +17,7 @@ export type ExitCode = (typeof exitCode)[keyof typeof exitCode];
 export const exitCodeHelp = `
 Exit codes:
   0  success
-  1  unexpected error
+  1  unexpected error, or the output could not be saved
   2  invalid command, value, file or folder, or not confirmed
   3  no such prefix or member
   4  conflict: version changed, maximum reached, idempotency key reused,
@@ -25,7 +25,7 @@ Exit codes:
   5  the API key is missing, invalid, or doesn't have the required role
   6  not executed: no node reachable, no leader, or too many requests;
      safe to retry
-  7  outcome unknown: retry with the same --idempotency-key, or check first`;
+  7  outcome unknown: the error message says how to go on safely`;
 
 export function exitCodeOf(code: FolioErrorCode): ExitCode {
   switch (code) {

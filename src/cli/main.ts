@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs";
 import { exitCode } from "../api-calls/exit-code.js";
 import { WORKER_MARKER } from "../node/workers/messages.js";
 import { ignoreHangup, ignoreStopSignals } from "./base/signals.js";
-import { exitOnBrokenPipe } from "./output/broken-pipe.js";
+import { guardOutput } from "./output/output-guard.js";
 
 /** package.json is three folders above dist/src/cli, and above dist/bin/folio. */
 const packagePath = new URL("../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
 
-exitOnBrokenPipe();
+guardOutput();
 // A node sets this variable for its worker processes. A worker ignores stop signals, because its node stops it.
 if (process.env[WORKER_MARKER] === undefined) ignoreHangup();
 else ignoreStopSignals();

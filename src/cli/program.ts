@@ -5,7 +5,9 @@ import { FolioError } from "../client/error.js";
 import { escapeInvisible } from "../lib/escape-invisible.js";
 import { installRaftWording } from "../recovery/raft-wording.js";
 import { withHint, withoutUnsafeSuggestions } from "./base/unknown-command.js";
+import { EFFECTS, type Effect, fullName } from "./effects.js";
 import { overview } from "./help.js";
+import { setOutputRole } from "./output/output-guard.js";
 
 /** The `folio` command around the given subcommands. */
 export function buildProgram(version: string, subcommands: readonly Command[]): Command {
@@ -25,26 +27,32 @@ function overrideExits(command: Command): void {
   for (const subcommand of command.commands) overrideExits(subcommand);
 }
 
-/** Runs the command line, and prints any error to stderr as one sentence. @returns the exit code */
+/** Runs the command line, and prints any error to stderr as one line. @returns the exit code */
 export async function runProgram(program: Command, args: readonly string[]): Promise<number> {
   installRaftWording();
+  let effect: Effect | undefined;
+  program.hook("preAction", (_program, command) => {
+    effect = EFFECTS[fullName(command)];
+    setOutputRole({ isListing: effect?.kind === "listing", ifUnsaved: effect?.ifUnsaved });
+  });
   try {
     await program.parseAsync(args, { from: "user" });
     return exitCode.ok;
   } catch (error) {
     // Commander has already printed its message. --help and --version also end up here.
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCode.ok : exitCode.usage;
-    if (error instanceof FolioError) {
-      process.stderr.write(`${formatError(error)}\n`);
-      return exitCodeOf(error.code);
-    }
-    if (error instanceof CommandFailure) {
-      process.stderr.write(`folio: ${oneLine(error.message)}\n`);
-      return error.exitCode;
-    }
+    if (error instanceof FolioError) return fail(exitCodeOf(error.code), formatError(error), effect);
+    if (error instanceof CommandFailure) return fail(error.exitCode, `folio: ${oneLine(error.message)}`, effect);
     process.stderr.write(`folio: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
     return exitCode.unexpected;
   }
+}
+
+/** Prints a failure, and how to go on if its outcome is unknown. @returns the exit code */
+function fail(code: number, message: string, effect: Effect | undefined): number {
+  const advice = code === exitCode.outcomeUnknown ? effect?.ifUnknown : undefined;
+  process.stderr.write(advice === undefined ? `${message}\n` : `${message.replace(/\.$/, "")}. ${advice}\n`);
+  return code;
 }
 
 /**

@@ -34,7 +34,7 @@ t.test("folio --version loads no command and no library", async (t) => {
     "src/api-calls/exit-code.ts",
     "src/cli/base/signals.ts",
     "src/cli/main.ts",
-    "src/cli/output/broken-pipe.ts",
+    "src/cli/output/output-guard.ts",
     "src/node/workers/messages.ts",
   ]);
 });

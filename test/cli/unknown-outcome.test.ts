@@ -1,5 +1,8 @@
 import t from "tap";
 import { OperatingFailure } from "../../src/lib/errors.js";
+import { inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { folio } from "./harness/command-line.js";
+import { gateway, signOnPage } from "./harness/gateway.js";
 import { tenantOffice } from "./harness/tenant-office.js";
 
 t.test("a change that may have been applied exits with 7, even if its retries weren't executed", async (t) => {
@@ -22,4 +25,28 @@ t.test("a change that may have been applied exits with 7, even if its retries we
     const outcome = await script([...words, "--deadline", "1000"]);
     t.match(outcome, { code: 7, stderr: /no leader/ }, words.join(" "));
   }
+});
+
+t.test("after a lost response, the key in the error message gets the same reservation", async (t) => {
+  const node = (await inProcessCluster(t, { nodes: 1 })).rest(1);
+  let requests = 0;
+  const losing = await gateway(t, (_request, _body, forward) => {
+    requests += 1;
+    return forward(node).then(signOnPage);
+  });
+  const { code, stderr } = await folio(`reserve INV --ttl 600 --server ${losing}`);
+  t.same({ code, requests }, { code: 7, requests: 1 });
+  const key = /the idempotency key (\S+)/.exec(stderr)?.[1];
+  t.match(await folio(`reserve INV --ttl 600 --plain --idempotency-key ${key} --server ${node}`), {
+    code: 0,
+    stdout: "INV000001\n",
+    stderr: /^not a new reservation/,
+  });
+});
+
+t.test("where reservations can't have a key, `reserve` leaves out its own, but never the user's", async (t) => {
+  const node = (await inProcessCluster(t, { nodes: 1, env: { HOLD_LEVEL: "3" } })).rest(1);
+  const line = `reserve INV --ttl 600 --plain --server ${node}`;
+  t.match(await folio(`${line} --idempotency-key cart-17`), { code: 2, stderr: /idempotency-key must be omitted/ });
+  t.same(await folio(line), { code: 0, stdout: "INV000001\n", stderr: "" });
 });

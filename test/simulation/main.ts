@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { exitOnBrokenPipe } from "../../src/cli/output/broken-pipe.js";
+import { guardOutput } from "../../src/cli/output/output-guard.js";
 import { commitName } from "./commit.js";
 import { runModel } from "./model-runs.js";
 import { MUTANTS } from "./mutants/catalogue.js";
@@ -19,7 +19,7 @@ const COMMIT = commitName();
 /** The parts of a run's outcome that are printed. */
 type Printed = Omit<RunOutcome, "trace">;
 
-exitOnBrokenPipe();
+guardOutput();
 await simulateCommand(async (options) => {
   process.exitCode = await simulate(options);
 }).parseAsync();

@@ -3,9 +3,10 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Command, Option } from "commander";
 import { trailOf } from "../../api-calls/audit-reader.js";
+import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { first, items, pages } from "../../api-calls/pages.js";
+import { collect, first, items, pages } from "../../api-calls/pages.js";
 import type { Request } from "../../api-calls/responses.js";
 import { fileStem, isPattern } from "../../sequence/tenants.js";
 import { BackupTarget, requireWritablePath } from "../base/backup-target.js";
@@ -23,7 +24,8 @@ import {
 } from "../base/many-sequences.js";
 import { pageLimit } from "../base/option-values.js";
 import { counted, withActivity } from "../output/activity.js";
-import { type Listing, writeListing, writePages } from "../output/output.js";
+import { type Listing, writeJson, writeListing, writePages } from "../output/output.js";
+import { setOutputRole } from "../output/output-guard.js";
 import { listSigningKeys } from "./signing-keys.js";
 
 type Format = NonNullable<Request<"exportRecords">["format"]>;
@@ -99,6 +101,7 @@ async function prepare(prefix: string, options: ExportOptions): Promise<() => Pr
 
 /** Shows its activity only until the first record, which may be printed to the same terminal. */
 async function print(prefix: string, options: ExportOptions): Promise<void> {
+  setOutputRole({ isListing: true });
   for await (const chunk of await withActivity(`Exporting ${prefix}`, await prepare(prefix, options))) {
     if (!process.stdout.write(chunk)) await once(process.stdout, "drain");
   }
@@ -210,11 +213,7 @@ export function checkpointsCommand(): Command {
   const command = new Command("checkpoints")
     .description("print signed checkpoints; store them outside the cluster for later use with `folio verify`")
     .argument("[prefix]", "the sequence; default: all")
-    .option(
-      "--limit <count>",
-      "sequences per page, 1 to 1000; default: 100, or all sequences for CSV output",
-      pageLimit,
-    )
+    .option("--limit <count>", "sequences per page, 1 to 1000; default: all, or 100 in a table", pageLimit)
     .option("--after <prefix>", "start after this sequence (the `next` value from the previous page)")
     .addOption(
       new Option("--keys", "list each node's public key instead, for `folio verify --key`").conflicts([
@@ -228,8 +227,18 @@ export function checkpointsCommand(): Command {
   ]).action(async (prefix: string | undefined, options: CheckpointsOptions) => {
     if (options.keys) return listSigningKeys(prefix, options);
     const client = connect(options);
+    const { output, limit, after } = options;
+    if (output === "json" && limit === undefined) return writeJson(await allCheckpoints(client, { prefix, after }));
     await writePages(options, CHECKPOINTS, (page) => pages(client, "listCheckpoints", { prefix, ...page }));
   });
+}
+
+/** Joins all pages into one response, which `folio verify` can read. Only the first has the journal's checkpoint. */
+async function allCheckpoints(client: Api, request: Request<"listCheckpoints">) {
+  const { entries } = await collect(pages(client, "listCheckpoints", request));
+  const earlier = entries.flatMap((page) => page.earlier ?? []);
+  const checkpoints = entries.flatMap((page) => page.checkpoints);
+  return { ...entries[0], checkpoints, ...(earlier.length > 0 && { earlier }), next: null };
 }
 
 const CHECKPOINTS: Listing = {

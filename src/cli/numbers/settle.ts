@@ -1,4 +1,7 @@
+import { randomUUID } from "node:crypto";
 import { Command, Option } from "commander";
+import { rejectsKey } from "../../api-calls/errors.js";
+import type { Request } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, period, withDates } from "../base/dates.js";
@@ -21,6 +24,7 @@ interface ReserveOptions extends ConnectionOptions, AuthorOptions, ScopeOptions 
   readonly count?: number;
   readonly late?: true;
   readonly documentDate?: string;
+  readonly idempotencyKey?: string;
   readonly plain?: true;
 }
 
@@ -52,6 +56,7 @@ export function reserveCommand(): Command {
       "the document's date, such as 2026-12-18 or 18.12.2026; determines the period; default: today",
       day,
     )
+    .option("--idempotency-key <key>", "a retry with the same key gets the same reservation; generated if omitted")
     .option(...YES_OPTION)
     .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output"));
   return addServerOptions(addAuditOptions(command), [
@@ -60,7 +65,7 @@ export function reserveCommand(): Command {
     "folio confirm INV~31-0 --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
   ]).action(async (prefix: string, options: ReserveOptions) => {
     await confirmNewPrefix(prefix, options);
-    const body = await connect(options).call("reserve", {
+    const body = await reserve(options, {
       prefix,
       ttl_seconds: options.ttl,
       count: options.count,
@@ -69,9 +74,23 @@ export function reserveCommand(): Command {
       ...scopeFields(options),
       ...authorFields(options),
     });
+    if (body.replayed) process.stderr.write("not a new reservation: it was already made for this idempotency key\n");
     if (options.plain) for (const number of body.full_numbers) writeLine(number);
     else if (options.output === "csv" && !options.late) writeNumbers(body.full_numbers);
     else writeRecord(options.output, body, CSV_COLUMNS.reserved, ["full_numbers"]);
+  });
+}
+
+/**
+ * Reserves under a key, so that the user can retry after an unknown outcome. The command doesn't retry by itself,
+ * because an older node may ignore the key. If a node rejects a key that the user didn't ask for, it is left out.
+ */
+function reserve(options: ReserveOptions, request: Request<"reserve">) {
+  const client = connect(options);
+  const { idempotencyKey: given } = options;
+  return client.call("reserve", request, { idempotencyKey: given ?? randomUUID() }).catch((error: unknown) => {
+    if (given !== undefined || !rejectsKey(error)) throw error;
+    return client.call("reserve", request);
   });
 }
 

@@ -97,7 +97,7 @@ interface PageOptions {
 }
 
 /**
- * Writes one page and the cursor of the next, which goes to stderr for CSV. Writes all pages with --all, and for CSV
+ * Writes one page, and the cursor of the next to stderr. Writes all pages with --all, and for CSV
  * without --limit.
  */
 export async function writePages(
@@ -112,7 +112,10 @@ export async function writePages(
     writeListing(output, page, { ...listing, isContinuation });
     isContinuation = true;
     if (!next || isFile || all) continue;
-    if (output !== "json") (output === "csv" ? process.stderr : process.stdout).write(`more: --after ${next}\n`);
+    const more = `more: --after ${next}\n`;
+    // Scripts read a table's cursor from stdout.
+    if (output === "table" && !process.stdout.isTTY) process.stdout.write(more);
+    process.stderr.write(more);
     return;
   }
 }

@@ -9,6 +9,8 @@ interface ProcessOptions {
   readonly input?: string;
   /** Shell commands that set the process up, such as `ulimit`. They need `sh`, which Windows lacks. */
   readonly before?: string;
+  /** The pipes whose reader leaves before the command writes anything. */
+  readonly closed?: readonly ("stdout" | "stderr")[];
 }
 
 /**
@@ -18,7 +20,7 @@ interface ProcessOptions {
 export function folioProcess(
   line: string | readonly string[],
   env: Readonly<Record<string, string>> = {},
-  { cwd, input, before }: ProcessOptions = {},
+  { cwd, input, before, closed = [] }: ProcessOptions = {},
 ): Promise<Outcome> {
   return within(
     `folio ${wordsOf(line).join(" ")} to exit`,
@@ -28,6 +30,7 @@ export function folioProcess(
       const child = execFile(program, words, { cwd, env: commandEnvironment(env) }, (error, stdout, stderr) => {
         resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });
       });
+      for (const pipe of closed) child[pipe]?.destroy();
       if (input !== undefined) child.stdin?.end(input);
     }),
   );

@@ -15,7 +15,7 @@ for (const name of ["stdout", "stderr"] as const) {
   };
 }
 // Each run of `folio` adds event listeners, so turn off Node's warning about too many.
-for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
+for (const emitter of [process, process.stdout, process.stderr]) emitter.setMaxListeners(0);
 
 async function run(words: readonly string[]): Promise<Outcome> {
   Object.assign(written, { stdout: "", stderr: "" });
