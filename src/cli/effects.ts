@@ -65,6 +65,7 @@ export const EFFECTS: Readonly<Record<string, Effect>> = {
   "config set": DEFINITION,
   "config add-range": DEFINITION,
   "config remove-range": DEFINITION,
+  "config export": LISTING,
   "config list": LISTING,
   "config delete": checkFirst("audit PREFIX --kind deleted"),
   "config refresh-zones": REPEATABLE,

@@ -7,7 +7,7 @@ const OWN_FIELDS: Readonly<Record<string, readonly string[]>> = {
   audit: ["records", "message_id"],
   batch: ["ranges"],
   checkpoints: ["checkpoints"],
-  cluster: ["cluster_id", "leader_id", "members", "counters", "auto_create", "time"],
+  cluster: ["cluster_id", "leader_id", "members", "skipping", "was_skipping", "auto_create", "time"],
   config: ["prefix"],
   confirm: ["full_number"],
   dates: ["full_number"],

@@ -27,6 +27,7 @@ interface Step {
 }
 
 const WHY = "--reason test";
+const NEW_NODE = "--data-dir restored --node-id 9";
 const alterExport = () => writeFileSync("a.ndjson", readFileSync("a.ndjson", "utf8").replace("A000001", "A000009"));
 
 /** The steps run in this order, and build on each other. */
@@ -48,6 +49,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   "config set": { given: "R --maximum 100 --time-zone Asia/Tokyo", shows: ["config get R", /Tokyo/] },
   "config add-range": { given: "R 501 600", shows: ["config get R", /"start": 501/] },
   "config remove-range": { given: "R 501", shows: ["config get R", /"version": 3/] },
+  "config export": {},
   "config list": {},
   "config refresh-zones": {},
   reset: { given: `R 50 ${WHY}`, shows: ["status R", /R000051/] },
@@ -57,7 +59,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   "tenants resume": { given: `acme ${WHY}`, shows: ["tenants --search acme", /"suspended": false/] },
   "tenants list": {},
   import: { given: `OLD old.csv --write ${WHY}`, shows: ["status OLD", /OLD000003/] },
-  "give-up-import": { given: `OLD OLD000009 ${WHY}`, code: 4 },
+  "give-up-import": { given: `OLD OLD000009 ${WHY}`, code: 3 },
   reconcile: { given: "OLD other.csv", code: 4 },
   "correct-date": { given: `OLD OLD000002 2020-03-09 ${WHY}`, shows: ["find OLD000002", /2020-03-09/] },
   report: { given: "OLD 2020-03" },
@@ -75,8 +77,8 @@ const STEPS: Readonly<Record<string, Step>> = {
   "stock add": { given: "P1 5 --reason delivered", shows: ["stock history", /delivered/] },
   "stock take": { given: "P1 1 --reason broken", shows: ["stock history", /broken/] },
   "stock count": { given: "P1 20 --reason yearly", shows: ["stock history", /yearly/] },
-  "stock move": { given: "P1 2 --to north --reason opening", shows: ["stock history", /opening/] },
   "stock allot": { given: "south P1 3", on: "inventory", shows: ["stock allotments", /south/] },
+  "stock move": { given: "P1 2 --to south --reason opening", shows: ["stock history", /opening/] },
   "stock allotments": { on: "inventory" },
   "stock history": {},
   "stock export": { given: "stock.csv", creates: "stock.csv" },
@@ -92,10 +94,10 @@ const STEPS: Readonly<Record<string, Step>> = {
   "keys make": { given: "till --yes", shows: ["keys list", /till/] },
   "keys rotate": { given: "erp", shows: ["audit --kind cluster", /rotate/] },
   "keys change": { given: "erp --role reader", shows: ["keys list", /reader/] },
-  "keys revoke": { given: "erp", shows: ["keys list", /^(?!.*erp)/s] },
-  "keys end": { given: "till", shows: ["keys list", /^(?!.*till)/s] },
+  "keys revoke": { given: "erp", shows: ["keys list", /"erp"[^}]*"keys": \[\]/] },
+  "keys end": { given: "till", shows: ["keys list", /"till"[^}]*"keys": \[\]/] },
   "keys list": {},
-  "clock set-back": { given: WHY, code: 4 },
+  "clock set-back": { given: WHY },
   "change-settings": { given: "--idempotency-keys-max 5000 --reason fewer", shows: ["audit --kind cluster", /fewer/] },
   "end-skipping": { given: WHY },
   demo: { given: "basic", shows: ["audit --client-id demo", /demo/] },
@@ -103,9 +105,9 @@ const STEPS: Readonly<Record<string, Step>> = {
   // A bundle records what the addresses returned, whatever that is.
   "debug bundle": { given: "bundle.zip", creates: "bundle.zip", behindGateway: 0 },
   backup: { given: "folio.backup", creates: "folio.backup", behindGateway: 1 },
-  restore: { given: "folio.backup --data-dir restored --node-id 1 --safety-distance 10 --yes", creates: "restored" },
-  recover: { given: "--new-cluster --data-dir restored --node-id 1 --safety-distance 10 --yes" },
-  repair: { given: "--rejoin --data-dir lost --node-id 9 --join PEER" },
+  restore: { given: `folio.backup ${NEW_NODE} --address PEER --safety-distance 10 --yes`, creates: "restored" },
+  recover: { given: `--new-cluster ${NEW_NODE} --safety-distance 10 --yes` },
+  repair: { given: `--rejoin ${NEW_NODE} --join PEER` },
   archive: {},
   "start-afresh": { given: "archive --yes" },
   certs: { given: "certs", creates: "certs" },
@@ -173,12 +175,14 @@ t.test("no command takes a gateway's 200 for success, or loses its work or verdi
   const scripted = await restNode(t);
   const servers = { rest: cluster.rest(1), inventory: `http://127.0.0.1:${inventoryPort}`, scripted: scripted.url };
   const commands = await allCommands();
+  const peer = JSON.parse((await folio(`members --server ${servers.rest}`)).stdout).nodes[0].address;
   t.chdir(t.testdir(FILES));
   for (const [name, step] of Object.entries(STEPS)) {
     const { kind, ifUnknown } = EFFECTS[name] ?? {};
-    const given = step.given?.replace("PEER", cluster.peer(1));
+    const given = step.given?.replace("PEER", peer);
     // Tables are printed while a command works, and JSON only at its end.
-    const line = [name, given, hasOption(commands.get(name), "--output") && "-o table"].filter(Boolean).join(" ");
+    const hasTable = commands.get(name)?.options.some(({ argChoices }) => argChoices?.includes("table"));
+    const line = [name, given, hasTable && "-o table"].filter(Boolean).join(" ");
     const node = servers[step.on ?? "rest"];
     const at = (server: string) => ({
       FOLIO_SERVER: server,
