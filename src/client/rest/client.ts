@@ -44,7 +44,7 @@ export interface RestCall {
   readonly query?: Readonly<Record<string, QueryValue>>;
   readonly body?: Readonly<Record<string, unknown>>;
   readonly headers?: Readonly<Record<string, string>>;
-  /** "keyed" generates an `idempotencyKey` if none is given. */
+  /** "keyed" sends `idempotencyKey`, or a generated one. Of the other calls, only a reservation sends it. */
   readonly repeatability: Repeatability;
   readonly idempotencyKey?: string | undefined;
 }
@@ -91,7 +91,7 @@ export class FolioRestClient {
     checkIdentifier(givenKey, "key");
     // A draw for a document needs no idempotency key: a retry gets the document's number anyway.
     const byDocument = givenKey === undefined && drawsForDocument(call);
-    const key = givenKey ?? (call.repeatability === "keyed" && !byDocument ? randomUuid() : undefined);
+    const key = byDocument ? undefined : keyToSend(call, givenKey);
     const headers = { ...this.#headers(), "idempotency-key": key, ...call.headers };
     return withFailover(this.#balancer, this.#limits, call, (origin, timeoutMs) =>
       sendJson(origin, { ...call, path: `api/v1${call.path}`, headers, timeoutMs, fetch: this.#fetch }),
@@ -155,6 +155,12 @@ export class FolioRestClient {
   #headers() {
     return { "x-request-id": randomUuid(), "x-api-key": this.#apiKey, authorization: this.#authorization };
   }
+}
+
+/** Callers may pass a key with every call, but most routes reject one. */
+function keyToSend({ repeatability, path }: RestCall, givenKey: string | undefined): string | undefined {
+  if (repeatability === "keyed") return givenKey ?? randomUuid();
+  return path === "/reservations" ? givenKey : undefined;
 }
 
 /** A draw for a document is safe to retry without a key. */

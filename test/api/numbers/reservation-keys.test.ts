@@ -1,5 +1,6 @@
 import t from "tap";
 import { FolioClient } from "../../../src/client/fetch.js";
+import { FolioRestClient } from "../../../src/client/rest/client.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -42,4 +43,15 @@ t.test("the client doesn't retry a reservation with a key, because an older node
   const folio = new FolioClient({ addresses: ["127.0.0.1:1", "127.0.0.1:2"], fetch });
   await t.rejects(folio.reserve("INV", { ttlSeconds: 60, idempotencyKey: "cart-17" }), { code: "OUTCOME_UNKNOWN" });
   t.equal(fetch.calls.length, 1);
+});
+
+t.test("a REST caller that passes a key with every call can still use the routes that reject one", async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const client = new FolioRestClient({ servers: [cluster.rest(1)] });
+  const post = (path: string, body: Record<string, unknown>) =>
+    client.call({ method: "POST", path, body, repeatability: "once", idempotencyKey: "cart-17" });
+  const reserve = () => post("/reservations", { prefix: "INV", ttl_seconds: 600 });
+  const { reservation_id: id } = (await reserve()) as { readonly reservation_id: string };
+  t.match(await reserve(), { reservation_id: id, replayed: true });
+  t.match(await post(`/reservations/${id}/confirm`, {}), { state: "confirmed" });
 });
