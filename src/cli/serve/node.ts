@@ -24,6 +24,7 @@ import { StorageFailure } from "../../raft/offline.js";
 import { isFolderHanging } from "../../recovery/archive/target.js";
 import { stopSignals } from "../base/signals.js";
 import { buildProgram, runProgram } from "../program.js";
+import { keepTicksFast } from "./fast-ticks.js";
 import { collectLessOften } from "./heap-growth.js";
 
 /** After a signal, calls in progress get this long to finish. */
@@ -132,6 +133,7 @@ function endBySignal(code: number): void {
 }
 
 async function runNode(version: string, saveCode?: () => void): Promise<void> {
+  keepTicksFast();
   silenceGrpc();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
   const config = orExit(() => resolveConfig(env));
