@@ -8,6 +8,7 @@ import { http2ServersOf, IdleConnections } from "../../lib/net/idle-connections.
 import type { Lookup } from "../../lib/net/listen-all.js";
 import { TlsAcceptor } from "../../lib/tls/tls-acceptor.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
+import { paceCalls } from "./call-pacing.js";
 import { Listener } from "./listener.js";
 import { dropEndlessTimeout } from "./timeout-header.js";
 
@@ -88,6 +89,7 @@ export function openGrpcPort(server: Server, options: GrpcPortOptions): GrpcServ
   const { connectionsMax, budget, logger, isHandedOver, ends } = options;
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   for (const http2 of http2ServersOf(server)) {
+    paceCalls(http2);
     http2.prependListener("stream", (_stream, headers) => dropEndlessTimeout(headers));
   }
   // `edge` is this port's name in the connection limit's log lines.
