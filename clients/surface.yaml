@@ -61,7 +61,7 @@ records:
     always: config
   Reservation: { of: ReserveResponse, later: created replayed }
   SettledNumbers: { of: SettledResponse, later: note }
-  Gap: { of: Gap, later: epoch prefix }
+  Gap: { of: Gap, later: epoch prefix first_counter_text last_counter_text }
   GapPage: { of: ListGapsResponse }
   UnconfirmedNumbers: { of: UnconfirmedNumbers, later: prefix document_date owner }
   UnconfirmedPage: { of: ListUnconfirmedResponse }
@@ -128,8 +128,8 @@ options:
     python: reason who reservation_id prefix counter full_number period where message_id
   VoidOptions: { of: VoidRequest, fields: reason! who, in: typescript go }
   PageOptions:
-    { of: ListGapsRequest, fields: after limit, go: state after limit issued_twice short_pages, in: typescript go }
-  GapOptions: { of: ListGapsRequest, fields: state after limit, in: typescript python }
+    { of: ListGapsRequest, fields: after limit, go: state after limit issued_twice short_pages period, in: typescript go }
+  GapOptions: { of: ListGapsRequest, fields: state after limit period, in: typescript python }
   UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit with_owned }
   ValidateOptions:
     of: ValidateRequest

@@ -127,6 +127,8 @@ type PageOptions struct {
 	IssuedTwice bool
 	// Ends the page after a limited amount of work. It can then be empty and still have a `next`.
 	ShortPages bool
+	// Only the series that share a day with this period, such as 2026-11. All if absent.
+	Period string
 }
 
 // UnconfirmedOptions are all optional but DrawnBefore. See Ptr.

@@ -112,6 +112,7 @@ func gapsRequest(prefix string, options PageOptions) *sequentialid.ListGapsReque
 		State:  options.State,
 		After:  options.After,
 		Limit:  options.Limit,
+		Period: options.Period,
 	}
 }
 

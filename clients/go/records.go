@@ -383,28 +383,33 @@ type Gap struct {
 	Epoch int64
 	// The sequence.
 	Prefix string
+	// The counters' texts if the current format has letters, such as 0014 for 20; otherwise their digits.
+	FirstCounterText string
+	LastCounterText  string
 }
 
 func gapOf(message *sequentialid.Gap) Gap {
 	return Gap{
-		State:           message.GetState(),
-		Period:          message.GetPeriod(),
-		ScopeKey:        message.GetScopeKey(),
-		FirstCounter:    message.GetFirstCounter(),
-		LastCounter:     message.GetLastCounter(),
-		Count:           message.GetCount(),
-		FirstFullNumber: message.FirstFullNumber,
-		LastFullNumber:  message.LastFullNumber,
-		Since:           message.Since,
-		Reason:          message.GetReason(),
-		MessageID:       message.GetMessageId(),
-		Principal:       message.GetPrincipal(),
-		ClientID:        message.GetClientId(),
-		GeneratedBy:     message.GetGeneratedBy(),
-		DocumentRef:     message.GetDocumentRef(),
-		DeclareBy:       message.GetDeclareBy(),
-		Epoch:           message.GetEpoch(),
-		Prefix:          message.GetPrefix(),
+		State:            message.GetState(),
+		Period:           message.GetPeriod(),
+		ScopeKey:         message.GetScopeKey(),
+		FirstCounter:     message.GetFirstCounter(),
+		LastCounter:      message.GetLastCounter(),
+		Count:            message.GetCount(),
+		FirstFullNumber:  message.FirstFullNumber,
+		LastFullNumber:   message.LastFullNumber,
+		Since:            message.Since,
+		Reason:           message.GetReason(),
+		MessageID:        message.GetMessageId(),
+		Principal:        message.GetPrincipal(),
+		ClientID:         message.GetClientId(),
+		GeneratedBy:      message.GetGeneratedBy(),
+		DocumentRef:      message.GetDocumentRef(),
+		DeclareBy:        message.GetDeclareBy(),
+		Epoch:            message.GetEpoch(),
+		Prefix:           message.GetPrefix(),
+		FirstCounterText: message.GetFirstCounterText(),
+		LastCounterText:  message.GetLastCounterText(),
 	}
 }
 

@@ -7,8 +7,8 @@ const SHOWN_MAX = 20;
 const RUNS_OUT = "FolioNumbersRunOut";
 
 /**
- * Reports the sequences that will soon reject draws, because their numbers run out or their validity ends. The node
- * finds them and supplies the advice.
+ * Reports the sequences that will soon reject draws, because their numbers run out, their validity ends, or a future
+ * date blocks them. The node finds them and supplies the advice.
  * @param notes receives a line if the node hasn't finished its first check, which isn't a problem
  */
 export async function readStops(
@@ -22,7 +22,7 @@ export async function readStops(
       about: `sequence ${prefix}${scopeKey === "" ? "" : `, ${scopeKey.replace("_", " ").replace("=", " ")}`}`,
       problem,
       remedy,
-      alert: kind === "validity" ? "FolioValidityEnds" : RUNS_OUT,
+      ...(kind !== "future_date" && { alert: kind === "validity" ? "FolioValidityEnds" : RUNS_OUT }),
     }));
     if (checkedAt === null) notes.push("the node is still checking what will stop soon: try again in a minute");
     if (checkedAt === null || (complete && warnings.length <= SHOWN_MAX)) return findings;

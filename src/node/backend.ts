@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CallerLimit } from "../api/auth/caller-limit.js";
 import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
+import { FutureDateAdvice } from "../api/numbers/future-date.js";
 import type { Consistency } from "../lib/administration.js";
 import { OperatingFailure } from "../lib/errors.js";
 import { WireWriter } from "../lib/protobuf-writer.js";
@@ -34,6 +35,7 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   keyHolders: false,
   document: false,
   otherDate: false,
+  futureDate: false,
   number: false,
   counterSearch: false,
   counter: false,
@@ -68,6 +70,7 @@ export class NodeBackend implements Backend {
   readonly #queries: SequenceQueries;
   readonly #requestDeadlineMs: number;
   readonly #wall: () => number;
+  readonly #futureDates = new FutureDateAdvice(this);
   #writer = new WireWriter();
   readonly #longReads = new CallerLimit("long reads", LONG_READS_PER_CALLER_MAX);
   /** Each kind of read has its own queue, so that a caller's slow search delays neither its export nor its events. */
@@ -178,7 +181,8 @@ export class NodeBackend implements Backend {
     const isAborted = command.kind === "draw" ? options?.isAborted : undefined;
     const deadlineMs = Math.min(options?.deadlineMs ?? Number.POSITIVE_INFINITY, this.#requestDeadlineMs);
     const graceMs = Math.min(options?.graceMs ?? 0, this.#requestDeadlineMs - deadlineMs);
-    return this.#submit(command, deadlineMs, { isAborted, graceMs });
+    const proposed = this.#submit(command, deadlineMs, { isAborted, graceMs });
+    return proposed.then((result) => this.#futureDates.addTo(command, result));
   }
 
   #submit(command: Command, deadlineMs: number, caller?: ProposeOptions): Promise<CommandResult> {

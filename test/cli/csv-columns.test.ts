@@ -63,7 +63,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["correct-date CSV CSV-1 TODAY --reason typo", "full_number,old_document_date,document_date,changed,warnings"],
   [
     "gaps CSV",
-    "first_full_number,last_full_number,first_counter,last_counter,count,period,scope_key,state,since,reason,document_ref,principal,client_id,generated_by,message_id,declare_by",
+    "first_full_number,last_full_number,first_counter,last_counter,count,period,scope_key,state,since,reason,document_ref,principal,client_id,generated_by,message_id,declare_by,first_counter_text,last_counter_text",
   ],
   [
     "unconfirmed CSV --before 1h",

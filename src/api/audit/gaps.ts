@@ -1,7 +1,9 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import type { Definition } from "../../sequence/definition/definition.js";
+import { daysOfPeriod } from "../../sequence/definition/closed-periods.js";
+import { type Definition, defaultDefinition } from "../../sequence/definition/definition.js";
+import { shownCounter } from "../../sequence/definition/definition-template.js";
 import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
 import type { Gap, GapCursor, GapPosition } from "../../sequence/queries/gaps.js";
 import type { SlotState } from "../../sequence/state/slot-states.js";
@@ -12,6 +14,7 @@ import { queryExisting } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";
 import {
   CURSOR_EXPECTED,
+  closedPeriodField,
   cursorField,
   flagField,
   gapStateField,
@@ -33,6 +36,10 @@ import { parseTime } from "./filter.js";
 const selectionField = Type.String({
   ...patternField,
   pattern: [prefixField, patternField].map((field) => Object(field).pattern).join("|"),
+});
+
+const counterTextField = Type.String({
+  description: "The counter's text if the current format has letters, such as 0014 for 20; otherwise its digits",
 });
 
 const gapSchema = Type.Object({
@@ -57,6 +64,8 @@ const gapSchema = Type.Object({
       "The deadline for reporting these numbers to the tax authority as unused, YYYY-MM-DD; empty if there is none",
   }),
   prefix: Type.String({ description: "The sequence" }),
+  first_counter_text: counterTextField,
+  last_counter_text: counterTextField,
 });
 
 export const LIST_GAPS = defineEndpoint({
@@ -66,21 +75,27 @@ export const LIST_GAPS = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "List the gaps in a sequence or pattern, including who caused each one, when and why",
-  description: "A page can be empty and still have a `next`.",
+  description:
+    "With `period`, only the series that share a day with it are read. A page can be empty and still have a `next`.",
   request: {
     prefix: selectionField,
     state: Type.Optional(gapStateField),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
+    period: Type.Optional(closedPeriodField),
   },
   response: Type.Object({ prefix: Type.String(), gaps: Type.Array(gapSchema), next: nextPage }),
   example: { response: gapsExample },
-  handler: async ({ prefix, state, after: cursor = "", limit = PAGE_LIMIT_DEFAULT }, { backend, readOptions }) => {
+  handler: async (request, { backend, readOptions }) => {
+    const { prefix, state, period, after: cursor = "", limit = PAGE_LIMIT_DEFAULT } = request;
+    // The schema's pattern accepts a thirteenth month.
+    if (period !== undefined && daysOfPeriod(defaultDefinition(prefix, 0), period) === undefined)
+      throw invalidField("period", "an existing year, quarter, month, week or day, such as 2026-11");
     const states = state === undefined ? GAP_STATES : [state];
     const after = parseCursor(cursor, prefix);
     const { gaps, next } = await queryExisting(
       backend,
-      { kind: "gaps", prefix, after, limit, states },
+      { kind: "gaps", prefix, after, limit, states, period },
       "linearizable",
       readOptions,
     );
@@ -148,7 +163,8 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed } as const;
     const { gaps, next } = await queryExisting(backend, query, "linearizable", readOptions);
     const numbers = gaps.map((gap) => {
-      const { state, since: time, reason, declare_by, epoch, ...entry } = gapJson({ ...gap, changes: [] }, undefined);
+      const json = gapJson({ ...gap, changes: [] }, undefined);
+      const { state, since: time, reason, declare_by, epoch, first_counter_text, last_counter_text, ...entry } = json;
       const { first = "", last = "" } = gap.numbers ?? {};
       const dates = {
         generated_at: time ?? "",
@@ -230,6 +246,8 @@ function gapJson(
     document_ref: documents.at(-1) ?? "",
     declare_by: declarationDeadline(gap, time, definition),
     prefix: gap.prefix,
+    first_counter_text: shownCounter(definition, first),
+    last_counter_text: shownCounter(definition, last),
   };
 }
 

@@ -229,6 +229,8 @@ export const gapsExample = {
       epoch: 0,
       document_ref: "c41e7b93-5f08-4a6d-b2c7-9d3a0e6f8154",
       declare_by: "",
+      first_counter_text: "3",
+      last_counter_text: "3",
     },
   ],
   next: null,

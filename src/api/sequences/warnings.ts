@@ -5,14 +5,21 @@ import { lettersOf } from "../../sequence/definition/definition-template.js";
 import { referenceLimit } from "../../sequence/definition/reference-length.js";
 import { lastWithDigits } from "../../sequence/definition/template/counter.js";
 import { writeLetters } from "../../sequence/definition/template/letters.js";
-import type { Limit, RangeLimit, ValidityLimit } from "../../sequence/draws/stops.js";
+import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../sequence/draws/stops.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
+import { describeFutureDate } from "../numbers/future-date.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
+
+/** Naming a number takes a search of the journal, so only this many warnings do. `folio doctor` shows no more. */
+const LOOKUPS_MAX = 20;
 
 const warning = Type.Object({
   prefix: Type.String(),
-  kind: Type.String({ description: "range: its numbers run out. validity: its last valid day is near or past" }),
+  kind: Type.String({
+    description:
+      "range: its numbers run out. validity: its last valid day is near or past. future_date: a number with a future date blocks a chronological counter",
+  }),
   scope_key: Type.String({
     description: 'The counter, such as site=HQ; "" if the warning is about the whole sequence',
   }),
@@ -55,13 +62,28 @@ export const LIST_WARNINGS = defineEndpoint({
   handler: async (_fields, { backend, caller, readOptions }) => {
     const { answer } = await backend.query({ kind: "upcomingLimits" }, "linearizable", readOptions);
     const { near, isComplete, time } = answer;
+    const numberOf = async ({ definition: { prefix }, scopeKey }: FutureDateLimit) => {
+      const { answer: found } = await backend.query({ kind: "futureDate", prefix, scopeKey }, "local", readOptions);
+      return found.kind === "absent" ? undefined : found.fullNumber;
+    };
+    const visible = near.filter(({ definition }) => mayRead(caller, definition.prefix));
+    const warnings = visible.map(async (stop, index) =>
+      stop.kind === "future_date"
+        ? futureDateWarning(stop, index < LOOKUPS_MAX ? await numberOf(stop) : undefined)
+        : toWarning(stop),
+    );
     return {
-      warnings: near.filter(({ definition }) => mayRead(caller, definition.prefix)).map(toWarning),
+      warnings: await Promise.all(warnings),
       complete: isComplete,
       checked_at: time === undefined ? null : instantText(time),
     };
   },
 });
+
+function futureDateWarning({ kind, definition: { prefix }, scopeKey, date }: FutureDateLimit, fullNumber?: string) {
+  const texts = describeFutureDate(prefix, date, fullNumber);
+  return { prefix, kind, scope_key: scopeKey, remaining: null, last_valid_day: null, ...texts };
+}
 
 function toWarning(limit: Limit) {
   const isRange = limit.kind === "range";

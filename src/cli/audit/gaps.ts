@@ -7,7 +7,7 @@ import type { Request } from "../../api-calls/responses.js";
 import { readToday } from "../../api-calls/today.js";
 import { isPattern } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
-import { dayOrTime, isRelative, noteZone, resolveDates } from "../base/dates.js";
+import { period as calendarPeriod, dayOrTime, isRelative, noteZone, resolveDates, withDates } from "../base/dates.js";
 import { PATTERN_HELP } from "../base/many-sequences.js";
 import { pageLimit, period } from "../base/option-values.js";
 import { type Listing, writePages } from "../output/output.js";
@@ -30,16 +30,27 @@ export function gapsCommand(): Command {
   const command = addPageOptions(new Command("gaps"), "gaps")
     .description("list gaps in the numbering, with who caused each one, when and why")
     .argument("<prefix>", PATTERN_HELP)
-    .addOption(new Option("--state <state>", "filter by state").choices(["reserved", "released", "void", "skipped"]));
+    .addOption(new Option("--state <state>", "filter by state").choices(["reserved", "released", "void", "skipped"]))
+    .option(
+      "--period <period>",
+      "only read the series that share a day with this period, such as 2026-11 or yesterday",
+      calendarPeriod,
+    );
   return addServerOptions(command, [
     "folio gaps INV",
+    "folio gaps INV --period 2026",
     "folio gaps INV --state void -o json",
     "folio gaps '*:INV' -o csv",
-  ]).action((prefix: string, options: PageOptions) =>
-    writePages(options, withSequence(prefix, GAPS), (page) =>
-      pages(connect(options), "listGaps", { prefix, state: options.state, ...page }),
-    ),
-  );
+  ]).action(async (prefix: string, given: PageOptions & { readonly period?: string }) => {
+    const options = await withDates(prefix, given);
+    const request = { prefix, state: options.state, period: options.period };
+    const listing = withSequence(prefix, GAPS);
+    // New columns come last, even after a pattern's prefix, because scripts may count columns.
+    const names = [...(listing.names ?? []), "first_counter_text", "last_counter_text"];
+    await writePages(options, { ...listing, names }, (page) =>
+      pages(connect(options), "listGaps", { ...request, ...page }),
+    );
+  });
 }
 
 /** Under a pattern, the sequence is a table's first column, and a CSV file's last. */
@@ -49,11 +60,16 @@ function withSequence(prefix: string, listing: Listing): Listing {
   return { ...listing, columns: [["SEQUENCE", "prefix"], ...columns], names: [...names, "prefix"] };
 }
 
+/** Nodes before 0.16.0 only send the integer. */
+function counterOf(gap: unknown, end: "first" | "last"): unknown {
+  return property(gap, `${end}_counter_text`) ?? property(gap, `${end}_counter`);
+}
+
 const GAPS: Listing = {
   list: "gaps",
   columns: [
-    ["FROM", "first_full_number", (fullNumber, gap) => fullNumber ?? property(gap, "first_counter")],
-    ["TO", "last_full_number", (fullNumber, gap) => fullNumber ?? property(gap, "last_counter")],
+    ["FROM", "first_full_number", (fullNumber, gap) => fullNumber ?? counterOf(gap, "first")],
+    ["TO", "last_full_number", (fullNumber, gap) => fullNumber ?? counterOf(gap, "last")],
     ["COUNT", "count"],
     ["STATE", "state"],
     // A full number shows its site and period, but a skipped range only has counters.

@@ -402,7 +402,7 @@ function outcomeJson({ isWritten, counts, corrections, lostIds, closed, unfinish
  * - `notGranted`: counters between the first and the last that are in no granted range, so they aren't missing.
  */
 function toJson(
-  { series, voids, misfits, scattered, emptyLines, similarScopes, tally }: ImportPlan,
+  { series, voids, misfits, scattered, emptyLines, similarScopes, tally, show }: ImportPlan,
   outcome: Outcome,
 ): object {
   return {
@@ -419,6 +419,7 @@ function toJson(
         date_conflicts: dateConflicts.map(repeatedToJson),
         missing,
         first_missing_counters: missingCounters,
+        first_missing_counter_texts: missingCounters.map(show),
         not_granted: notGranted.map(({ first, last }) => ({ first_counter: first, last_counter: last })),
       }),
     ),

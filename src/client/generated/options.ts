@@ -129,6 +129,8 @@ export interface GapOptions extends CallOptions {
   readonly after?: string;
   /** 1 to 1000; 100 if absent. */
   readonly limit?: number;
+  /** Only the series that share a day with this period, such as 2026-11. All if absent. */
+  readonly period?: string;
 }
 
 export interface UnconfirmedOptions extends CallOptions {

@@ -273,6 +273,9 @@ export interface Gap {
   readonly epoch: number;
   /** The sequence. */
   readonly prefix: string;
+  /** The counters' texts if the current format has letters, such as 0014 for 20; otherwise their digits. */
+  readonly firstCounterText: string;
+  readonly lastCounterText: string;
 }
 
 export const gapOf: (message: wire.Gap) => Gap = toNumbers;

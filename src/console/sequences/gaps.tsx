@@ -74,7 +74,7 @@ export function Gaps({ prefix, round, onSettled }: GapsProps) {
 function GapNumbers({ prefix, gap }: { readonly prefix: string; readonly gap: Gap }) {
   const { count, first_full_number: first, last_full_number: last } = gap;
   if (first === null) {
-    const { first_counter: from, last_counter: to } = gap;
+    const { first_counter_text: from = gap.first_counter, last_counter_text: to = gap.last_counter } = gap;
     const series = [gap.scope_key.replace("=", " "), gap.period].filter(Boolean).join(", ");
     const of = series === "" ? "" : ` of ${series}`;
     return <>{count === 1 ? `no. ${from}${of}` : `no. ${from} to ${to}${of} (${pluralize(count, "number")})`}</>;

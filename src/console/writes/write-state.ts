@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { randomHex } from "../../client/idempotency-lanes.js";
+import { propertiesOf } from "../../lib/properties.js";
 
 // The rules for retrying a write. The store's page uses them too, so nothing here needs the console's context.
 
@@ -51,7 +52,7 @@ export interface Write extends State {
 
 /** Whether the write may have happened despite this error. A form may wrap a call's error as its `cause`. */
 export function isOutcomeUnknown(error: unknown): boolean {
-  const { code, cause, isRead } = Object(error);
+  const { code, cause, isRead } = propertiesOf(error);
   if (code === undefined) return cause !== undefined && isOutcomeUnknown(cause);
   return !isRead && (code === "OUTCOME_UNKNOWN" || code === "INTERNAL_ERROR");
 }

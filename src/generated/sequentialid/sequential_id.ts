@@ -282,7 +282,11 @@ export interface ListGapsRequest {
   /** The `next` value of the previous page. */
   after: string;
   /** 1 to 1000; 100 if absent. */
-  limit?: bigint | undefined;
+  limit?:
+    | bigint
+    | undefined;
+  /** Only the series that share a day with this period, such as 2026-11. All if absent. */
+  period: string;
 }
 
 export interface ListGapsResponse {
@@ -320,6 +324,9 @@ export interface Gap {
   epoch: bigint;
   /** The sequence. */
   prefix: string;
+  /** The counters' texts if the current format has letters, such as 0014 for 20; otherwise their digits. */
+  firstCounterText: string;
+  lastCounterText: string;
 }
 
 export interface ListUnconfirmedRequest {
@@ -3567,7 +3574,7 @@ export const SettledResponse: MessageFns<SettledResponse> = {
 };
 
 function createBaseListGapsRequest(): ListGapsRequest {
-  return { prefix: "", state: "", after: "", limit: undefined };
+  return { prefix: "", state: "", after: "", limit: undefined, period: "" };
 }
 
 export const ListGapsRequest: MessageFns<ListGapsRequest> = {
@@ -3586,6 +3593,9 @@ export const ListGapsRequest: MessageFns<ListGapsRequest> = {
         throw new globalThis.Error("value provided for field message.limit of type int64 too large");
       }
       writer.uint32(32).int64(message.limit);
+    }
+    if (message.period !== "") {
+      writer.uint32(42).string(message.period);
     }
     return writer;
   },
@@ -3635,6 +3645,14 @@ export const ListGapsRequest: MessageFns<ListGapsRequest> = {
             message.limit = reader.int64() as bigint;
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3656,6 +3674,7 @@ export const ListGapsRequest: MessageFns<ListGapsRequest> = {
     message.state = object.state ?? "";
     message.after = object.after ?? "";
     message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : undefined;
+    message.period = object.period ?? "";
     return message;
   },
 };
@@ -3747,6 +3766,8 @@ function createBaseGap(): Gap {
     declareBy: "",
     epoch: 0n,
     prefix: "",
+    firstCounterText: "",
+    lastCounterText: "",
   };
 }
 
@@ -3817,6 +3838,12 @@ export const Gap: MessageFns<Gap> = {
     }
     if (message.prefix !== "") {
       writer.uint32(146).string(message.prefix);
+    }
+    if (message.firstCounterText !== "") {
+      writer.uint32(154).string(message.firstCounterText);
+    }
+    if (message.lastCounterText !== "") {
+      writer.uint32(162).string(message.lastCounterText);
     }
     return writer;
   },
@@ -3978,6 +4005,22 @@ export const Gap: MessageFns<Gap> = {
             message.prefix = reader.string();
             continue;
           }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.firstCounterText = reader.string();
+            continue;
+          }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.lastCounterText = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4017,6 +4060,8 @@ export const Gap: MessageFns<Gap> = {
     message.declareBy = object.declareBy ?? "";
     message.epoch = (object.epoch !== undefined && object.epoch !== null) ? BigInt(object.epoch) : 0n;
     message.prefix = object.prefix ?? "";
+    message.firstCounterText = object.firstCounterText ?? "";
+    message.lastCounterText = object.lastCounterText ?? "";
     return message;
   },
 };

@@ -1,4 +1,5 @@
 import type { Definition } from "../../sequence/definition/definition.js";
+import { shownCounter } from "../../sequence/definition/definition-template.js";
 import { isSameScope } from "../../sequence/definition/template/template.js";
 import { foldedDocument } from "../../sequence/state/normalize.js";
 import { type Misfit, type PlacedNumber, type Placing, placeNumbers } from "../match-numbers.js";
@@ -29,6 +30,8 @@ export interface ImportPlan {
   /** Sites that differ only in spelling. Each would get its own counter. */
   readonly similarScopes: readonly (readonly string[])[];
   readonly tally: Tally;
+  /** Writes a counter as the list's reader knows it. */
+  readonly show: (counter: number) => string;
 }
 
 /** Consecutive numbers with the same date and the same document, if any. */
@@ -91,6 +94,7 @@ export function planImport(
     emptyLines,
     similarScopes: similarScopes(series),
     tally,
+    show: (counter) => shownCounter(definition, counter),
   };
 }
 

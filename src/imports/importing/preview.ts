@@ -29,7 +29,7 @@ export function planLines(
   today: string,
   hasSeriesLines: boolean,
 ): readonly string[] {
-  const { series, misfits, emptyLines, similarScopes } = plan;
+  const { series, misfits, emptyLines, similarScopes, show } = plan;
   const lines = [...dateLines(plan, today), ...documentLines(plan, list)];
   const remarks = (all: readonly Repeated[], what: string) =>
     firstFew(all, ({ fullNumber, lines: at }) => `  ${fullNumber} ${what} lines ${abridge(at)}`);
@@ -42,11 +42,13 @@ export function planLines(
       ...remarks(group.dateConflicts, "has several dates:"),
       ...firstFew(
         group.notGranted,
-        ({ first, last }) => `  ${first === last ? first : `${first} to ${last}`} not granted`,
+        ({ first, last }) => `  ${first === last ? show(first) : `${show(first)} to ${show(last)}`} not granted`,
       ),
     );
     if (missing > 0)
-      lines.push(`  missing: no. ${missingCounters.join(", ")}${missing > missingCounters.length ? ", …" : ""}`);
+      lines.push(
+        `  missing: no. ${missingCounters.map(show).join(", ")}${missing > missingCounters.length ? ", …" : ""}`,
+      );
   }
   for (const scopes of similarScopes)
     lines.push(
@@ -167,7 +169,7 @@ export function lostIdLines(lostIds: readonly LostId[]): readonly string[] {
  * @param missing how many a dry run skipped in all, by "period/scope key"; undefined without a dry run
  */
 export function skippedLines(
-  { series }: ImportPlan,
+  { series, show }: ImportPlan,
   { start, step, ranges }: Definition,
   missing: ReadonlyMap<string, number> | undefined,
 ): readonly string[] {
@@ -179,7 +181,8 @@ export function skippedLines(
         ? Math.floor((counter - start) / step) - countUngranted(ranges, { first: start, last: counter - 1 })
         : (missing.get(`${period}/${scopeKey}`) ?? 0) - inside;
     if (count <= 0) return [];
-    const consecutive = count === 1 ? counter - step : `${counter - count * step} to ${counter - step}`;
+    const consecutive =
+      count === 1 ? show(counter - step) : `${show(counter - count * step)} to ${show(counter - step)}`;
     const range = ranges.length > 1 ? `granted numbers (${count} in all)` : consecutive;
     const unless = missing === undefined ? " (unless already in Folio)" : "";
     return [

@@ -2,7 +2,7 @@ import { invariant } from "../../lib/assert.js";
 import { localName } from "../tenants.js";
 import type { Definition } from "./definition.js";
 import { readingOf } from "./template/ambiguity.js";
-import type { Letters } from "./template/letters.js";
+import { type Letters, writeLetters } from "./template/letters.js";
 import { mergeLiterals, readNotation } from "./template/parser.js";
 import {
   assembleTemplate,
@@ -66,4 +66,10 @@ function itemsOf(format: NumberFormat): readonly TemplateItem[] | TemplateProble
   }
   const notation = readNotation(format.template, format.prefix);
   return "problem" in notation ? notation : notation.items;
+}
+
+/** A counter as people know it: 0014 for 20 in hexadecimal, and 20 if the counter has no letters. */
+export function shownCounter(format: NumberFormat | undefined, counter: number): string {
+  const letters = format && lettersOf(format);
+  return letters === undefined ? String(counter) : writeLetters(letters, counter);
 }

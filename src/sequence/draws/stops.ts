@@ -1,11 +1,14 @@
 import { type CivilDate, daysFromCivil, formatCivilDate } from "../definition/civil-date.js";
+import { dayText } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { lastValidDay } from "../definition/warnings.js";
+import type { Series } from "../state/series.js";
 import type { Standing } from "./next-draw.js";
 import { awaitedDay, lastCoveredDay } from "./ranges.js";
 import { rangeUse, WARNING_SHARE } from "./remaining.js";
+import { backdatingRefusal } from "./select-series.js";
 
 // Finds the limits that will soon stop a sequence's draws: it runs out of numbers, or its validity ends. The alerts
 // FolioNumbersRunOut and FolioValidityEnds have the same two thresholds.
@@ -47,6 +50,18 @@ export interface ValidityLimit {
   readonly daysLeft: number;
 }
 
+/** A chronological series has a number with a future date, and rejects all earlier dates. */
+export interface FutureDateLimit {
+  readonly kind: "future_date";
+  readonly definition: Definition;
+  readonly scopeKey: string;
+  /** YYYY-MM-DD. */
+  readonly date: string;
+}
+
+/** Anything that stops draws. Only a `Limit` has a metric. */
+export type Stop = Limit | FutureDateLimit;
+
 /**
  * Whether the sequence is in use and has any limit. It only needs the definition, so scans use it as a cheap filter.
  */
@@ -54,6 +69,7 @@ export function mayStop(definition: Definition, today: CivilDate): boolean {
   const { isActive, tenantRequired, profile, start, step, ranges } = definition;
   // A shared sequence with `tenantRequired` never draws itself: only its tenants' copies do.
   if (!isActive || tenantRequired) return false;
+  if (definition.chronological) return true;
   // Without ranges, `rangeUse` ignores the time, so the calls below can pass 0.
   if (ranges.length > 0) return true;
   if (lastValidDay(definition) !== undefined || rangeUse(definition, start - step, 0) !== undefined) return true;
@@ -97,12 +113,23 @@ export function validityLimit(
   return { kind: "validity", definition, lastDay: formatCivilDate(last), daysLeft };
 }
 
+/** @param series the one that today's draws use */
+export function futureDateLimit(
+  definition: Definition,
+  series: Series | undefined,
+  today: CivilDate,
+): FutureDateLimit | undefined {
+  if (series?.lastDay === undefined || !backdatingRefusal(definition, series, daysFromCivil(today))) return undefined;
+  return { kind: "future_date", definition, scopeKey: series.scopeKey, date: dayText(series.lastDay) };
+}
+
 export function isNear(limit: Limit): boolean {
   return limit.kind === "range" ? limit.usedShare >= USED_SHARE_MAX : limit.daysLeft <= WARNING_DAYS;
 }
 
-/** Orders limits of both kinds: 1 or more if draws have stopped, 0 where the warning begins, and less before that. */
-export function urgency(limit: Limit): number {
+/** Orders stops of all kinds: 1 or more if draws have stopped, 0 where the warning begins, and less before that. */
+export function urgency(limit: Stop): number {
+  if (limit.kind === "future_date") return 1;
   if (limit.kind === "validity") return (WARNING_DAYS - limit.daysLeft) / (WARNING_DAYS + 1);
   return limit.left === 0 ? 1 : (limit.usedShare - USED_SHARE_MAX) / WARNING_SHARE;
 }

@@ -15,6 +15,8 @@ export interface GapQueries {
       after: GapCursor | undefined;
       limit: number;
       states: readonly SlotState[];
+      /** Only the series that share a day with this period. */
+      period?: string | undefined;
       /**
        * Lists issued numbers instead, draw by draw: those drawn in this time (ms since the epoch, inclusive /
        * exclusive) and never confirmed. If the caller confirms every number that it uses, these are the ones that it

@@ -15,6 +15,16 @@ export interface NumberQueries {
   /** The first date among a draw's numbers that isn't `documentDate`, counting corrections; undefined if there is none. */
   otherDate: Kind<{ drawn: Drawn; documentDate: string }, { date: string | undefined }>;
 
+  /**
+   * The future date that blocks today's draws in a chronological series, if any. `fullNumber` has that date, and is
+   * absent unless it is among the newest. The series is named by its scope, its key or one of its reservations.
+   */
+  futureDate: Kind<
+    { prefix: string; scope?: ScopeValues; scopeKey?: string; reservation?: string },
+    { date: string | undefined; fullNumber?: string },
+    Absent
+  >;
+
   /** Who drew a full number, when, and what became of it. */
   number: Kind<NumberSearch & Newest & { fullNumber: string }, Numbers>;
 

@@ -3,7 +3,7 @@ import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import type { UnfinishedImport } from "../draws/list-ends.js";
 import type { SeriesName } from "../draws/since-restore.js";
-import type { Limit } from "../draws/stops.js";
+import type { Limit, Stop } from "../draws/stops.js";
 import type { Absent, Kind, OrShared } from "../query-kind.js";
 import type { Refused } from "../refusal.js";
 import type { KeyHolder } from "../state/api-keys.js";
@@ -59,7 +59,7 @@ export interface SequenceQueries {
       /** The time at which these results were current, ms since the epoch; undefined if no scan has finished. */
       time: number | undefined;
       /** The limits that are near or reached, most urgent first. */
-      near: readonly Limit[];
+      near: readonly Stop[];
       /** false: there may be more. */
       isComplete: boolean;
       /**

@@ -111,3 +111,29 @@ t.test(
     });
   },
 );
+
+t.test("the error and doctor name the number whose future date blocks a chronological sequence", async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const run = (line: string) => folio(shellWords(line), { FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: ADMIN_KEY });
+  const typo = dayIn(300);
+  for (const [prefix, scope] of [
+    ["G", "global"],
+    ["S", "site"],
+  ]) {
+    const [series, number] = [`${prefix} --site HQ`, `${prefix}-HQ-1`];
+    const finding = async (): Promise<Finding | undefined> =>
+      JSON.parse((await run("doctor")).stdout).findings.find(({ problem }: Finding) => problem.includes(typo));
+    await run(`config set ${prefix} --template '${prefix}-{SITE}-{SEQ}' --scope ${scope} --chronological`);
+    await run(`batch ${series} 2 --document-date ${typo}`);
+    await run(`void ${prefix} ${prefix}-HQ-2 --reason typo`);
+    const advice = new RegExp(`${number} is dated ${typo}.* folio correct-date ${prefix} ${number} DATE`);
+    for (const command of ["next", "reserve --ttl 60"])
+      t.match(await run(`${command} ${series}`), { code: 4, stderr: advice });
+    const { problem, remedy = "" } = (await finding()) ?? {};
+    t.match(`${problem} ${remedy}`, advice);
+    t.match(await run(commandsIn(remedy).join().replace("DATE", "today")), { code: 0 });
+    t.match(await run(`next ${series}`), { code: 0 });
+    t.equal(await finding(), undefined);
+    t.match(await run(`next ${series} --document-date ${dayIn(-2)}`), { code: 4, stderr: /its last number(?!;)/ });
+  }
+});

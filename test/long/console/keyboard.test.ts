@@ -148,6 +148,12 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await page.getByText("With a different date: 2019-02-03 in the list, 2019-12-31 in Folio").waitFor();
     await close(page, "Close");
     await open(page, "Compare a list");
+    await choose('{"has_more":true,"data":[{"number":"INV2019-0001"}],"cancelled":["INV2019-0002"]}');
+    await press(page, "All of them");
+    await page.getByText("ignored fields: has_more = true").waitFor();
+    await page.getByText("2 numbers in the list").waitFor();
+    await close(page, "Close");
+    await open(page, "Compare a list");
     await choose("Invoice;Date\nINV2019-0001;05/03/2019\n");
     await page.getByText("With a different date: 2019-03-05 in the list, 2019-12-31 in Folio").waitFor();
     await page.getByText('"05/03/2019" is an ambiguous date').waitFor();

@@ -145,6 +145,8 @@ class GapOptions(CallOptions, total=False):
     after: Optional[str]
     #: 1 to 1000; 100 if absent.
     limit: Optional[int]
+    #: Only the series that share a day with this period, such as 2026-11. All if absent.
+    period: Optional[str]
 
 
 class UnconfirmedOptions(CallOptions, total=False):

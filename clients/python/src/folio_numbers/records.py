@@ -392,6 +392,9 @@ class Gap:
     epoch: int = 0
     #: The sequence.
     prefix: str = ""
+    #: The counters' texts if the current format has letters, such as 0014 for 20; otherwise their digits.
+    first_counter_text: str = ""
+    last_counter_text: str = ""
 
 
 def gap_of(message: wire.Gap) -> Gap:
@@ -414,6 +417,8 @@ def gap_of(message: wire.Gap) -> Gap:
         declare_by=message.declare_by,
         epoch=message.epoch,
         prefix=message.prefix,
+        first_counter_text=message.first_counter_text,
+        last_counter_text=message.last_counter_text,
     )
 
 

@@ -180,6 +180,11 @@ export function seriesRangeFrom(prefix: string, period: string): RowRange {
   return { ...seriesRange(prefix), gte: `m1/s/${prefix}/${period}/` };
 }
 
+/** The series of one period. "0" is the character after "/". */
+export function seriesRangeIn(prefix: string, period: string): RowRange {
+  return { ...seriesRangeFrom(prefix, period), lt: `m1/s/${prefix}/${period}0` };
+}
+
 export function endedEpochKey(series: SeriesRef, epoch: number): string {
   return `m1/z/${seriesPath(series)}/${fixed(epoch)}`;
 }

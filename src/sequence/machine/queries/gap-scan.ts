@@ -18,6 +18,7 @@ import { eachPrefix } from "../tables/documents.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
 import { type GapPage, LOOKUP_COST, SEQUENCE_COST, STRETCHES_PER_PAGE } from "./gap-page.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";
+import { seriesInPeriod } from "./series-in-period.js";
 import type { SlotHistory, SlotUse } from "./slot-history.js";
 
 const ROWS_PER_SCAN = 100;
@@ -80,7 +81,7 @@ export class GapScan {
     // released numbers, so it must also include the numbers that an imported list left out.
     const listsUnused = states.includes("released") && this.#declaresUnused(prefix);
     const wanted = listsUnused ? [...states, "skipped"] : states;
-    for await (const series of this.seriesOf(prefix, after)) {
+    for await (const series of this.#seriesOfPage(page, prefix, after)) {
       const { period, scopeKey, epoch } = series;
       const from = counterAfter(after, series);
       page.work += LOOKUP_COST;
@@ -94,6 +95,20 @@ export class GapScan {
       }
     }
     return undefined;
+  }
+
+  async *#seriesOfPage(page: GapPage, prefix: string, after: GapPosition | undefined): AsyncGenerator<Series> {
+    const { period } = page.query;
+    const definition = period === undefined ? undefined : this.#machine.tables.sequence(prefix)?.definition;
+    if (period === undefined || definition === undefined) return yield* this.seriesOf(prefix, after);
+    this.#machine.tables.writeBack();
+    // Passing over other periods counts as work too, so that a page of many tenants ends.
+    const pause = () => {
+      page.work += LOOKUP_COST;
+      return this.#pause();
+    };
+    for await (const series of seriesInPeriod(this.#state, definition, { period, after }, pause))
+      yield* this.epochsOf(series, after);
   }
 
   /** Finds a gap in which the number or counter was skipped. */

@@ -35,6 +35,7 @@ import { decodeDefinition } from "../codec/rows.js";
 import { dryRun, dryRunCorrection, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { SequenceTables } from "../tables/tables.js";
+import { findFutureDate } from "./future-date.js";
 import { GapPage } from "./gap-page.js";
 import { GapScan } from "./gap-scan.js";
 import { NumberSearch } from "./number-search.js";
@@ -148,6 +149,18 @@ export class SequenceQueries {
       drawn: numbersOfDocument(this.#tables, query, rules),
     })),
     otherDate: (query, { pause }) => findOtherDate(this.#tables, query, pause),
+    futureDate: this.#ofSequence(({ definition }, query, reading) =>
+      findFutureDate(this.#tables, definition, query, {
+        ...reading,
+        numbersAt: (slot) =>
+          this.#numbers.findSlot(
+            { prefix: query.prefix, maxDraws: 1 },
+            slot,
+            this.#steadyTime(reading.now),
+            reading.pause,
+          ),
+      }),
+    ),
     number: async (query, reading) => ({ kind: "number", ...(await this.#search(query, reading)) }),
     counterSearch: async (query, reading) => ({ kind: "counterSearch", ...(await this.#search(query, reading)) }),
     counter: this.#ofSequence((sequence, query, reading) => this.#numberAt(sequence, query, reading)),

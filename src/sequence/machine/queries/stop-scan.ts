@@ -6,7 +6,16 @@ import { dayOfPeriod, periodOf } from "../../definition/period.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { type Prospect, type Standing, standingOf } from "../../draws/next-draw.js";
-import { isNear, type Limit, mayStop, rangeLimit, urgency, validityLimit } from "../../draws/stops.js";
+import {
+  futureDateLimit,
+  isNear,
+  type Limit,
+  mayStop,
+  rangeLimit,
+  type Stop,
+  urgency,
+  validityLimit,
+} from "../../draws/stops.js";
 import type { Found } from "../../query.js";
 import type { Sequence } from "../../state/ledger.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
@@ -84,7 +93,7 @@ class Scan {
   readonly #state: StateStore;
   readonly #tables: SequenceTables;
   readonly #context: CommandContext;
-  readonly #near = new MostUrgent(NEAR_MAX);
+  readonly #near = new MostUrgent<Stop>(NEAR_MAX);
   readonly #byName = { range: new MostUrgent(NAMES_MAX), validity: new MostUrgent(NAMES_MAX) };
   #nearCount = 0;
   /**
@@ -163,6 +172,7 @@ class Scan {
   #checkSequence(tables: SequenceTables, sequence: Sequence): void {
     const { definition } = sequence;
     const standing = this.#standing(tables, { sequence, scope: EMPTY_SCOPE });
+    if (definition.scope === "global") this.#noteFutureDate(definition, standing);
     this.#note(validityLimit(definition, standing, this.#today(definition)));
     this.#note(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }, this.#context.time));
   }
@@ -176,6 +186,7 @@ class Scan {
     const standing = this.#standing(tables, { sequence, scope, date: isLater ? first : undefined });
     // The row may be from an earlier reset rule, or from a deleted sequence of this name.
     if (standing.period !== period || standing.series === undefined) return;
+    if (!isLater) this.#noteFutureDate(definition, standing);
     this.#note(rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }, this.#context.time));
   }
 
@@ -187,6 +198,11 @@ class Scan {
 
   #today({ zoneTransitions }: Definition): CivilDate {
     return localDate(this.#context.time, zoneTransitions);
+  }
+
+  #noteFutureDate(definition: Definition, { series }: Standing): void {
+    const limit = futureDateLimit(definition, series, this.#today(definition));
+    if (limit !== undefined) this.#near.add(String(this.#nearCount++), limit);
   }
 
   #note(limit: Limit | undefined): void {
@@ -217,25 +233,25 @@ async function* eachRowIn(state: StateStore, ranges: readonly RowRange[]): Async
 }
 
 /** Keeps the most urgent limit of each key, for the most urgent keys. */
-class MostUrgent {
+class MostUrgent<Item extends Stop = Limit> {
   readonly #keysMax: number;
-  #limits = new Map<string, Limit>();
+  #limits = new Map<string, Item>();
 
   constructor(keysMax: number) {
     this.#keysMax = keysMax;
   }
 
-  add(key: string, limit: Limit): void {
+  add(key: string, limit: Item): void {
     const known = this.#limits.get(key);
     if (known === undefined || urgency(limit) > urgency(known)) this.#limits.set(key, limit);
     if (this.#limits.size >= 2 * this.#keysMax) this.#limits = new Map(this.#ranked());
   }
 
-  list(): Limit[] {
+  list(): Item[] {
     return this.#ranked().map(([, limit]) => limit);
   }
 
-  #ranked(): [string, Limit][] {
+  #ranked(): [string, Item][] {
     return [...this.#limits].sort(([, a], [, b]) => urgency(b) - urgency(a)).slice(0, this.#keysMax);
   }
 }

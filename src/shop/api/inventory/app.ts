@@ -8,6 +8,7 @@ import { clientAddress, onFinished } from "../../../api/rest/request-context.js"
 import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { stockRoutes } from "../products/change-routes.js";
 import { useEnvelopes } from "../wire/envelope.js";
 import { handleErrors, logRefusals, type Reporting } from "../wire/errors.js";
@@ -103,7 +104,7 @@ function folioRoutes(options: StockServerOptions) {
 function measure(api: RestApp, { metrics, proxies }: StockServerOptions): void {
   api.decorateRequest("eventCount", 0);
   onFinished(api, (call, request) => {
-    const { storeId } = Object(request.body);
+    const { storeId } = propertiesOf(request.body);
     const address = clientAddress(request, proxies);
     metrics?.answered({
       ...call,

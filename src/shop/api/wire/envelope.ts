@@ -3,6 +3,7 @@ import type { Dialect } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { rejectBodyFieldsInQuery, withoutNulls } from "../../../api/rest/validator.js";
 import { type FieldError, Problem } from "../../../api/schema/problem.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { handleErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
 import { ignoredFields, lenientValidator } from "./unknown-fields.js";
@@ -22,7 +23,7 @@ export function useEnvelopes(app: RestApp, reporting: Reporting): void {
     return (body: unknown) => {
       // A generated client has one class for both forms, and sends null for the fields of the other.
       const value = withoutNulls(body, route.schema);
-      const result = (Object(value)[field] === undefined ? checkUsual : checkSpecial)(value);
+      const result = (propertiesOf(value)[field] === undefined ? checkUsual : checkSpecial)(value);
       return result === true ? { value } : result;
     };
   });

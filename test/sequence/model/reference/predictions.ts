@@ -13,6 +13,7 @@ import {
   findTarget,
   firstAbove,
   isReuseOpen,
+  latestDate,
   nextCounters,
   type Target,
 } from "./numbers.js";
@@ -178,5 +179,19 @@ export async function judgeStops(books: Books, folio: Folio): Promise<void> {
         same(`numbers left in the warning about ${prefix} ${target.scopeKey}`, found, left);
       insist(found === undefined || isFew, `${prefix} has a warning, although ${left} of ${all} numbers are left`);
     }
+  }
+}
+
+/** Checks the date that blocks today's draws in a chronological series, and the number that is blamed for it. */
+export async function judgeFutureDate(books: Books, folio: Folio, sequence: Sequence): Promise<void> {
+  const { prefix, settings, holdings } = sequence;
+  for (const scope of new Set([HQ, holdings.at(-1)?.scope ?? HQ])) {
+    if (lacksScope(settings, scope)) continue;
+    const latest = latestDate(findTarget(books, { prefix, scope, documentDate: "" }).series);
+    const { date, fullNumber } = await read(folio, { kind: "futureDate", prefix, scope });
+    const isBlocked = settings.chronological && latest > books.today(sequence);
+    same(`future date of ${prefix}`, [date], [isBlocked ? latest : undefined]);
+    const hasDate = holdings.some((holding) => holding.text === fullNumber && holding.date === date);
+    insist(fullNumber === undefined || hasDate, `${fullNumber} isn't dated ${date}`);
   }
 }

@@ -21,7 +21,7 @@ import { planImport } from "./imports.js";
 import { judgeIndexedReads } from "./indexed-reads.js";
 import { textsOf } from "./numbers.js";
 import { judgePendingSkips } from "./pending-skips.js";
-import { judgePreview, judgeStatus, judgeStops } from "./predictions.js";
+import { judgeFutureDate, judgePreview, judgeStatus, judgeStops } from "./predictions.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
 import { judgeGaps, judgeReports, judgeValidation } from "./reports.js";
@@ -49,6 +49,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   otherText: judgeOtherText,
   correction: each(judgeCorrection),
   document: each(judgeDocuments),
+  futureDate: each(judgeFutureDate),
   otherDate: each(judgeOtherDates),
   number: judgeNumbers,
   counter: each(judgeCounters),

@@ -454,16 +454,18 @@ class FindDocumentResponse(_message.Message):
     def __init__(self, found: bool = ..., numbers: _Optional[_Union[GetNextBatchResponse, _Mapping]] = ...) -> None: ...
 
 class Gap(_message.Message):
-    __slots__ = ["client_id", "count", "declare_by", "document_ref", "epoch", "first_counter", "first_full_number", "generated_by", "last_counter", "last_full_number", "message_id", "period", "prefix", "principal", "reason", "scope_key", "since", "state"]
+    __slots__ = ["client_id", "count", "declare_by", "document_ref", "epoch", "first_counter", "first_counter_text", "first_full_number", "generated_by", "last_counter", "last_counter_text", "last_full_number", "message_id", "period", "prefix", "principal", "reason", "scope_key", "since", "state"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     DECLARE_BY_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
     EPOCH_FIELD_NUMBER: _ClassVar[int]
     FIRST_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    FIRST_COUNTER_TEXT_FIELD_NUMBER: _ClassVar[int]
     FIRST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
     LAST_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    LAST_COUNTER_TEXT_FIELD_NUMBER: _ClassVar[int]
     LAST_FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
@@ -479,9 +481,11 @@ class Gap(_message.Message):
     document_ref: str
     epoch: int
     first_counter: int
+    first_counter_text: str
     first_full_number: str
     generated_by: str
     last_counter: int
+    last_counter_text: str
     last_full_number: str
     message_id: str
     period: str
@@ -491,7 +495,7 @@ class Gap(_message.Message):
     scope_key: str
     since: str
     state: str
-    def __init__(self, state: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., since: _Optional[str] = ..., reason: _Optional[str] = ..., message_id: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., document_ref: _Optional[str] = ..., declare_by: _Optional[str] = ..., epoch: _Optional[int] = ..., prefix: _Optional[str] = ...) -> None: ...
+    def __init__(self, state: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., since: _Optional[str] = ..., reason: _Optional[str] = ..., message_id: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., document_ref: _Optional[str] = ..., declare_by: _Optional[str] = ..., epoch: _Optional[int] = ..., prefix: _Optional[str] = ..., first_counter_text: _Optional[str] = ..., last_counter_text: _Optional[str] = ...) -> None: ...
 
 class GetConfigRequest(_message.Message):
     __slots__ = ["prefix"]
@@ -832,16 +836,18 @@ class ListClosingsResponse(_message.Message):
     def __init__(self, closings: _Optional[_Iterable[_Union[Closing, _Mapping]]] = ...) -> None: ...
 
 class ListGapsRequest(_message.Message):
-    __slots__ = ["after", "limit", "prefix", "state"]
+    __slots__ = ["after", "limit", "period", "prefix", "state"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
+    PERIOD_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     after: str
     limit: int
+    period: str
     prefix: str
     state: str
-    def __init__(self, prefix: _Optional[str] = ..., state: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., state: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ..., period: _Optional[str] = ...) -> None: ...
 
 class ListGapsResponse(_message.Message):
     __slots__ = ["gaps", "next"]
