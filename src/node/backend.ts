@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CallerLimit } from "../api/auth/caller-limit.js";
 import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
-import { FutureDateAdvice } from "../api/numbers/future-date.js";
+import { FutureDateAdvice } from "../api/sequences/future-date.js";
 import type { Consistency } from "../lib/administration.js";
 import { OperatingFailure } from "../lib/errors.js";
 import { WireWriter } from "../lib/protobuf-writer.js";

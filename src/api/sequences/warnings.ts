@@ -8,8 +8,8 @@ import { writeLetters } from "../../sequence/definition/template/letters.js";
 import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../sequence/draws/stops.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
-import { describeFutureDate } from "../numbers/future-date.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
+import { describeFutureDate } from "./future-date.js";
 
 /** Naming a number takes a search of the journal, so only this many warnings do. `folio doctor` shows no more. */
 const LOOKUPS_MAX = 20;

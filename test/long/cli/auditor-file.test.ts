@@ -128,8 +128,7 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
 
   await t.test("an auditor's file and a long export give the same result through a pipe", async (t) => {
     const padding = `${" ".repeat(2 ** 21)}\n`;
-    for (const input of [text, text + padding])
-      t.match(await folioProcess("verify -", {}, { input }), { code: 0 });
+    for (const input of [text, text + padding]) t.match(await folioProcess("verify -", {}, { input }), { code: 0 });
     const long = readFileSync(path("INV.ndjson"), "utf8").replace(/.*\n$/, `${padding}$&`);
     writeFileSync(path("long.ndjson"), long);
     const piped = await folioProcess("verify -", {}, { input: long });

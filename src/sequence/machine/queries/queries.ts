@@ -8,10 +8,10 @@ import {
 } from "../../../raft/machine.js";
 import type { CommandContext } from "../../apply-context.js";
 import { periodOf } from "../../definition/period.js";
-import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
 import { type Prospect, standingOf, upcomingNumbers } from "../../draws/next-draw.js";
+import { SOME_SCOPE } from "../../format/typos.js";
 import { type Rules, rulesAt } from "../../levels.js";
 import type { ChainHead } from "../../queries/audit.js";
 import type { FoundNumber } from "../../queries/numbers.js";
@@ -63,8 +63,6 @@ type Handler<Kind extends QueryKind> = (
   reading: Reading,
 ) => QueryAnswer<Kind> | Promise<QueryAnswer<Kind>>;
 
-/** A placeholder scope, for showing what numbers would look like. */
-const SOME_SCOPE: ScopeValues = { site: "SITE", partition: "PARTITION", documentType: "TYPE" };
 const PREVIEWED_NUMBERS = 3;
 
 /**
