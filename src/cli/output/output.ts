@@ -4,6 +4,7 @@ import { PAGE, type Page } from "../../api-calls/pages.js";
 import type { Request } from "../../api-calls/responses.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";
 
 export type OutputFormat = "table" | "json" | "csv";
@@ -42,7 +43,7 @@ export function writeRecord(
   csvColumns: readonly string[],
   without: readonly string[] = [],
 ): void {
-  const names = Object.keys(Object(body)).filter((name) => !without.includes(name));
+  const names = Object.keys(propertiesOf(body)).filter((name) => !without.includes(name));
   const known = csvColumns.filter((name) => names.includes(name));
   if (output === "json") writeJson(body);
   else if (output === "csv") writeCsv([body], [...new Set([...known, ...names])]);
