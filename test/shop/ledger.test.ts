@@ -148,7 +148,9 @@ const endNumber = step(
     const document = [order, ...order.notes.values()][index];
     if (document === undefined || document.isVoid || shop.replica.failure !== undefined) return;
     const request = { prefix: "INV", full_number: [invoice, ...invoice.credit_notes][index].number };
-    const backend = { query: async (query: Query) => ({ answer: await shop.numbers.run(query, 0) }) } as unknown as Backend;
+    const backend = {
+      query: async (query: Query) => ({ answer: await shop.numbers.run(query, 0) }),
+    } as unknown as Backend;
     const target = resolveNumber(request, backend, how === "release" ? NOBODY : undefined);
     if (how === "release" && ledger.reuses) return rejects(target, /belongs to a valid invoice or credit note/);
     shop.operate({ kind: how === "void" ? "void" : "release", ...(await target), reason: "by hand" });
