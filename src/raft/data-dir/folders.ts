@@ -4,7 +4,7 @@ import { makeDirectory, syncDirectory } from "../../lib/atomic-file.js";
 import { ChoiceNeeded, FolderInUse, RecoveryRefused } from "../../lib/recovery-errors.js";
 import { fileStamp } from "../../lib/time.js";
 import { explain } from "../causes.js";
-import { databaseExists, LevelDisk } from "../storage/leveldb/disk.js";
+import { databaseExists, LevelDisk, openFailure } from "../storage/leveldb/disk.js";
 import { isLevelLocked } from "../storage/leveldb/lock.js";
 import { StorageFailure } from "../storage/log-store.js";
 import { nodeOf } from "../storage/store-identity.js";
@@ -57,7 +57,11 @@ export async function requireStores(dataDir: string): Promise<void> {
 export async function isInUse(dataDir: string): Promise<boolean> {
   for (const name of (await listEntries(dataDir)).filter(isStoreName)) {
     const directory = join(dataDir, name);
-    if ((await listEntries(directory)).includes("LOCK") && (await isLevelLocked(directory))) return true;
+    if (!(await listEntries(directory)).includes("LOCK")) continue;
+    const isLocked = await isLevelLocked(directory).catch((error: Error) => {
+      throw openFailure(directory, error);
+    });
+    if (isLocked) return true;
   }
   return false;
 }

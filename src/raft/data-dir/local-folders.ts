@@ -1,5 +1,5 @@
 import { readdirSync } from "node:fs";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FolderFailure } from "../../lib/atomic-file.js";
@@ -48,6 +48,8 @@ export function localFolders(notice: (message: string) => void): DataFolders {
     },
     async openToRecover({ dataDir, nodeId }, run) {
       await requireStores(dataDir);
+      // A link to a disk that isn't mounted must fail with the system's error, or its store would pass for lost.
+      for (const name of await storesIn(dataDir)) await stat(join(dataDir, name));
       await requireUnused(dataDir);
       const stores = await openToRecover({ dataDir, nodeId, notice });
       return runOn(stores, async () => run(stores, await planKeeperIn(dataDir)));

@@ -375,7 +375,8 @@ async function openLevel(
   }
 }
 
-function openFailure(directory: string, error: Error): StorageFailure {
+/** Names the directory and the system's error, which Level only gives as the cause of its own. */
+export function openFailure(directory: string, error: Error): StorageFailure {
   if (error instanceof StorageFailure) return error;
   const code = codeOf(error.cause);
   if (code === "LEVEL_CORRUPTION") return damaged(directory, "LevelDB cannot open its files", error);
