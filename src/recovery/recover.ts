@@ -1,6 +1,14 @@
+import { FolderInUse, RecoveryRefused } from "../lib/recovery-errors.js";
 import { shellWord } from "../lib/shell-word.js";
 import { instantText } from "../lib/time.js";
-import { type NodeFolder, type RecoveryPlan, requireMember, type Survey, survey } from "../raft/offline.js";
+import {
+  type NodeFolder,
+  type RecoveryPlan,
+  requireMember,
+  StorageFailure,
+  type Survey,
+  survey,
+} from "../raft/offline.js";
 import { restoreAdvice } from "./lost-majority.js";
 import { describeNewCluster, type NewClusterReport } from "./new-cluster.js";
 import type { RecoveryPorts } from "./ports.js";
@@ -71,6 +79,12 @@ export function recover(
       before: { cluster_id: configuration.clusterId, log_end: logEnd.index, applied: applied.index },
     };
   });
+}
+
+/** Whether an error from examining a folder shows that its data is unusable. After any other, it may be intact. */
+export function provesUnusable(error: unknown): boolean {
+  if (error instanceof StorageFailure) return error.code === "DAMAGED";
+  return error instanceof RecoveryRefused && !(error instanceof FolderInUse);
 }
 
 /** Advises a restore if the archive goes further than this node; undefined if a recovery loses no more. */

@@ -1,6 +1,5 @@
-import { FolderInUse, isAboutBackupTo, RecoveryRefused } from "../../lib/recovery-errors.js";
-import { StorageFailure } from "../../raft/offline.js";
-import type { Outlook } from "../../recovery/recover.js";
+import { FolderInUse, isAboutBackupTo } from "../../lib/recovery-errors.js";
+import { type Outlook, provesUnusable } from "../../recovery/recover.js";
 
 // The data that the scripts in cluster/ decide by: cluster/README.md#what-the-scripts-read. A script may be from another
 // release than the image, so never rename or reorder anything here. New fields go at the end of their line.
@@ -26,9 +25,8 @@ export function surveyLines({ known, facts }: Outlook): string[] {
 export function failureLine(error: unknown): string {
   if (isAboutBackupTo(error)) return "@failed archive";
   if (error instanceof FolderInUse) return "@failed in-use";
-  const isProven = error instanceof RecoveryRefused || (error instanceof StorageFailure && error.code === "DAMAGED");
   // Not another kind of `@failed`: 0.15.0's script for Kubernetes skips a volume after any kind that it doesn't know.
-  return isProven ? "@failed other proven=true" : "@unreadable";
+  return provesUnusable(error) ? "@failed other proven=true" : "@unreadable";
 }
 
 /** Marks a sentence about the proposed safety distance, which is out of date as soon as the nodes draw again. */
