@@ -51,6 +51,8 @@ const programs = { main, ...(entry === undefined && { "node-thread": "src/node/e
 /** `folio node` loads this file by its name, through the code cache. The oldest versions don't have it. */
 const node = join(dirname(main), "serve/node.ts");
 const outdir = join(root, folder);
+/** Source maps are separate files, which an ordinary start never reads. Earlier versions get none, to save tests time. */
+const sourceMaps = entry === undefined ? { sourcemap: "external", sourcesContent: false } : {};
 
 /** Lets libraries find their files beside the bundle. */
 const folders = {
@@ -85,8 +87,13 @@ const pinnedLevel = {
   },
 };
 
-/** Turns a chunk into CommonJS, because src/cli/serve/code-cache.ts can't cache the code of ES modules. */
-async function toCommonJs(text, inputs) {
+const mapComment = (url) => `//# sourceMappingURL=${url}\n`;
+
+/**
+ * Turns a chunk into CommonJS, because src/cli/serve/code-cache.ts can't cache the code of ES modules. The replacements
+ * must not add or remove lines, or the source map would be wrong.
+ */
+async function toCommonJs(text, inputMap, inputs) {
   // Exports must be getters, because some are assigned after the chunk has loaded. We put them on a prototype, where V8
   // can inline them. It doesn't inline the getters that esbuild would generate.
   const getter = (_, local, name = local) => `get ${name}() { return ${local}; }`;
@@ -98,22 +105,36 @@ async function toCommonJs(text, inputs) {
     // Keep the comments that name the source files, for reading stack traces.
     .replace(/^\/\/ (.+)$/gm, (comment, path) => (Object.hasOwn(inputs, path) ? `//! ${path}` : comment));
   const define = { "import.meta": "importMeta" };
-  const { code } = await transform(source, { format: "cjs", target, define, banner: chunkBanner });
+  // esbuild follows an inline map, so that the new one leads to the TypeScript too.
+  const inline = inputMap ? mapComment(`data:application/json;base64,${Buffer.from(inputMap).toString("base64")}`) : "";
+  const options = { format: "cjs", target, define, banner: chunkBanner, ...sourceMaps };
+  const { code, map } = await transform(source + inline, options);
   // Escape the non-ASCII characters that esbuild leaves in comments and regular expressions, because V8 stores a pure
   // ASCII source in half the memory.
   const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return code.replace(/[\u0080-\uffff]/g, escaped);
+  return { code: code.replace(/[\u0080-\uffff]/g, escaped), map };
 }
 
 /**
  * Finishes one of the `programs`. It stays an ES module, because it uses top-level `await`. Its imports of chunks
  * become `require` calls, because `import` can't see the exports that `toCommonJs` defines.
  */
-function toProgram(text) {
+function toProgram(text, inputMap) {
   const required = (_, list = "{}", path) => `const ${list.replaceAll(" as ", ": ")} = require(${path});`;
-  return text
+  const code = text
     .replace(/^import (?:(\{[^}]*\}) from )?("\.\/[^"]+\.cjs");$/gm, required)
     .replace(/^(#!.*\n)?/, `$1${programBanner}\n`);
+  if (!inputMap) return { code };
+  // Each semicolon skips one line of the banner.
+  const skipped = ";".repeat(programBanner.split("\n").length);
+  const map = JSON.parse(inputMap);
+  return { code, map: JSON.stringify({ ...map, mappings: skipped + map.mappings }) };
+}
+
+function write(name, { code, map }) {
+  const comment = map ? mapComment(`${name}.map`) : "";
+  writeFileSync(join(outdir, name), code + comment, { mode: name === "main.js" ? 0o777 : 0o666 });
+  if (map) writeFileSync(join(outdir, `${name}.map`), map);
 }
 
 // Chunk names contain a content hash, so stale chunks would pile up.
@@ -141,12 +162,15 @@ const { metafile, outputFiles } = await build({
   outExtension: { ".js": ".cjs" },
   metafile: true,
   write: false,
+  ...sourceMaps,
 });
+const scripts = outputFiles.filter(({ path }) => path.endsWith(".cjs"));
 await Promise.all(
-  outputFiles.map(async ({ path, text }) => {
+  scripts.map(async ({ path, text }) => {
     const name = basename(path, ".cjs");
-    if (!Object.hasOwn(programs, name)) writeFileSync(path, await toCommonJs(text, metafile.inputs));
-    else writeFileSync(join(outdir, `${name}.js`), toProgram(text), { mode: name === "main" ? 0o777 : 0o666 });
+    const map = outputFiles.find((file) => file.path === `${path}.map`)?.text;
+    if (Object.hasOwn(programs, name)) write(`${name}.js`, toProgram(text, map));
+    else write(`${name}.cjs`, await toCommonJs(text, map, metafile.inputs));
   }),
 );
 // 0.10.0 starts its node from a script with this name.

@@ -30,6 +30,8 @@ export interface CachedModule<Exports> {
  */
 export function runCached<Exports>(url: URL): CachedModule<Exports> {
   const entry = fileURLToPath(url);
+  // With --enable-source-maps, Node only translates the stack traces of files that it has loaded itself.
+  if (process.sourceMapsEnabled) return { exports: createRequire(url)(entry) as Exports, saveCode: () => undefined };
   const path = join(dirname(entry), "code-cache", `${process.version}-${process.arch}`);
   const sources = readSources(dirname(entry));
   // We need our own checksum. V8 only verifies its version, its flags and the source's length, not the cached bytes or
