@@ -16,7 +16,7 @@ COPY docs/operations/alerts.md docs/operations/alerts.md
 COPY docs/examples docs/examples
 COPY src src
 COPY cluster cluster
-RUN node scripts/prepare.mjs --folio && node scripts/sbom.mjs > sbom.cdx.json
+RUN node scripts/prepare.mjs --folio && node scripts/sbom.mjs --manifests > sbom.cdx.json
 # A node can't write its code cache in the final image, so one is started here, with the same flags as there.
 # Without --foreground, `timeout` passes a signal on twice, and a second signal makes the node exit with 1.
 RUN HOST=127.0.0.1 DATA_DIR=/tmp/data PORT=18080 GRPC_PORT=19090 PEER_PORT=17070 \

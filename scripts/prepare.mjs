@@ -83,8 +83,10 @@ async function prepare(option = "--all") {
   if (changed.length > 0) say(`generated ${changed.join(", ")}`);
   await Promise.all([...target.parts.map(build), target.compiles && compile()]);
   if (!target.listsLibraries) return;
-  const { billOfMaterials } = await import("./sbom.mjs");
-  writeFileSync(join(root, "dist/package/sbom.cdx.json"), `${JSON.stringify(billOfMaterials(), undefined, 2)}\n`);
+  const { billOfMaterials, writeManifests } = await import("./sbom.mjs");
+  const bill = billOfMaterials();
+  writeManifests(bill);
+  writeFileSync(join(root, "dist/package/sbom.cdx.json"), `${JSON.stringify(bill, undefined, 2)}\n`);
 }
 
 try {

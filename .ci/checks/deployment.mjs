@@ -8,11 +8,13 @@ export const about =
 
 export function run() {
   const tested = runTests("test/deploy/deployment.test.ts", 10);
-  const names = new Set(billOfMaterials().components.map((component) => component.name));
+  const { components } = billOfMaterials();
+  const names = new Set(components.map((component) => component.name));
+  const isRequired = (library) => components.some(({ name, scope }) => name === library && scope === "required");
   // Installed beside folio, inside its bundle, and inside the console's.
-  const missing = ["level", "fastify", "preact"].filter((library) => !names.has(library));
+  const missing = ["level", "fastify", "preact"].filter((library) => !isRequired(library));
   const needless = ["tap", "esbuild"].filter((library) => names.has(library));
-  if (missing.length > 0) throw new CheckFailure(`the bill of materials lacks ${missing.join(", ")}`);
+  if (missing.length > 0) throw new CheckFailure(`the bill of materials doesn't require ${missing.join(", ")}`);
   if (needless.length > 0)
     throw new CheckFailure(`the bill of materials lists development tools: ${needless.join(", ")}`);
   return `${tested}, ${atLeast(names.size, 100, "libraries")}`;

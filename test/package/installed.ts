@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import t from "tap";
+import t, { type Test } from "tap";
 import { codeIn, programsIn } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
@@ -102,7 +102,8 @@ t.test("the package works in a user's project", async (t) => {
       ),
       "it has the public .proto files, and no internal ones",
     );
-    t.ok(listed.length <= 300, `${listed.length} files`);
+    const code = listed.filter((path) => !/^package\/(docs|dist\/bin\/bundled)\/|\.map$/.test(path));
+    t.ok(code.length <= 300, `${code.length} files, beside the manual and those for scanners and debuggers`);
 
     await own.install(tarball);
     const shipped = (path: string) => readFile(join(own.folder, "node_modules/folio-numbers/dist", path), "utf8");
@@ -118,6 +119,7 @@ t.test("the package works in a user's project", async (t) => {
       { fastify: true, "swagger-ui-dist": true },
       "the SBOM lists the bundled libraries",
     );
+    await hasWhatItNames(t, listed, shipped);
     t.match((await own.firstNumber(t)).number, aNumber, "the documented commands draw a number");
   });
 
@@ -187,3 +189,17 @@ t.test("the package works in a user's project", async (t) => {
     });
   }
 });
+
+/** @param listed the tarball's paths @param shipped reads a file below the installed package's dist */
+async function hasWhatItNames(t: Test, listed: readonly string[], shipped: (path: string) => Promise<string>) {
+  const matchesIn = async (files: RegExp, pattern: RegExp) => {
+    const paths = listed.filter((path) => files.test(path)).map((path) => path.replace("package/dist/", ""));
+    return (await Promise.all(paths.map(shipped))).flatMap((text) => text.match(pattern) ?? []);
+  };
+  const pages = await matchesIn(/^package\/dist\/.*\.c?js$/, /(?<=[ (])docs\/[\w/-]+\.md/g);
+  const libraries = await matchesIn(/\/LICENSES\.txt$/, /^\S+ \d+\.\d+\.\S+(?= \(.+\)$)/gm);
+  t.ok(pages.includes("docs/troubleshooting.md") && libraries.length > 100, "the search finds pages and libraries");
+  const manifests = libraries.map((library) => `dist/bin/bundled/${library.replace(" ", "@")}/package.json`);
+  const missing = [...pages, ...manifests].filter((path) => !listed.includes(`package/${path}`));
+  t.same(missing, [], "it has the pages that its messages name, and a manifest for each bundled library");
+}
