@@ -38,11 +38,11 @@ export function collectLicences(paths) {
   return `${title}\n\n${[...texts].join(`\n\n${line}\n\n`)}\n`;
 }
 
-/** @returns name@version of every library in the output of collectLicences() */
+/** @returns the name, version and licence of every library in the output of collectLicences() */
 export function librariesNamedIn(text) {
   const parts = text.replace(`${title}\n\n`, "").split(`\n\n${line}\n\n`);
   return parts.flatMap((part) => {
-    const [, name, version] = /^(\S+) (\S+) \(.+\)$/m.exec(part.split("\n", 1)[0]) ?? [];
-    return name === undefined ? [] : [`${name}@${version}`];
+    const [, name, version, license] = /^(\S+) (\S+) \((.+)\)$/m.exec(part.split("\n", 1)[0]) ?? [];
+    return name === undefined ? [] : [{ name, version, license }];
   });
 }

@@ -84,9 +84,8 @@ async function prepare(option = "--all") {
   await Promise.all([...target.parts.map(build), target.compiles && compile()]);
   if (!target.listsLibraries) return;
   const { billOfMaterials, writeManifests } = await import("./sbom.mjs");
-  const bill = billOfMaterials();
-  writeManifests(bill);
-  writeFileSync(join(root, "dist/package/sbom.cdx.json"), `${JSON.stringify(bill, undefined, 2)}\n`);
+  writeManifests();
+  writeFileSync(join(root, "dist/package/sbom.cdx.json"), `${JSON.stringify(billOfMaterials(), undefined, 2)}\n`);
 }
 
 try {

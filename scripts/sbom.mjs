@@ -13,9 +13,12 @@ const bundles = ["dist/bin/folio/LICENSES.txt", "dist/bin/console/LICENSES.txt"]
 
 const DEVELOPMENT = "cdx:npm:package:development";
 
-/** @returns name@version of each library */
+const idOf = ({ name, version }) => `${name}@${version}`;
+
+/** @returns the libraries by name@version */
 function bundledLibraries() {
-  return new Set(bundles.flatMap((path) => librariesNamedIn(readFileSync(join(root, path), "utf8"))));
+  const libraries = bundles.flatMap((path) => librariesNamedIn(readFileSync(join(root, path), "utf8")));
+  return new Map(libraries.map((library) => [idOf(library), library]));
 }
 
 /** What `npm ci --omit=dev` installs on this platform, also inside other packages. @returns name@version of each */
@@ -41,15 +44,16 @@ export function billOfMaterials() {
   const bundled = bundledLibraries();
   const installed = installedLibraries();
   const shipped = components.flatMap((component) => {
-    const id = `${component.name}@${component.version}`;
+    const id = idOf(component);
     if (bundled.has(id)) return [asRequired(component)];
     return installed.has(id) ? [component] : [];
   });
-  // Swagger UI is a copy inside another package, so npm doesn't list it.
-  for (const ref of [...bundled].filter((one) => one.startsWith("swagger-ui-dist@"))) {
-    const [name, version] = ref.split("@");
-    const licenses = [{ license: { id: "Apache-2.0" } }];
-    shipped.push(asRequired({ "bom-ref": ref, type: "library", name, version, purl: `pkg:npm/${ref}`, licenses }));
+  // npm doesn't list Swagger UI, which is a copy inside another package, nor what a library only uses if it is installed.
+  for (const [id, { name, version, license }] of bundled) {
+    if (components.some((component) => idOf(component) === id)) continue;
+    const purl = `pkg:npm/${id.replace(/^@/, "%40")}`;
+    const licenses = [license.includes(" ") ? { expression: license } : { license: { id: license } }];
+    shipped.push(asRequired({ "bom-ref": id, type: "library", name, version, purl, licenses }));
   }
   const known = new Set([head.metadata.component, ...shipped].map((one) => one["bom-ref"]));
   const among = dependencies.filter(({ ref }) => known.has(ref));
@@ -63,21 +67,16 @@ export function billOfMaterials() {
 }
 
 /** Gives each bundled library a package.json. Image scanners look for those, and by default ignore a bill of materials. */
-export function writeManifests({ components }) {
-  const bundled = bundledLibraries();
+export function writeManifests() {
   const outdir = join(root, "dist/bin/bundled");
   rmSync(outdir, { recursive: true, force: true });
-  for (const { name, version, licenses: [declared] = [] } of components) {
-    if (!bundled.has(`${name}@${version}`)) continue;
-    const license = declared?.expression ?? declared?.license.id ?? declared?.license.name;
-    const folder = join(outdir, `${name}@${version}`);
-    mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, "package.json"), `${JSON.stringify({ name, version, license })}\n`);
+  for (const [id, library] of bundledLibraries()) {
+    mkdirSync(join(outdir, id), { recursive: true });
+    writeFileSync(join(outdir, id, "package.json"), `${JSON.stringify(library)}\n`);
   }
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const bill = billOfMaterials();
-  if (process.argv.includes("--manifests")) writeManifests(bill);
-  process.stdout.write(`${JSON.stringify(bill, undefined, 2)}\n`);
+  if (process.argv.includes("--manifests")) writeManifests();
+  process.stdout.write(`${JSON.stringify(billOfMaterials(), undefined, 2)}\n`);
 }

@@ -196,7 +196,8 @@ async function hasWhatItNames(t: Test, listed: readonly string[], shipped: (path
     const paths = listed.filter((path) => files.test(path)).map((path) => path.replace("package/dist/", ""));
     return (await Promise.all(paths.map(shipped))).flatMap((text) => text.match(pattern) ?? []);
   };
-  const pages = await matchesIn(/^package\/dist\/.*\.c?js$/, /(?<=[ (])docs\/[\w/-]+\.md/g);
+  // Only lower-case names, because fastify mentions a page of its own manual.
+  const pages = await matchesIn(/^package\/dist\/.*\.c?js$/, /(?<=[ (])docs\/[a-z/-]+\.md/g);
   const libraries = await matchesIn(/\/LICENSES\.txt$/, /^\S+ \d+\.\d+\.\S+(?= \(.+\)$)/gm);
   t.ok(pages.includes("docs/troubleshooting.md") && libraries.length > 100, "the search finds pages and libraries");
   const manifests = libraries.map((library) => `dist/bin/bundled/${library.replace(" ", "@")}/package.json`);
