@@ -17,6 +17,10 @@ type JsonValues = Omit<AuditValues, "range" | "ranges"> & { range: CounterRange;
 /** An audit record. Its schema is built at run time from AUDIT_FIELDS, and so is this type. */
 export type AuditEntry = Responses["listRecords"]["records"][number] & {
   readonly [Name in keyof AuditFields as SnakeCase<Name & string>]?: JsonValues[AuditFields[Name]];
+} & {
+  /** Not from the API: `withCounterLabels` adds these to a reset. */
+  readonly oldLabel?: string;
+  readonly newLabel?: string;
 };
 
 type AuditEvent = AuditEntry & {

@@ -97,7 +97,13 @@ const write = {
   headers: conditionHeaders,
   // The longest list of ranges takes 108 kB.
   bodyBytesMax: 256 * 1024,
-  response: Type.Object({ ...definitionResponse.properties, message: Type.String() }),
+  response: Type.Object({
+    ...definitionResponse.properties,
+    message: Type.String(),
+    notice: Type.Optional(
+      Type.String({ description: "Set if the new format has a likely typo, or the sequence was deleted by force" }),
+    ),
+  }),
   example: { request: settingsExample, response: { ...definitionExample, message: "LEX was created" } },
   handler: async (request: Fields<typeof writeRequest>, context: RestContext) => {
     const { prefix, allow_overlap: allowsOverlap = false } = request;
@@ -108,8 +114,8 @@ const write = {
     const expectedVersion = await resolveExpectedVersion(condition, currentVersion);
     const command = configureCommand({ prefix, change: toSettingChange(request), expectedVersion }, shared(ZoneCache));
     const fieldName = (field: string) => (field === "expectedVersion" ? condition.header : restName(field));
-    const { definition, message, warning } = await configure(command, context, { allowsOverlap, fieldName });
-    return { ...withEtag(definition, reply, warning), message };
+    const { definition, message, warning, notice } = await configure(command, context, { allowsOverlap, fieldName });
+    return { ...withEtag(definition, reply, warning), message, ...(notice && { notice }) };
   },
 } as const;
 
@@ -221,26 +227,37 @@ async function configure(
     fieldName,
   );
   const hint = await startHint(context.backend, command, configured, { options: context.writeOptions });
-  const warning = await changeWarning(context.backend, configured, planned);
-  const message = describeConfigured(configured, warning) + (hint && `; ${hint}`);
-  return { definition: configured.definition, message, warning };
+  const warning = planned ? await changeWarning(context.backend, configured, planned) : "";
+  const notice = await changeNotice(context.backend, configured, planned);
+  const message = joinWarnings([describeConfigured(configured, warning), notice, hint]);
+  return { definition: configured.definition, message, warning, notice };
+}
+
+export function joinWarnings(warnings: readonly string[]): string {
+  return warnings.filter((warning) => warning !== "").join("; ");
+}
+
+/**
+ * Warns about a deleted sequence or a likely typo; otherwise "". A change's response keeps this out of `warning`, because
+ * that optional field shifts the later columns of `folio config set -o csv`, which scripts read by position.
+ */
+export async function changeNotice(backend: Backend, configured: Configured, planned: ConfigureDryRun | undefined) {
+  const { definition } = configured;
+  const isRestart = await repeatsNumbers(backend, configured);
+  return joinWarnings([
+    isRestart ? `${definition.prefix} was deleted, and can repeat its earlier numbers` : "",
+    planned ? typoWarning(definition, planned.before, planned.nextNumbers[0]) : "",
+  ]);
 }
 
 /** Warns about a change that was just made or planned; "" if it needs no warning. */
 export async function changeWarning(
   backend: Backend,
-  configured: Configured,
-  planned: ConfigureDryRun | undefined,
+  { definition, unused }: Configured,
+  { before, floor }: ConfigureDryRun,
 ): Promise<string> {
-  const { definition, unused } = configured;
-  const isRestart = await repeatsNumbers(backend, configured);
-  const restart = isRestart ? `${definition.prefix} was deleted, and can repeat its earlier numbers` : "";
-  if (planned === undefined) return restart;
-  const { before, floor, nextNumbers } = planned;
   // The change may raise the floor, grant a range that the counter has passed (`unused`), or grant an expired one.
   const warnings = [
-    restart,
-    typoWarning(definition, before, nextNumbers[0]),
     floorWarning(definition, floor),
     passedRangeWarning(definition, unused?.ranges ?? []),
     expiredRangeWarning(definition, before),
@@ -253,7 +270,7 @@ export async function changeWarning(
     const counter = answer.kind === "status" && answer.totalGenerated > 0 ? answer.currentCounter : -1;
     warnings.push(droppedRangeWarning(definition, before, counter));
   }
-  return warnings.filter((warning) => warning !== "").join("; ");
+  return joinWarnings(warnings);
 }
 
 /** A deletion is the last record of its sequence, but the prefix may have been defined and deleted again since. */

@@ -21,7 +21,15 @@ import { refusalProblem } from "../schema/problem.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
-import { changeWarning, configureCommand, currentLevel, repeatsNumbers, startHint } from "./configure.js";
+import {
+  changeNotice,
+  changeWarning,
+  configureCommand,
+  currentLevel,
+  joinWarnings,
+  repeatsNumbers,
+  startHint,
+} from "./configure.js";
 import { definitionJson, settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { ZoneCache } from "./zone-transitions.js";
@@ -125,7 +133,8 @@ export const PLAN_SEQUENCES = defineEndpoint({
       const { result } = outcome;
       const one = sequences[index];
       if (one === undefined || one.outcome === "refused" || result.kind === "refused") continue;
-      const { warning } = definitionJson(result.definition, await changeWarning(backend, result, outcome));
+      const warnings = [await changeNotice(backend, result, outcome), await changeWarning(backend, result, outcome)];
+      const { warning } = definitionJson(result.definition, joinWarnings(warnings));
       if (warning) one.warning = warning;
       // `unused`: the change grants numbers that the counter has already passed, so they become gaps.
       if (result.unused) one.creates_gaps = true;

@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import { trailOf } from "../../api-calls/audit-reader.js";
+import { withCounterLabels } from "../../api-calls/counter-labels.js";
 import { property } from "../../api-calls/json.js";
 import { pages } from "../../api-calls/pages.js";
 import type { AuditEntry, Request } from "../../api-calls/responses.js";
@@ -49,8 +50,8 @@ const RECORDS: Listing = {
     ["DOCUMENT", "document_ref"],
     WHO,
     ["REASON", "reason"],
-    ["OLD", "old_value"],
-    ["NEW", "new_value"],
+    ["OLD", "old_value", (value, record) => property(record, "oldLabel") ?? value],
+    ["NEW", "new_value", (value, record) => property(record, "newLabel") ?? value],
     ["COUNT", "count"],
     ["CLIENT", "client_id"],
     ["PRINCIPAL", "principal"],
@@ -110,10 +111,14 @@ export function auditCommand(): Command {
       options.kind !== undefined && kindsChosen(options.kind).every(isOfCluster) ? CLUSTER_RECORDS : RECORDS;
     noteZone(options.from, options.to);
     const { isInRange, ...range } = await readRange(prefix, options);
+    // A script that reads a table expects plain integers.
+    const isForPerson = options.output === "table" && process.stdout.isTTY;
     // `trailOf` picks the endpoint: one sequence's audit trail, or that of all sequences.
     await writePages(options, listing, async function* (start) {
-      for await (const page of pages(client, trailOf(prefix), { prefix, ...filters(options), ...range, ...start }))
-        yield { ...page, records: page.records.filter(isInRange) };
+      for await (const page of pages(client, trailOf(prefix), { prefix, ...filters(options), ...range, ...start })) {
+        const records = page.records.filter(isInRange);
+        yield { ...page, records: isForPerson ? await withCounterLabels(client, records) : records };
+      }
     });
   });
 }

@@ -27,7 +27,7 @@ export const CSV_COLUMNS = {
   ],
   definition: [
     ...["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
-    ...["tenant_required", "ranges", "start_text", "maximum_text", "next_full_number"],
+    ...["tenant_required", "ranges", "start_text", "maximum_text", "next_full_number", "notice"],
   ],
   definitions: ["prefix", ...FIRST_SETTINGS, "version", "created_at", "updated_at", "tenant_required", "ranges"],
   deleted: ["message", "version", "issued"],

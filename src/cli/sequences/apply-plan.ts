@@ -43,7 +43,7 @@ export async function planFile(entries: readonly FileEntry[], options: ChangeOpt
   const sequences = resolveEntries([...shared, ...ofTenants], formats).sort(
     (a, b) => (places.get(a.prefix) ?? 0) - (places.get(b.prefix) ?? 0),
   );
-  const listed = await planInOrder(client, sequences, new Set(followers.keys()));
+  const { listed, orderWarnings } = await planListed(client, sequences, [...followers.keys()]);
   const others = [...followers].flatMap(([prefix, settings]) => (places.has(prefix) ? [] : [{ prefix, settings }]));
   const changing = new Set(listed.filter(({ planned }) => planned.outcome !== "unchanged").map(({ prefix }) => prefix));
   return {
@@ -51,11 +51,32 @@ export async function planFile(entries: readonly FileEntry[], options: ChangeOpt
     copies,
     warnings: [
       ...sequences.flatMap(({ warnings }) => warnings),
+      ...orderWarnings,
       ...entries.flatMap((entry) => nullWarnings(entry, stored.get(entry.prefix))),
       ...(options.updateCopies ? leftAlone : await staleCopyWarnings(listed, entries, options)),
     ],
     isAmbiguous: sequences.some(({ prefix, warnings }) => warnings.length > 0 && changing.has(prefix)),
   };
+}
+
+/**
+ * Plans the file's own entries. A tenant's entry with its own format stays above a shared definition that it
+ * contradicts: such a file worked before 0.16.0, and gave the numbers that it describes.
+ */
+async function planListed(client: Api, sequences: readonly Change[], followers: readonly string[]) {
+  const steps = await planInOrder(client, sequences, new Set(followers));
+  const placeOf = (name: string) => sequences.findIndex(({ prefix }) => prefix === name);
+  const apart = steps
+    .filter(({ planned, settings }) => planned.code === "VALIDATION_ERROR" && property(settings, "format_template"))
+    .map(({ prefix }) => prefix)
+    .filter((prefix) => placeOf(prefix) < placeOf(localName(prefix)));
+  const listed = apart.length === 0 ? steps : await planInOrder(client, sequences, new Set([...followers, ...apart]));
+  const orderWarnings = listed
+    .filter(({ prefix, planned }) => apart.includes(prefix) && planned.outcome === "created")
+    .map(({ prefix }) => {
+      return `${prefix} doesn't get the settings that the file gives ${localName(prefix)}, because it contradicts them`;
+    });
+  return { listed, orderWarnings };
 }
 
 /** A key that is limited to some sequences may be unable to read a shared definition, or its copies. */

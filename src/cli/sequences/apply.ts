@@ -70,12 +70,19 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
     const line = (entries[placeOf(prefix)] ?? entries[placeOf(localName(prefix))])?.line;
     throw new CommandFailure(
       exitCodeOf((code as FolioErrorCode | null) ?? "CONFLICT"),
-      `nothing was changed: ${path}, line ${line}: ${prefix}: ${detail}`,
+      `nothing was changed: ${path}, line ${line}: ${prefix}: ${detail}${inheritanceHint(rejected, entries)}`,
     );
   }
   const different = differing(plan);
   if (options.check && different.length > 0)
     throw new CommandFailure(exitCode.conflict, `the cluster differs from ${path}: ${abridge(different)}`);
+}
+
+/** A new copy can be invalid because of a setting that its own entry doesn't show. */
+function inheritanceHint({ prefix, version, code }: Planned, entries: readonly FileEntry[]): string {
+  const shared = entries.find((entry) => entry.prefix === localName(prefix) && entry.settings["per_tenant"] === true);
+  if (shared === undefined || shared.prefix === prefix || version > 0 || code !== "VALIDATION_ERROR") return "";
+  return `. ${prefix} gets the settings of ${shared.prefix} (line ${shared.line}), unless its own entry overrides them`;
 }
 
 /** Leaves out a change that only confirms defaults, such as those of a sequence that a draw created. */

@@ -1,5 +1,6 @@
 import { Command, Option } from "commander";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
+import { letterText } from "../../api-calls/counter-labels.js";
 import { CommandFailure, unless } from "../../api-calls/errors.js";
 import { exitCode, exitCodeHelp, exitCodeOf } from "../../api-calls/exit-code.js";
 import { property } from "../../api-calls/json.js";
@@ -14,8 +15,6 @@ import {
   SETTING_NAMES,
   type SettingName,
 } from "../../sequence/definition/definition.js";
-import { lettersOf } from "../../sequence/definition/definition-template.js";
-import { writeLetters } from "../../sequence/definition/template/letters.js";
 import { COUNTER_SETTINGS, typedCounters } from "../../sequence/format/typed-counter.js";
 import { ANY, isPattern, localName, tenantOf } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -90,13 +89,9 @@ function getCommand(): Command {
 
 /** Adds the texts of `start` and `maximum` if the counter has letters. */
 function withCounterTexts(config: Definition): object {
-  const letters = lettersOf({ prefix: config.prefix, template: config.format_template });
-  if (letters === undefined) return config;
-  return {
-    ...config,
-    start_text: writeLetters(letters, config.start),
-    maximum_text: writeLetters(letters, config.maximum),
-  };
+  const start = letterText(config, config.start);
+  if (start === undefined) return config;
+  return { ...config, start_text: start, maximum_text: letterText(config, config.maximum) };
 }
 
 function setCommand(): Command {
@@ -141,10 +136,11 @@ async function setOne(prefix: string, settings: Settings, options: SetOptions): 
     for (const planned of plan.filter(questionFor)) writeWarnings(await planWarnings(client, planned));
     await confirmPlan(plan);
   }
-  const body = withCounterTexts(await makeChange({ prefix, settings }, options.ifVersion, options));
+  const body = await makeChange({ prefix, settings }, options.ifVersion, options);
   const mayMove = MOVING_SETTINGS.some((name) => settings[name] !== undefined);
   const next = mayMove && { next_full_number: await readNextNumber(client, prefix, {}) };
-  writeRecord(options.output, { ...body, ...next }, CSV_COLUMNS.definition);
+  writeRecord(options.output, { ...withCounterTexts(body), ...next }, CSV_COLUMNS.definition);
+  if (body.notice) writeWarnings([body.notice]);
 }
 
 /** The settings that can change which counter comes next. */

@@ -5,8 +5,10 @@ import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { dayOrNone, withDates } from "../base/dates.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
-import { counterOrText, withTypedSettings } from "../base/typed-counters.js";
-import { type Listing, writeListing } from "../output/output.js";
+import { counterOrText, withTypedSettings, writeWarnings } from "../base/typed-counters.js";
+import { type Listing, writeLine, writeListing } from "../output/output.js";
+import { writeRows } from "../output/tables.js";
+import { readNextNumber } from "./next-number.js";
 
 interface RangeOptions extends ConnectionOptions {
   readonly validFrom?: string;
@@ -48,7 +50,7 @@ export function addRangeCommand(): Command {
           valid_until: validUntil,
         };
         if (isInteractive() && !options.yes) await confirmGaps(await addedGapsWarning(connect(options), prefix, range));
-        writeRanges(options, await addRange(connect(options), prefix, range, options.clientId));
+        await writeRanges(options, await addRange(connect(options), prefix, range, options.clientId));
       });
     },
   );
@@ -64,7 +66,10 @@ export function removeRangeCommand(): Command {
   return addServerOptions(command, ["folio config remove-range FE 101"]).action(
     async (prefix: string, start: string, options: RangeOptions) => {
       await withTypedSettings(prefix, { start }, options, async (ends) => {
-        writeRanges(options, await removeRange(connect(options), prefix, Number(ends["start"]), options.clientId));
+        await writeRanges(
+          options,
+          await removeRange(connect(options), prefix, Number(ends["start"]), options.clientId),
+        );
       });
     },
   );
@@ -75,9 +80,14 @@ async function confirmGaps(warning: string | undefined): Promise<void> {
   if (warning) await requireYes(`Warning: ${escapeInvisible(warning)}.\nAdd it anyway?`, "nothing was changed");
 }
 
-function writeRanges({ output }: RangeOptions, { prefix, version, ranges, warning }: Definition): void {
-  writeListing(output, { prefix, version, ranges, warning }, RANGES);
-  if (warning) process.stderr.write(`Warning: ${escapeInvisible(warning)}\n`);
+async function writeRanges(options: RangeOptions, config: Definition & { readonly notice?: string }): Promise<void> {
+  const { prefix, version, ranges, warning, notice } = config;
+  const next = await readNextNumber(connect(options), prefix, {});
+  writeListing(options.output, { prefix, version, ranges, warning, next_full_number: next }, RANGES, (rows) => {
+    writeRows(rows, RANGES.columns);
+    if (next !== null) writeLine(`The next number is ${next}.`);
+  });
+  writeWarnings([warning, notice].flatMap((text) => text || []));
 }
 
 /** Parses the value of --ranges. The node checks each entry. */

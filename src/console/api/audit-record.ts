@@ -36,7 +36,7 @@ export function describeAction(record: AuditEntry): string {
     case "reserved":
       return `reserved for ${span((record.limit_ms ?? 0) / 1000)}`;
     case "reset":
-      return `counter moved from ${record.old_value} to ${record.new_value}`;
+      return `counter moved from ${record.oldLabel ?? record.old_value} to ${record.newLabel ?? record.new_value}`;
     case "configured":
       return settingsChanged(record);
     case "periodClosed":

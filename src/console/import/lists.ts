@@ -1,3 +1,4 @@
+import { counterLabel, withCounterLabels } from "../../api-calls/counter-labels.js";
 import { parseDefinition, readFormats } from "../../api-calls/format-history.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
 import type { Definition } from "../../api-calls/responses.js";
@@ -41,7 +42,15 @@ import type { Connection } from "../api/connection.js";
 // Folio's rules for formatting numbers and reading lists. This is a separate bundle, loaded when a dialog needs it.
 
 export type { Answer, Question };
-export { checkNewSequence, FORCED_RESET_WARNING, resolveSettings, restartWarnings, widthWarning };
+export {
+  checkNewSequence,
+  counterLabel,
+  FORCED_RESET_WARNING,
+  resolveSettings,
+  restartWarnings,
+  widthWarning,
+  withCounterLabels,
+};
 
 /** Limits the size of the files, because parsing them keeps several copies in the browser's memory. */
 const LIST_BYTES_MAX = 64 * 1024 ** 2;

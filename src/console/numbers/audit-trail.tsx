@@ -9,6 +9,7 @@ import { ChoiceField, Field } from "../components/field.js";
 import { NumberLink } from "../components/number-link.js";
 import { type Column, Table } from "../components/table.js";
 import { callerName, capitalised, instant } from "../format.js";
+import { loadLists } from "../import/load-lists.js";
 import { linkTo } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { readStates, withChanges } from "./document-numbers.js";
@@ -96,7 +97,9 @@ function startOfDay(text: string, daysLater: number): string {
 async function readActivity(client: Api, request: Request<"listAllRecords">) {
   if (!request.document_ref) {
     const page = await first(pages(client, "listAllRecords", request));
-    return { records: [], next: null, ...page, hasMore: false };
+    const { records = [], next = null } = page ?? {};
+    if (!records.some(({ kind }) => kind === "reset")) return { records, next, hasMore: false };
+    return { records: await (await loadLists()).withCounterLabels(client, records), next, hasMore: false };
   }
   // A void can match these filters although its draw doesn't, so they are applied afterwards.
   const { kind, generated_by: person, from, ...wider } = request;

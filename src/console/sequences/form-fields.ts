@@ -46,6 +46,10 @@ export const USUAL_FORMAT = "{PREFIX}{YYYY}-{SEQ:4}";
 /** An unreachable maximum, which means no limit. */
 const MAXIMUM = Number.MAX_SAFE_INTEGER;
 
+export function hasLetters({ format_template: template }: Definition): boolean {
+  return /\{SEQ:\w+\.\./.test(template);
+}
+
 export function initialFields(definition: Definition | undefined, tenant: string): Fields {
   const changedRules = Object.entries(RULE_DEFAULTS)
     .map(([name, preset]) => [name, Reflect.get(definition ?? {}, name) ?? preset, preset])
@@ -61,8 +65,7 @@ export function initialFields(definition: Definition | undefined, tenant: string
     description: definition?.description ?? "",
     start: String(definition?.start ?? 1),
     maximum: definition === undefined || definition.maximum === MAXIMUM ? "" : String(definition.maximum),
-    ...(definition &&
-      /\{SEQ:\w+\.\./.test(definition.format_template) && { storedMaximum: String(definition.maximum) }),
+    ...(definition && hasLetters(definition) && { storedMaximum: String(definition.maximum) }),
     is_active: definition?.is_active ?? true,
   };
 }

@@ -18,6 +18,7 @@ import {
 } from "./form-fields.js";
 import { askedFields, ProfileChoice, profileProblem } from "./profile-choice.js";
 import { useTwoReadings } from "./risk.js";
+import { useCounterLabel } from "./use-counter-label.js";
 import { useSaving } from "./use-saving.js";
 
 interface FormProps {
@@ -128,7 +129,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
       <ProfileChoice fields={fields} isNew={isNew} onChange={set} />
       {askedFields(fields).length > 0 && (
         <div class="columns">
-          <Inputs fields={fields} isNew={isNew} areAsked onChange={set} />
+          <Inputs fields={fields} definition={definition} areAsked onChange={set} />
         </div>
       )}
       <Field label="Format" name="format_template" value={fields.format_template} onInput={write} />
@@ -146,7 +147,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
         <summary>More settings</summary>
         <div class="fields">
           <Field label="Description" name="description" value={fields.description} onInput={write} />
-          <Counting fields={fields} isNew={isNew} onChange={set} />
+          <Counting fields={fields} definition={definition} onChange={set} />
           <FirstNumber fields={fields} isNew={isNew} isOnce={isOnce} onChange={setOnce} />
           <Rules fields={fields} onChange={set} />
         </div>
@@ -201,19 +202,24 @@ function Tokens({ fields, onChange }: PartProps) {
 /** Renders the INPUTS that the chosen profile needs if `areAsked` is true, and the remaining ones otherwise. */
 function Inputs({
   fields,
-  isNew,
+  definition,
   areAsked,
   onChange,
-}: PartProps & { readonly isNew: boolean; readonly areAsked: boolean }) {
+}: PartProps & { readonly definition: Definition | undefined; readonly areAsked: boolean }) {
   const asked = new Map(askedFields(fields).map(({ name, isRequired }) => [name, isRequired]));
-  const hint = isNew ? undefined : "For counters that don't exist yet, such as next year's.";
+  // The inputs keep their integers, because a text would mean another counter once the format is edited.
+  const label = useCounterLabel(definition);
+  const hints: Readonly<Record<string, string | undefined>> | undefined = definition && {
+    start: `${label ? `Currently ${label(definition.start)}. ` : ""}For counters that don't exist yet, such as next year's.`,
+    maximum: label && `Currently ${label(definition.maximum)}.`,
+  };
   return (
     <>
       {INPUTS.filter(({ name }) => asked.has(name) === areAsked).map((input) => (
         <Field
           key={input.name}
           {...input}
-          {...(input.name === "start" && { hint })}
+          {...(hints?.[input.name] && { hint: hints[input.name] })}
           {...(asked.get(input.name) && { required: true, placeholder: "required" })}
           value={fields[input.name] ?? ""}
           onInput={({ currentTarget }) => onChange({ [input.name]: currentTarget.value })}
@@ -224,10 +230,10 @@ function Inputs({
 }
 
 /** The settings that decide which number comes next. */
-function Counting({ fields, isNew, onChange }: PartProps & { readonly isNew: boolean }) {
+function Counting({ fields, definition, onChange }: PartProps & { readonly definition: Definition | undefined }) {
   return (
     <div class="columns">
-      <Inputs fields={fields} isNew={isNew} areAsked={false} onChange={onChange} />
+      <Inputs fields={fields} definition={definition} areAsked={false} onChange={onChange} />
       <Field
         label="Time zone"
         name="time_zone"

@@ -29,7 +29,7 @@ t.test("creating a deleted sequence again asks at a terminal, and warns a script
   t.match(await apply(file), { code: 0, stderr });
   t.has(await apply(file), { code: 0, stderr: "" });
   await run("config delete D --reason unused");
-  t.match(await run("config set D --description again"), { code: 0, stdout: /"warning": "D was deleted/ });
+  t.match(await run("config set D --description again"), { code: 0, stderr: /D was deleted/ });
 });
 
 t.test("apply says when start or null has no effect", async (t) => {
@@ -126,9 +126,29 @@ t.test("a likely typo in a new format is shown in its first number, and a wrong 
     t.match(await apply([entry]), { code: 0, stderr });
     t.has(await apply([entry]), { code: 0, stderr: "" });
   }
-  t.match(JSON.parse((await run("config set E --template 'E{SEQ}'")).stdout).warning, /the first is "'E1'"/);
+  t.match(JSON.parse((await run("config set E --template 'E{SEQ}'")).stdout).notice, /the first is "'E1'"/);
   t.match(await apply(["A: { time_zone: UTC }", "B:", "  time_zone: Europe/Berln"]), {
     code: 2,
     stderr: /line 4: B: time_zone must be the name of an IANA time zone/,
   });
+});
+
+t.test("a notice about a typo or a deleted sequence moves no CSV column", async (t) => {
+  const { run, next } = await fileKeeper(t);
+  const stdout = /,message,tenant_required,ranges,notice\r?\n/;
+  t.match(await run("config set E --template E%Y{SEQ} -o csv"), { stdout, stderr: /the text %Y/ });
+  await next("E");
+  await run("config delete E --reason old --force");
+  t.match(await run("config set E --description again -o csv"), { stdout, stderr: /E was deleted/ });
+});
+
+t.test("an entry that contradicts its shared definition only works above it, with its own format", async (t) => {
+  const { apply, next } = await fileKeeper(t);
+  const shared = 'CN: { per_tenant: true, format_template: "CN{YYYY}-{SEQ:4}", reset_rule: yearly }';
+  const own = 'acme:CN: { format_template: "A-{SEQ:4}" }';
+  t.match(await apply([shared, own]), { code: 2, stderr: /line 3: acme:CN: .* settings of CN \(line 2\)/ });
+  t.has(await apply(["acme:CN: { ranges: [{ start: 1, maximum: 9 }] }", shared]), { code: 2 });
+  t.match(await apply([own, shared]), { code: 0, stderr: /acme:CN doesn't get the settings that the file gives CN/ });
+  t.has(await apply([own, shared], "--check"), { code: 0, stderr: "" });
+  t.equal(await next("acme:CN"), "A-0001");
 });

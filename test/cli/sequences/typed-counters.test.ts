@@ -109,3 +109,26 @@ t.test("--counter takes a text, unless an earlier format wrote that counter diff
   await json("config set H --template G-{SEQ:0000..ZZZZ}");
   t.match(await script("void H --counter 001B --reason lost"), { code: 2, stderr: /give the full number/ });
 });
+
+t.test("adding or removing a range shows the next number", async (t) => {
+  const { json, script } = await office(t);
+  await json("config set FE --template FE{SEQ} --start 101 --maximum 200");
+  t.has(await json("config add-range FE 501 600"), { next_full_number: "FE101" });
+  t.match((await script("config remove-range FE 101 -o table")).stdout, "The next number is FE501.");
+});
+
+t.test("at a terminal, the audit trail shows a reset in the format of its time", async (t) => {
+  const { atTerminal, script, world } = await person(t);
+  for (const line of [
+    "config set H --template H-{SEQ:0000..FFFF}",
+    "reset H H-0150 --reason old",
+    "config set H --template G-{SEQ:0000..ZZZZ}",
+    "reset H G-00ZZ --reason old",
+  ]) {
+    t.has(await script(line), { code: 0 }, line);
+    world.time += 1000;
+  }
+  const line = "audit H --kind reset -o table";
+  t.match((await atTerminal(line)).stdout, /336 \(0150\).*336 \(009C\).*1295 \(00ZZ\)/s);
+  t.notMatch((await script(line)).stdout, "(0150)");
+});

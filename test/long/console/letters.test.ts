@@ -59,6 +59,11 @@ t.test("a counter with letters is previewed, widened, found and typed", { skip: 
   await setNext("D", "1E03");
   await page.getByText("The next number of D is D-1E03").waitFor();
   t.equal(await nextOf("D"), "D-1E03");
+  await press("Settings");
+  await dialog.getByText("Currently 65535 (FFFF).").waitFor();
+  await page.keyboard.press("Escape");
+  await page.goto(`${home}#/numbers?kind=reset`);
+  await page.getByText("Counter moved from 150 (0096) to 7682 (1E02)").waitFor();
 
   await page.goto(`${home}#/sequences`);
   await press("New sequence");
