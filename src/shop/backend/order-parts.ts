@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/backend.js";
 import { NumberFormatter } from "../../api/endpoint/number-formatter.js";
+import { isEqual } from "../../api/numbers/resolve-number.js";
 import { provenance } from "../../api/schema/caller.js";
 import type { Replica } from "../../raft/host.js";
 import type { Draw, Void } from "../../sequence/command.js";
@@ -187,10 +188,10 @@ export class OrderParts {
   async #drawOf(order: Order, note?: CreditNote): Promise<FoundNumber | undefined> {
     const fullNumber = note?.number ?? order.invoiceNumber;
     const reference = note === undefined ? order.reference : creditReference(order, order.creditNotes.indexOf(note));
-    const document = reference.normalize("NFC").trim();
     // A reopened order draws as "<reference> revision 3".
     const isOfOrder = ({ owner, draw: { documentRef = "" } }: FoundNumber): boolean =>
-      owner === SHOP_DOCUMENTS && (documentRef === document || documentRef.replace(/ +revision \d+$/, "") === document);
+      owner === SHOP_DOCUMENTS &&
+      (isEqual(documentRef, reference) || isEqual(documentRef.replace(/ revision \d+$/, ""), reference));
     // Trying the current sequence first usually saves searching all others.
     for (const prefix of [this.#options.invoicePrefix, undefined]) {
       // The order was just read or changed here, so this node is up to date.

@@ -68,6 +68,19 @@ t.test("a sequence that reuses numbers doesn't release those of valid documents"
   t.match(await call("GET /orders/1/invoice"), { data: { void: false, credit_notes: [{ void: true }] } });
 });
 
+t.test("an order finds its numbers if its key is padded with spaces", async (t) => {
+  const { call, place, credit, settle } = await startShopNode(t);
+  await place("  4711");
+  await credit(1, "return");
+  await settle("void", "N-1");
+  await settle("void", "N-2");
+  t.match(await call("GET /orders/1/invoice"), { data: { void: true, credit_notes: [{ void: true }] } });
+
+  await place("4712  ");
+  await call("PUT /orders/2", { status: "cancelled" });
+  t.match(await settle("void", "N-3"), { replayed: true }, "the cancellation voided the number");
+});
+
 t.test("in a soft-closed period, the shop draws numbers only for administrators", async (t) => {
   stopClock(t, NOW);
   const { cluster, call, place, credit } = await startShopNode(t);
