@@ -14,6 +14,8 @@ export interface FormDialogProps extends Omit<DialogActionsProps, "isBusy">, Wri
   readonly progress?: string | undefined;
   /** Shown above the form. Unlike `children`, it may open dialogs that have their own forms. */
   readonly intro?: ComponentChildren;
+  /** Shows the current state when the dialog closes after an unknown outcome. By default, the whole page is reloaded. */
+  readonly showState?: (() => void) | undefined;
   /** The form's inputs, which `save` receives by name. */
   readonly children: ComponentChildren;
 }
@@ -29,6 +31,7 @@ export function FormDialog({
   save,
   isRepeatable,
   reload,
+  showState,
   onClose,
   children,
 }: FormDialogProps) {
@@ -37,7 +40,7 @@ export function FormDialog({
   const isStale = write.recovery === "stale";
   const dismiss = (): void => {
     onClose();
-    if (write.recovery !== undefined) reloadPage();
+    if (write.recovery !== undefined) (showState ?? reloadPage)();
   };
   const form = useRef<HTMLFormElement>(null);
   const submit = async (event: SubmitEvent): Promise<void> => {

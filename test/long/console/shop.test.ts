@@ -81,6 +81,14 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
 
   await step("a cart is invoiced once with its taxes, despite a new price and a lost response", async (t) => {
     await visit("orders/new");
+    await press("Add Tea book to the cart");
+    await press("New product");
+    await fill("Product ID", "pen");
+    await fill("Name", "Pen");
+    await fill("Price", "2");
+    await pressAndLose("Add product");
+    await press("Show the current state");
+    await page.getByRole("heading", { name: "Pen", exact: true }).waitFor();
     await press("New customer");
     await fill("Name", "Ada Lovelace");
     await fill("E-mail", "ada@example.com");
@@ -88,7 +96,7 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await pressAndLose("Add the customer");
     await press("Show the current state");
     await closed();
-    await press("Add Tea book to the cart");
+    t.match(await page.getByRole("region", { name: "Cart" }).textContent(), "Tea book", "the cart is kept");
     await fill("Find a product", "DESK");
     await page.getByRole("heading", { name: "Tea book" }).waitFor({ state: "detached" });
     await press("Add Desk lamp to the cart");

@@ -10,6 +10,7 @@ interface ProductFormProps {
   /** undefined to create a product. */
   readonly product?: Product;
   readonly onClose: () => void;
+  /** Reloads the products. It is also called if the product may have been saved. */
   readonly onSaved: () => void;
 }
 
@@ -64,6 +65,7 @@ export function ProductForm({ product: opened, onClose, onSaved }: ProductFormPr
       action={isNew ? "Add product" : "Save"}
       save={save}
       reload={reload}
+      showState={onSaved}
       onClose={onClose}
     >
       <div class="columns">

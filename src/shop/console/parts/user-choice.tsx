@@ -52,7 +52,7 @@ export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
         <Opener label="New customer" if={may("drawer", "everything")}>
-          {(close) => <UserForm onClose={close} onSaved={onChoose} />}
+          {(close) => <UserForm showState={reload} onClose={close} onSaved={onChoose} />}
         </Opener>
       </div>
       <Failure error={error} onRetry={reload} />

@@ -1,9 +1,9 @@
 import { ChoiceField, Field } from "../../../console/components/field.js";
-import { FormDialog } from "../../../console/components/form-dialog.js";
+import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
 import { useShared } from "../../../console/state.js";
 import type { One, User } from "../shop.js";
 
-interface UserFormProps {
+interface UserFormProps extends Pick<FormDialogProps, "showState"> {
   /** Absent to create a user. */
   readonly user?: User;
   readonly onClose: () => void;
@@ -15,7 +15,7 @@ const STATES = [
   ["inactive", "no"],
 ] as const;
 
-export function UserForm({ user, onClose, onSaved }: UserFormProps) {
+export function UserForm({ user, showState, onClose, onSaved }: UserFormProps) {
   const { connection, showToast } = useShared();
   const save = async ({ email, name, age, state }: Readonly<Record<string, string>>): Promise<void> => {
     const { data } =
@@ -30,7 +30,13 @@ export function UserForm({ user, onClose, onSaved }: UserFormProps) {
   };
   const title = user === undefined ? "New customer" : `Change ${user.name}`;
   return (
-    <FormDialog title={title} action={user === undefined ? "Add the customer" : "Save"} save={save} onClose={onClose}>
+    <FormDialog
+      title={title}
+      action={user === undefined ? "Add the customer" : "Save"}
+      save={save}
+      showState={showState}
+      onClose={onClose}
+    >
       <Field label="Name" name="name" required minLength={2} maxLength={100} defaultValue={user?.name} />
       {user === undefined && <Field label="E-mail" name="email" type="email" required maxLength={254} />}
       <div class="columns">
