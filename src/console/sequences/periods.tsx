@@ -1,4 +1,4 @@
-import { useRef } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import type { Api } from "../../api-calls/calls.js";
 import { collect, items } from "../../api-calls/pages.js";
 import type { Status } from "../../api-calls/responses.js";
@@ -11,6 +11,8 @@ const SHOWN_MAX = 12;
 const EVERY_MS = 1500;
 /** Counting scans the whole sequence. So a page that stays open pauses this many times as long as a count took. */
 const PAUSE_FACTOR = 50;
+/** A sequence with more numbers is only counted on request, so that opening its page stays cheap. */
+const NUMBERS_MAX = 100_000;
 
 export interface PeriodCount {
   readonly period: string;
@@ -21,7 +23,8 @@ export interface PeriodCount {
 
 /** Adds up each period's series, newest first. */
 async function countPeriods(api: Api, prefix: string): Promise<readonly PeriodCount[]> {
-  const { entries, isComplete } = await collect(items(api, "validateNumbers", { prefix }), SERIES_MAX);
+  const request = { prefix, short_pages: true };
+  const { entries, isComplete } = await collect(items(api, "validateNumbers", request), SERIES_MAX);
   if (!isComplete) throw new Error(`it has more than ${count(SERIES_MAX)} series`);
   const periods = new Map<string, PeriodCount>();
   for (const { period, ...series } of entries) {
@@ -49,7 +52,9 @@ interface LastCount {
 export function usePeriods(status: Status | undefined, round: number) {
   const { connection } = useShared();
   const last = useRef<LastCount>(undefined);
-  const isCounted = status !== undefined && status.period !== "" && status.version > 0;
+  const [isRequested, setRequested] = useState(false);
+  const hasPeriods = status !== undefined && status.period !== "" && status.version > 0;
+  const isCounted = hasPeriods && (isRequested || status.total_generated <= NUMBERS_MAX);
   const load = async (signal: AbortSignal) => {
     if (!isCounted) return undefined;
     const startedAt = performance.now();
@@ -67,7 +72,8 @@ export function usePeriods(status: Status | undefined, round: number) {
     return counts;
   };
   const { value, error } = useLoaded(load, String(isCounted), EVERY_MS);
-  return { periods: error === undefined ? value : undefined, error };
+  const onCount = hasPeriods && !isCounted ? () => setRequested(true) : undefined;
+  return { periods: error === undefined ? value : undefined, error, onCount };
 }
 
 const COLUMNS: readonly Column<PeriodCount>[] = [
@@ -76,8 +82,21 @@ const COLUMNS: readonly Column<PeriodCount>[] = [
   { title: "Gaps", cell: ({ gaps }) => count(gaps), class: "number" },
 ];
 
+type PeriodsProps = ReturnType<typeof usePeriods> & { readonly status: Status };
+
 /** Lists the latest periods, once there is one besides the current one. */
-export function Periods({ status, periods = [], error }: ReturnType<typeof usePeriods> & { readonly status: Status }) {
+export function Periods({ status, periods = [], error, onCount }: PeriodsProps) {
+  if (onCount !== undefined) {
+    return (
+      <section class="card">
+        <h2>Periods</h2>
+        <p class="hint">This sequence is large, so counting can take a while.</p>
+        <button type="button" onClick={onCount}>
+          Count each period
+        </button>
+      </section>
+    );
+  }
   if (error === undefined && periods.every(({ period }) => period === status.period)) return null;
   return (
     <section class="card">

@@ -78,4 +78,20 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
     t.has((await callRest("GET", "/sequences/INVOICE")).body, { gap_policy: "reuse" });
     await fitsPhone("live");
   });
+
+  await t.test("a large sequence's periods are only counted on request", async (t) => {
+    await page.unrouteAll();
+    await callRest("POST", "/config/BIG", { format_template: "{PREFIX}{YYYY}-{SEQ:6}", reset_rule: "yearly" });
+    t.has(await callRest("POST", "/batch", { prefix: "BIG", count: 100_001, expand: false }), { status: 200 });
+    let scans = 0;
+    page.on("request", (request) => {
+      if (request.url().includes("/validate?")) scans++;
+    });
+    await page.goto(`${home}#/sequences/BIG`);
+    await figure(/^Issued in all periods100,001/);
+    await page.waitForResponse(/\/status\/BIG/);
+    t.equal(scans, 0);
+    await page.getByRole("button", { name: "Count each period" }).click();
+    await figure(/^Issued in 2027100,001/);
+  });
 });
