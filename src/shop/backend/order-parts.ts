@@ -1,12 +1,11 @@
 import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/backend.js";
-import { NumberFormatter } from "../../api/endpoint/number-formatter.js";
-import { isEqual } from "../../api/numbers/resolve-number.js";
 import { provenance } from "../../api/schema/caller.js";
 import type { Replica } from "../../raft/host.js";
 import type { Draw, Void } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
+import { numberRenderer } from "../../sequence/format/render.js";
 import { type DocumentOwner, type FoundNumber, toNumberRef } from "../../sequence/queries/numbers.js";
 import type { Author, NumberStatus } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
@@ -121,7 +120,8 @@ export class OrderParts {
     const { numbers, invoicePrefix: prefix } = this.#options;
     const { answer } = await numbers.query({ kind: "document", prefix, documentRef }, "local");
     const drawn = answer.kind === "document" ? answer.drawn : undefined;
-    return drawn && new NumberFormatter().number(drawn).fullNumber;
+    const range = drawn?.ranges[0];
+    return drawn && range && numberRenderer(drawn.definition, drawn.date, drawn.scope)(range.first);
   }
 
   /** Builds the part that takes pieces from stock. */
@@ -188,10 +188,10 @@ export class OrderParts {
   async #drawOf(order: Order, note?: CreditNote): Promise<FoundNumber | undefined> {
     const fullNumber = note?.number ?? order.invoiceNumber;
     const reference = note === undefined ? order.reference : creditReference(order, order.creditNotes.indexOf(note));
+    const isSame = (text: string) => text.normalize("NFC").trim() === reference.normalize("NFC").trim();
     // A reopened order draws as "<reference> revision 3".
     const isOfOrder = ({ owner, draw: { documentRef = "" } }: FoundNumber): boolean =>
-      owner === SHOP_DOCUMENTS &&
-      (isEqual(documentRef, reference) || isEqual(documentRef.replace(/ revision \d+$/, ""), reference));
+      owner === SHOP_DOCUMENTS && (isSame(documentRef) || isSame(documentRef.replace(/ revision \d+$/, "")));
     // Trying the current sequence first usually saves searching all others.
     for (const prefix of [this.#options.invoicePrefix, undefined]) {
       // The order was just read or changed here, so this node is up to date.
