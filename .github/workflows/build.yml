@@ -14,7 +14,7 @@ permissions:
   contents: read
 
 jobs:
-  # Together, the groups run every stage of a plain .ci/run, except Compose and Kubernetes, which have their own jobs.
+  # Together, the groups run every stage of a plain .ci/run, except those that need Docker, which have their own jobs.
   test:
     strategy:
       fail-fast: false
@@ -108,14 +108,16 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - name: Install Helm and SeaweedFS
+      - name: Install Helm, SeaweedFS and Syft
         run: |
-          micromamba create --yes --prefix "$RUNNER_TEMP/tools" --channel conda-forge kubernetes-helm=4 seaweedfs
+          micromamba create --yes --prefix "$RUNNER_TEMP/tools" --channel conda-forge kubernetes-helm=4 seaweedfs syft
           echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
       - uses: helm/kind-action@v1
         with:
           cluster_name: folio
       - run: docker build --tag folio:local .
+      - run: docker save folio:local --output "$RUNNER_TEMP/image.tar"
+      - run: FOLIO_TEST_IMAGE_TAR="$RUNNER_TEMP/image.tar" npm test -- test/deploy/scanner.ts
       - run: kind load docker-image folio:local --name folio
       - run: KUBECONFIG="$HOME/.kube/config" npm run test:kubernetes
       - uses: actions/upload-artifact@v4

@@ -31,7 +31,7 @@ t.test("the workflow's groups cover every CI stage that can run in a container",
   const groups: string[] = parse(read(".github/workflows/build.yml")).jobs.test.strategy.matrix.stages;
   const covered = listed(...groups.join(" ").split(" "));
   const others = listed().filter((stage) => !covered.includes(stage));
-  t.strictSame(others, ["kubernetes", "compose"]);
+  t.strictSame(others, ["kubernetes", "compose", "scanner"]);
 });
 
 t.test("a plain run of CI tests what users run, and leaves only repeats to --all", { skip }, async (t) => {
