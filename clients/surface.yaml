@@ -128,7 +128,12 @@ options:
     python: reason who reservation_id prefix counter full_number period where message_id
   VoidOptions: { of: VoidRequest, fields: reason! who, in: typescript go }
   PageOptions:
-    { of: ListGapsRequest, fields: after limit, go: state after limit issued_twice short_pages period, in: typescript go }
+    {
+      of: ListGapsRequest,
+      fields: after limit,
+      go: state after limit issued_twice short_pages period,
+      in: typescript go,
+    }
   GapOptions: { of: ListGapsRequest, fields: state after limit period, in: typescript python }
   UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit with_owned }
   ValidateOptions:

@@ -1,3 +1,4 @@
+import { propertiesOf } from "../lib/properties.js";
 import { isOneEditAway } from "../lib/similar-names.js";
 import { FolioError } from "./error.js";
 import { shapes } from "./generated/shapes.js";
@@ -18,7 +19,7 @@ const TYPES: Readonly<Record<string, readonly [expected: string, accepts: (value
   flag: ["true or false", (value) => typeof value === "boolean"],
   number: ["a number", (value) => typeof value === "number" && !Number.isNaN(value)],
   list: ["an array", Array.isArray],
-  signal: ["an AbortSignal", (value) => typeof Object(value).throwIfAborted === "function"],
+  signal: ["an AbortSignal", (value) => typeof propertiesOf(value)["throwIfAborted"] === "function"],
 };
 
 /**
@@ -44,7 +45,7 @@ export function checkValue<Value>(value: Value, kind: string, name: string): Val
  * @throws FolioError VALIDATION_ERROR for a misspelt field or a wrong type
  */
 export function checkObject<Fields>(fields: Fields, shape: Shape, name = "options", path = ""): Fields {
-  if (tagOf(fields) !== "Object" || typeof Object(fields).then === "function")
+  if (tagOf(fields) !== "Object" || typeof propertiesOf(fields)["then"] === "function")
     throw wrongType(name, "an object", fields);
   const values = fields as Readonly<Record<string, unknown>>;
   for (const field of Object.keys(values)) {

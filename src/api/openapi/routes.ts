@@ -3,6 +3,7 @@ import swagger from "@fastify/swagger";
 import swaggerUi from "@fastify/swagger-ui";
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyRequest } from "fastify";
+import { propertiesOf } from "../../lib/properties.js";
 import { mayActAs, type Role } from "../auth/roles.js";
 import { problemDocument } from "../rest/error-handler.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
@@ -84,7 +85,7 @@ export const documentation: FastifyPluginAsyncTypebox<{ olderPaths?: RegExp }> =
   let nswagDocument: object | undefined;
   app.get("/openapi.json", { schema: { hide: true } }, async (request) => {
     const servers = serversOf(request);
-    if (Object(request.query).generator !== "nswag") return { ...app.swagger(), servers };
+    if (propertiesOf(request.query)["generator"] !== "nswag") return { ...app.swagger(), servers };
     nswagDocument ??= forNswag(app.swagger());
     return { ...nswagDocument, servers };
   });

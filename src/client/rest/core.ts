@@ -1,3 +1,4 @@
+import { propertiesOf } from "../../lib/properties.js";
 import { invalid, rejection } from "../arguments.js";
 import { FolioError, type FolioErrorCode, type FolioErrorDetails, isFolioErrorCode, startHint } from "../error.js";
 import { isFromFolio } from "./own-responses.js";
@@ -215,7 +216,7 @@ const PLAIN_PORT = "this port does not use TLS: write http://";
 /** Translates a rejected fetch. Browsers and edge runtimes hide the cause, so there the outcome is always unknown. */
 export function networkError(error: unknown, server: string, requestId: string): FolioError {
   const details = { requestId, cause: error };
-  if (Object(error).name === "TimeoutError") {
+  if (propertiesOf(error)["name"] === "TimeoutError") {
     return new FolioError("OUTCOME_UNKNOWN", `${server} did not answer in time`, { ...details, isUnanswered: true });
   }
   const { code, message, data } = rootCause(error);
@@ -239,8 +240,9 @@ export function networkError(error: unknown, server: string, requestId: string):
  * `instanceof Error`, which is false for these errors under Jest.
  */
 function rootCause(error: unknown): { readonly code?: unknown; readonly message?: unknown; readonly data?: unknown } {
-  const inner: unknown = Object(error).errors?.[0] ?? Object(error).cause;
-  return typeof inner === "object" && inner !== null ? rootCause(inner) : Object(error);
+  const { errors, cause } = propertiesOf(error);
+  const inner = propertiesOf(errors)[0] ?? cause;
+  return typeof inner === "object" && inner !== null ? rootCause(inner) : propertiesOf(error);
 }
 
 /** Says what to do when no node could be reached, unless the message already names the cause. */
@@ -275,13 +277,15 @@ function decodeError(response: Response, body: unknown, server: string, sentId: 
   const { status, statusText, headers } = response;
   const seconds = headers.get("retry-after") ?? "";
   const retryAfterMs = /^\d{1,9}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
-  const { code, detail, title, errors, request_id: requestId = sentId, error, message, details } = Object(body);
+  const { code, detail, title, errors, request_id: ownId, error, message, details } = propertiesOf(body);
   if (isFolioErrorCode(code)) {
-    const about = { field: errors?.[0]?.field, requestId, retryAfterMs };
+    const { field } = propertiesOf(propertiesOf(errors)[0]);
+    const requestId = typeof ownId === "string" ? ownId : sentId;
+    const about = { ...(typeof field === "string" && { field }), requestId, retryAfterMs };
     return new RestError(code, String(detail ?? title ?? code), about, status, body, true);
   }
   const issues = Array.isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";
-  const text = `${error?.message ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
+  const text = `${propertiesOf(error)["message"] ?? message ?? `${server} answered ${status} ${statusText}`.trimEnd()}${issues}`;
   const about = { requestId: sentId, retryAfterMs };
   return new RestError(STATUS_CODES[status] ?? "OUTCOME_UNKNOWN", text, about, status, body, false);
 }

@@ -1,3 +1,5 @@
+import { propertiesOf } from "../../lib/properties.js";
+
 /**
  * By the first segment of a route: every successful response has at least one of these fields. They leave out what
  * gateways also send, such as `message`, `status` and `next`. test/client/responses.test.ts checks the table against
@@ -53,5 +55,5 @@ const OWN_FIELDS: Readonly<Record<string, readonly string[]>> = {
  */
 export function isFromFolio(path: string, body: unknown): boolean {
   const [route = ""] = path.replace(/^(api\/)?v1\//, "").split(/[/?]/);
-  return OWN_FIELDS[route]?.some((field) => field in Object(body)) ?? false;
+  return OWN_FIELDS[route]?.some((field) => field in propertiesOf(body)) ?? false;
 }

@@ -1,4 +1,5 @@
 import { saysNoRoute } from "../../lib/older-phrases.js";
+import { propertiesOf } from "../../lib/properties.js";
 import { checkClientOptions, checkValue, invalid, snakeCase } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
@@ -202,7 +203,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
   health: async (_request, ask) => {
     const health = await ask("health", {}).catch((error: unknown) => {
       // A node that isn't ready says why in a 503.
-      if (error instanceof RestError && Object(error.body).ready === false) return error.body as Json;
+      if (error instanceof RestError && propertiesOf(error.body)["ready"] === false) return error.body as Json;
       throw error;
     });
     const names = "version node_id leader_id term commit_index applied_index cluster_id cluster_healthy".split(" ");
@@ -249,7 +250,8 @@ function renameField(error: unknown, rename: (field: string) => string): unknown
  */
 function notFound(error: unknown): Json {
   const isAbsent = error instanceof RestError && error.isProblem && error.code === "NOT_FOUND";
-  if (isAbsent && Object(error.body).cause !== "noRoute" && !saysNoRoute(error.message)) return { found: false };
+  if (isAbsent && propertiesOf(error.body)["cause"] !== "noRoute" && !saysNoRoute(error.message))
+    return { found: false };
   throw error;
 }
 

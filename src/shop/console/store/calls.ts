@@ -1,5 +1,6 @@
 import { RestError, sendJson } from "../../../client/rest/core.js";
 import { pageFetch } from "../../../console/api/connection.js";
+import { propertiesOf } from "../../../lib/properties.js";
 
 /** The responses of src/shop/api/store/routes.ts. */
 
@@ -75,7 +76,7 @@ export class StoreCalls {
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
       if (error.status === 401) throw new KeyNeeded("This store requires a different API key.");
-      if (body === undefined || Object(error.body).errorType === undefined) throw error;
+      if (body === undefined || propertiesOf(error.body)["errorType"] === undefined) throw error;
       return error.body as Result;
     }
   }
