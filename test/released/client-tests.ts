@@ -12,12 +12,13 @@ import { compiledOf, ROOT } from "../runner/files.js";
 /** The files that use the public client in every release. The others test internals, or only that calls without a leader are rejected. */
 const FILES = ["folio-client", "folio-client-edge", "many-draws"];
 
-/** Tests that may fail today, by title. List only those that assert a rejection or a message's wording. */
+/** Tests that may fail today, by title. List only those that assert a rejection, a message's wording or a size. */
 const OUTDATED: Readonly<Record<string, string>> = {
   "a wrong type or an unknown option, anywhere in any call, is rejected before anything is sent":
     "asserts that every unknown option is rejected",
   "no call mistakes a gateway's own 200 for Folio's response":
     "asserts NOT_EXECUTED for a confirm or release that the gateway may have forwarded",
+  "the fetch client bundles for a browser in at most 30 kB": "the limit is 15 kB gzipped, in test/client/fetch.test.ts",
 };
 
 /** Where the modules that these tests import are today. */

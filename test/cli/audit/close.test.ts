@@ -91,15 +91,20 @@ t.test("`gaps` and `unconfirmed` add a sequence column only when given a pattern
   const { world, atTerminal, script } = await person(t);
   world.configured("I", { template: "I-{SEQ}", perTenant: true });
   world.entry([batch("a:I", 2), voided("a:I", 1)]);
-  for (const [name, filter] of [
-    ["gaps", ""],
-    ["unconfirmed", " --before 2999-01-01T00:00:00Z"],
-  ]) {
+  // The sequence's column keeps its released position, so newer columns come after it.
+  for (const [name, filter, newerColumns] of [
+    ["gaps", "", 2],
+    ["unconfirmed", " --before 2999-01-01T00:00:00Z", 0],
+  ] as const) {
     const csv = async (prefix: string) =>
       (await script(`${name} ${prefix}${filter} -o csv`)).stdout.trimEnd().split("\r\n");
     const [header, row] = await csv("a:I");
     t.notMatch(header, /prefix/);
-    t.same(await csv("*:I"), [`${header},prefix`, `${row},a:I`]);
+    const insert = (cell: string, line = "") => {
+      const cells = line.split(",");
+      return cells.toSpliced(cells.length - newerColumns, 0, cell).join();
+    };
+    t.same(await csv("*:I"), [insert("prefix", header), insert("a:I", row)]);
     t.match((await atTerminal(`${name} *:I${filter}`)).stdout, /SEQUENCE.*a:I/s);
   }
 });
