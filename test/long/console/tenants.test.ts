@@ -314,7 +314,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     for (const [name, role, limits, expected] of [
       ["reader", "reader", {}, reading],
       ["drawer", "drawer", {}, [...reading, ...drawing, ...everywhere]],
-      ["operator", "operator", {}, [...operator, ...everywhere, "New product", "Change"]],
+      ["operator", "operator", {}, [...operator, ...everywhere, "Import a list", "New product", "Change"]],
       ["buyer", "operator", { prefixes: ["PO"] }, [...operator, "Explain"]],
       ["lyon", "operator", { sites: ["LYON"] }, [...reading, ...drawing.slice(0, 3)]],
     ] as const) {
