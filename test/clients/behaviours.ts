@@ -52,6 +52,7 @@ const OUTDATED: readonly string[] = [
 ];
 
 const RELEASES = [
+  "6d796750",
   "f2b3fb2b",
   "2bdd0ff4",
   "5ee0bec9",

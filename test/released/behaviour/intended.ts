@@ -5,12 +5,5 @@ import type { Intended } from "./differences.js";
  * last release's list, so a new release starts with an empty one. Delete the older lists when you add to a new one.
  */
 export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
-  f2b3fb2b: [
-    {
-      calls: ["folio reconcile ID shifted-ids.csv -o json"],
-      difference: /^body\.notes\.length: 0 -> 1$/,
-      explanation:
-        "`folio reconcile` adds a note that names the column if all its document ids are in other numbers' rows.",
-    },
-  ],
+  "6d796750": [],
 };
