@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../options.js";
-import { childrenOf } from "../processor-time.js";
+import { childrenOf } from "../lib/processor-time.js";
+import { UsageError } from "../load/options.js";
 
 const CPU_CGROUPS = "/sys/fs/cgroup/cpu";
 /** The kernel's default, which Docker and Kubernetes keep. */

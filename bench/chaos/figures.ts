@@ -1,8 +1,8 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
-import { http2Load } from "../http2-load.js";
-import { disagreement, rate } from "../load.js";
-import { processorSeconds } from "../processor-time.js";
+import { http2Load } from "../drivers/http2-load.js";
+import { disagreement, rate } from "../drivers/load.js";
+import { processorSeconds } from "../lib/processor-time.js";
 import { SEQUENCES } from "./callers.js";
 import { LONGER_ROUTE, VARYING_DELAY } from "./changing-delay.js";
 import { FROZEN_LEADER } from "./frozen-leader.js";

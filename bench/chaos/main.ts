@@ -2,10 +2,10 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
-import { isInstalled } from "../child.js";
-import { UsageError } from "../options.js";
-import { machine } from "../report.js";
-import { folioVersion } from "../version.js";
+import { isInstalled } from "../lib/child.js";
+import { folioVersion } from "../lib/version.js";
+import { UsageError } from "../load/options.js";
+import { machine } from "../load/report.js";
 import { CHECKS } from "./checks.js";
 import { requireCpuQuota } from "./cpu-quota.js";
 import { plant } from "./history.js";

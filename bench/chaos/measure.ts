@@ -1,11 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { initialMemberIds } from "../../src/cli/launcher/control.js";
-import type { GoSystem } from "../go-load.js";
-import { html, htmlPage, type Plot, plotElement } from "../html.js";
+import type { GoSystem } from "../drivers/go-load.js";
+import { html, htmlPage, type Plot, plotElement } from "../lib/html.js";
+import { folioVersion } from "../lib/version.js";
+import { machine, plainTable } from "../load/report.js";
 import { type Generator, prepareGenerator } from "../offered/generators.js";
-import { machine, plainTable } from "../report.js";
-import { folioVersion } from "../version.js";
 import { Callers } from "./callers.js";
 import { FIGURES, type FigureName } from "./figures.js";
 import { checkHistory } from "./history.js";

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
+import { oneOf, UsageError, wholeNumber } from "../load/options.js";
 import { INTERFACES } from "../offered/generators.js";
-import { oneOf, UsageError, wholeNumber } from "../options.js";
 import { FIGURE_NAMES, FIGURES, type FigureName } from "./figures.js";
 import { PLANTS, type Plant } from "./history.js";
 import { FAULT_KINDS, FAULTS, type FaultKind, type ScheduleOptions, TARGETS } from "./schedule.js";

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../../cluster/free-ports.js";
 import { host } from "../../src/cli/launcher/launcher.js";
 import { ADMIN_KEY } from "../endurance/run-scenario.js";
-import { Customers, judgeOrders, openShop, shopEnvironment } from "../shop.js";
+import { Customers, judgeOrders, openShop, shopEnvironment } from "../lib/shop.js";
 import { LeaderWatch } from "./leaders.js";
 import type { ChaosOptions } from "./options.js";
 import { aim, describeFault } from "./run.js";

@@ -1,4 +1,4 @@
-import type { Plot } from "../html.js";
+import type { Plot } from "../lib/html.js";
 import { arrivalTimes, type Draw, endedBetween, requireOffered, startedBetween, succeeded } from "../offered/plan.js";
 import { limitCpu } from "./cpu-quota.js";
 import { electionsBetween } from "./leaders.js";

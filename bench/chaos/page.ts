@@ -1,5 +1,5 @@
-import { type Html, html, htmlPage, type Plot, plotElement } from "../html.js";
-import type { machine } from "../report.js";
+import { type Html, html, htmlPage, type Plot, plotElement } from "../lib/html.js";
+import type { machine } from "../load/report.js";
 import { headline, overloadWarning } from "./checks.js";
 import type { Plant, Violation } from "./history.js";
 import { BUCKET_MS, describeResult, type FaultSummary, type SystemReport, targetName } from "./report.js";

@@ -1,4 +1,4 @@
-import { machine, plainTable } from "../report.js";
+import { machine, plainTable } from "../load/report.js";
 import { type CheckResult, checkResults, concernsSafety, headline, overloadWarning } from "./checks.js";
 import { type Call, checkHistory, isSuccessful, issuing, type Violation } from "./history.js";
 import { electionsBetween } from "./leaders.js";

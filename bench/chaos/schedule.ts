@@ -1,4 +1,4 @@
-import { seeded } from "../random.js";
+import { seeded } from "../lib/random.js";
 
 export const SLOW_LINK_MS = 40;
 export const SLOW_DISK_MS = 100;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { GoSystem } from "../go-load.js";
-import type { LoadPlan } from "../load.js";
+import type { GoSystem } from "../drivers/go-load.js";
+import type { LoadPlan } from "../drivers/load.js";
 import type { Request, Result } from "./history.js";
 import type { Network } from "./network.js";
 import type { LinkState } from "./relay.js";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Plot } from "../html.js";
-import { disagreement } from "../load.js";
+import { disagreement } from "../drivers/load.js";
+import type { Plot } from "../lib/html.js";
 import { type Generator, generate, type Interface } from "../offered/generators.js";
 import { type Draw, type Plan, succeeded } from "../offered/plan.js";
 import { type Callers, PATIENCE_MS, readRequest } from "./callers.js";

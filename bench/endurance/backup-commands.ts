@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { runProgram } from "../child.js";
+import { runProgram } from "../lib/child.js";
 import { ADMIN_KEY } from "./run-scenario.js";
 
 const COMMAND_MS = 300_000;

@@ -5,7 +5,7 @@ import { first, PAGE, pages } from "../../src/api-calls/pages.js";
 import { readUnconfirmedOf, readUnsettled, SHOWN } from "../../src/api-calls/unconfirmed.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { monthText } from "../../src/sequence/report/records.js";
-import { runProgram } from "../child.js";
+import { runProgram } from "../lib/child.js";
 import { BOOK, type BookedNumber } from "./book-builder.js";
 import { getJson } from "./rest-calls.js";
 import { ADMIN_KEY } from "./run-scenario.js";

@@ -3,8 +3,8 @@ import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { writeFileAtomic } from "../../src/lib/atomic-file.js";
 import { DAY_MS } from "../../src/lib/time.js";
 import type { NodeControl } from "../chaos/systems/preload.js";
-import { rate } from "../load.js";
-import { streamLoad } from "../stream-load.js";
+import { rate } from "../drivers/load.js";
+import { streamLoad } from "../drivers/stream-load.js";
 import { agreedLeader } from "./rest-calls.js";
 import type { Findings, ScenarioContext } from "./scenario.js";
 

@@ -1,7 +1,7 @@
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { pidsOf } from "../measured-cluster.js";
-import { bytesWritten, processorSeconds } from "../processor-time.js";
-import { streamLoad } from "../stream-load.js";
+import { streamLoad } from "../drivers/stream-load.js";
+import { pidsOf } from "../lib/measured-cluster.js";
+import { bytesWritten, processorSeconds } from "../lib/processor-time.js";
 import { compareTally } from "./fill.js";
 import { agreedLeader } from "./rest-calls.js";
 import type { Findings } from "./scenario.js";

@@ -1,8 +1,8 @@
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { autocannonLoad } from "../autocannon-load.js";
-import { isInstalled } from "../child.js";
-import { disagreement, type Guard } from "../load.js";
-import { wrkLoad } from "../wrk-load.js";
+import { autocannonLoad } from "../drivers/autocannon-load.js";
+import { disagreement, type Guard } from "../drivers/load.js";
+import { wrkLoad } from "../drivers/wrk-load.js";
+import { isInstalled } from "../lib/child.js";
 import { agreedLeader, statusOf } from "./rest-calls.js";
 
 const IN_FLIGHT = 64;

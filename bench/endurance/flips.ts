@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
-import { seeded } from "../random.js";
+import { seeded } from "../lib/random.js";
 import { type Damage, inflictDamage, randomDamage } from "./damage.js";
 import { createSampleFolders, type Origin } from "./origin.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { readMetrics } from "../metrics.js";
+import { readMetrics } from "../lib/metrics.js";
 
 /** A node's use of memory and disk. */
 export interface Footprint {

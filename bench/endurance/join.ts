@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { serves } from "../../src/cli/launcher/readiness.js";
-import { seeded } from "../random.js";
+import { seeded } from "../lib/random.js";
 import { faultsOf, startCallers } from "./callers.js";
 import { fill } from "./fill.js";
 import { Answers, type Stretch } from "./pauses.js";

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { UsageError, wholeNumber } from "../options.js";
+import { UsageError, wholeNumber } from "../load/options.js";
 import type { Parameters, Scenario } from "./scenario.js";
 
 export interface EnduranceOptions {

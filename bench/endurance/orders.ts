@@ -1,4 +1,4 @@
-import { Customers, judgeOrders, openShop, shopEnvironment } from "../shop.js";
+import { Customers, judgeOrders, openShop, shopEnvironment } from "../lib/shop.js";
 import { agreedLeader, until } from "./rest-calls.js";
 import type { Findings, Scenario } from "./scenario.js";
 

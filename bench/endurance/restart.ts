@@ -1,8 +1,8 @@
 import { readFileSync, statSync } from "node:fs";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { getNext } from "../grpc-frame.js";
-import { processorSeconds } from "../processor-time.js";
-import { callAtRandom } from "../random-arrivals.js";
+import { getNext } from "../drivers/grpc-frame.js";
+import { processorSeconds } from "../lib/processor-time.js";
+import { callAtRandom } from "../load/random-arrivals.js";
 import { fill } from "./fill.js";
 import { largest, median } from "./pauses.js";
 import { agreedLeader, getJson, type StatusBody, statusOf } from "./rest-calls.js";

@@ -1,10 +1,10 @@
 import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { pidsOf } from "../measured-cluster.js";
-import { readMetrics } from "../metrics.js";
-import { processorSeconds } from "../processor-time.js";
-import { streamLoad } from "../stream-load.js";
+import { streamLoad } from "../drivers/stream-load.js";
+import { pidsOf } from "../lib/measured-cluster.js";
+import { readMetrics } from "../lib/metrics.js";
+import { processorSeconds } from "../lib/processor-time.js";
 import { measureDigest, movableClocks } from "./digest.js";
 import { fillWithDocuments } from "./documents.js";
 import { measureFootprint } from "./footprint.js";

@@ -3,7 +3,7 @@ import { loadavg } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { runProgram } from "../child.js";
+import { runProgram } from "../lib/child.js";
 import { change, getJson } from "./rest-calls.js";
 import { ADMIN_KEY } from "./run-scenario.js";
 import type { Findings, Scenario } from "./scenario.js";

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { getNext } from "../grpc-frame.js";
-import { runHttp2Load } from "../http2-load.js";
-import type { GrpcCall } from "../load.js";
-import { createAll, IN_FLIGHT } from "../many-sequences.js";
+import { getNext } from "../drivers/grpc-frame.js";
+import { runHttp2Load } from "../drivers/http2-load.js";
+import type { GrpcCall } from "../drivers/load.js";
+import { createAll, IN_FLIGHT } from "../load/many-sequences.js";
 import { measureFootprint } from "./footprint.js";
 import { median } from "./pauses.js";
 import { agreedLeader, change, getJson } from "./rest-calls.js";

@@ -5,9 +5,9 @@ import { type ClientHttp2Session, connect } from "node:http2";
 import { json } from "node:stream/consumers";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { FolioClient, FolioError } from "../../src/client/index.js";
-import { getNext } from "../grpc-frame.js";
-import { callOn } from "../http2-load.js";
-import type { GrpcCall } from "../load.js";
+import { getNext } from "../drivers/grpc-frame.js";
+import { callOn } from "../drivers/http2-load.js";
+import type { GrpcCall } from "../drivers/load.js";
 import { drawCall } from "../systems/etcd.js";
 import type { Draw, Plan } from "./plan.js";
 

@@ -2,8 +2,8 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { buildGoProgram, type GoSystem } from "../go-load.js";
-import { UsageError } from "../options.js";
+import { buildGoProgram, type GoSystem } from "../drivers/go-load.js";
+import { UsageError } from "../load/options.js";
 import type { Draw, Plan } from "./plan.js";
 
 /** The three client libraries, and single calls without retries. */

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { freePorts } from "../../cluster/free-ports.js";
-import { isInstalled } from "../child.js";
-import { DOCUMENT_PLACEHOLDER, frameOf } from "../grpc-frame.js";
-import type { GrpcCall, Guard, LoadOutcome, LoadStyle } from "../load.js";
+import { DOCUMENT_PLACEHOLDER, frameOf } from "../drivers/grpc-frame.js";
+import type { GrpcCall, Guard, LoadOutcome, LoadStyle } from "../drivers/load.js";
+import { isInstalled } from "../lib/child.js";
 import type { OtherSystem, RunningSystem } from "./other-system.js";
 import { ServerProcess } from "./server-process.js";
 

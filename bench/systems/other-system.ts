@@ -1,5 +1,5 @@
-import type { Draws, GoSystem } from "../go-load.js";
-import type { GrpcCall, Guard, LoadOutcome, LoadStyle } from "../load.js";
+import type { Draws, GoSystem } from "../drivers/go-load.js";
+import type { GrpcCall, Guard, LoadOutcome, LoadStyle } from "../drivers/load.js";
 
 /** Another system that can issue numbers, such as etcd, to compare with Folio. */
 export interface OtherSystem<Running extends RunningSystem = RunningSystem> {

@@ -1,9 +1,9 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runProgram } from "../child.js";
-import type { Draws } from "../go-load.js";
-import { type Guard, type LoadOutcome, latencyHistogram, toPercentiles, WORK_MS } from "../load.js";
+import type { Draws } from "../drivers/go-load.js";
+import { type Guard, type LoadOutcome, latencyHistogram, toPercentiles, WORK_MS } from "../drivers/load.js";
+import { runProgram } from "../lib/child.js";
 import type { OtherSystem, RunningSystem } from "./other-system.js";
 import { type PostgresqlServer, postgresqlPrograms, startPostgresql } from "./postgresql-server.js";
 

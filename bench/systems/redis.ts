@@ -1,6 +1,6 @@
 import { freePorts } from "../../cluster/free-ports.js";
-import { isInstalled, runProgram } from "../child.js";
-import type { LoadOutcome } from "../load.js";
+import type { LoadOutcome } from "../drivers/load.js";
+import { isInstalled, runProgram } from "../lib/child.js";
 import type { OtherSystem, RunningSystem } from "./other-system.js";
 import { ServerProcess } from "./server-process.js";
 

@@ -13,7 +13,7 @@ import { LivePage } from "./numbers/live-page.js";
 import { NumbersPage } from "./numbers/numbers-page.js";
 import type { Page } from "./page.js";
 import { type Address, linkTo, useAddress } from "./router.js";
-import { ReportPage } from "./sequences/report-page.js";
+import { ReportPage } from "./sequences/reports/report-page.js";
 import { SequencePage } from "./sequences/sequence-page.js";
 import { SequencesPage } from "./sequences/sequences-page.js";
 import { type Shared, SharedContext, useLoaded, useShared } from "./state.js";

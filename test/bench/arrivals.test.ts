@@ -1,9 +1,9 @@
 import t from "tap";
-import type { GoClient } from "../../bench/go-load.js";
-import { getNext } from "../../bench/grpc-frame.js";
-import type { ArrivalOutcome } from "../../bench/load.js";
-import { type FreshSystem, measureArrivals } from "../../bench/random-arrivals.js";
-import { formatTables } from "../../bench/report.js";
+import type { GoClient } from "../../bench/drivers/go-load.js";
+import { getNext } from "../../bench/drivers/grpc-frame.js";
+import type { ArrivalOutcome } from "../../bench/drivers/load.js";
+import { type FreshSystem, measureArrivals } from "../../bench/load/random-arrivals.js";
+import { formatTables } from "../../bench/load/report.js";
 
 /** A fake system that reports its number of earlier draws as its latency, so a result shows how warmed up it was. */
 function countingSystem(drawsPerLoad: number) {

@@ -1,10 +1,10 @@
 import t from "tap";
-import type { Compared } from "../../bench/comparison.js";
-import { DOCUMENT_PLACEHOLDER, withNewDocument } from "../../bench/grpc-frame.js";
-import { medianRun } from "../../bench/load.js";
-import { buildPlots, pageOf } from "../../bench/page.js";
-import { summarize } from "../../bench/random-arrivals.js";
-import { comparisonTable, ETCD_PLAIN_PUT, formatTables, type Results, withGoClient } from "../../bench/report.js";
+import { DOCUMENT_PLACEHOLDER, withNewDocument } from "../../bench/drivers/grpc-frame.js";
+import { medianRun } from "../../bench/drivers/load.js";
+import type { Compared } from "../../bench/load/comparison.js";
+import { buildPlots, pageOf } from "../../bench/load/page.js";
+import { summarize } from "../../bench/load/random-arrivals.js";
+import { comparisonTable, ETCD_PLAIN_PUT, formatTables, type Results, withGoClient } from "../../bench/load/report.js";
 import { drawTransaction, ETCD, encode } from "../../bench/systems/etcd.js";
 import { parsePgbench } from "../../bench/systems/postgresql.js";
 import { parseRedisBenchmark } from "../../bench/systems/redis.js";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { autocannonLoad } from "../../bench/autocannon-load.js";
-import { measureServer } from "../../bench/running-cluster.js";
+import { autocannonLoad } from "../../bench/drivers/autocannon-load.js";
+import { measureServer } from "../../bench/load/running-cluster.js";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 
 t.test("a running cluster is benchmarked with the caller's API key, and a rejection reports the reason", async (t) => {

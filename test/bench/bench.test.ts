@@ -1,15 +1,15 @@
 import t from "tap";
-import { EchoProcess } from "../../bench/echo-process.js";
-import { getNext } from "../../bench/grpc-frame.js";
-import { parseH2load } from "../../bench/h2load-load.js";
-import { http2Load } from "../../bench/http2-load.js";
-import { disagreement } from "../../bench/load.js";
-import { parseMetrics, sharing } from "../../bench/metrics.js";
-import { parseOptions, UsageError } from "../../bench/options.js";
-import { callAtRandom } from "../../bench/random-arrivals.js";
-import { type Row, table, timeLineTable } from "../../bench/report.js";
-import { streamLoad } from "../../bench/stream-load.js";
-import { parseWrk } from "../../bench/wrk-load.js";
+import { getNext } from "../../bench/drivers/grpc-frame.js";
+import { parseH2load } from "../../bench/drivers/h2load-load.js";
+import { http2Load } from "../../bench/drivers/http2-load.js";
+import { disagreement } from "../../bench/drivers/load.js";
+import { streamLoad } from "../../bench/drivers/stream-load.js";
+import { parseWrk } from "../../bench/drivers/wrk-load.js";
+import { parseMetrics, sharing } from "../../bench/lib/metrics.js";
+import { EchoProcess } from "../../bench/load/echo-process.js";
+import { parseOptions, UsageError } from "../../bench/load/options.js";
+import { callAtRandom } from "../../bench/load/random-arrivals.js";
+import { type Row, table, timeLineTable } from "../../bench/load/report.js";
 
 const latencyMs = { p50: 1, p95: 2, p99: 3, max: 4 };
 

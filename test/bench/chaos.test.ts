@@ -10,7 +10,7 @@ import { BUCKET_MS, summarize } from "../../bench/chaos/report.js";
 import { aim, type Run } from "../../bench/chaos/run.js";
 import { FAULT_KINDS, plannedFaults, planSchedule } from "../../bench/chaos/schedule.js";
 import { localInjectors } from "../../bench/chaos/system.js";
-import { machine } from "../../bench/report.js";
+import { machine } from "../../bench/load/report.js";
 
 function parse(line: string): ChaosOptions {
   return parseChaosOptions(line.split(" ")) as ChaosOptions;

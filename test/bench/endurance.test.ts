@@ -11,8 +11,8 @@ import { measureFootprint } from "../../bench/endurance/footprint.js";
 import { parseEnduranceOptions } from "../../bench/endurance/options.js";
 import { Answers, median, type Stretch, stalledMs } from "../../bench/endurance/pauses.js";
 import { figuresOf, transfer } from "../../bench/endurance/transfer.js";
-import { UsageError } from "../../bench/options.js";
-import { seeded } from "../../bench/random.js";
+import { seeded } from "../../bench/lib/random.js";
+import { UsageError } from "../../bench/load/options.js";
 import { FolioError } from "../../src/client/error.js";
 
 /** A successful draw that a caller started at `invoked`, and that returned `counter` at `returned` (both in ms). */

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { isInstalled } from "../../bench/child.js";
+import { isInstalled } from "../../bench/lib/child.js";
 import { ServerProcess } from "../../bench/systems/server-process.js";
 import { freePorts } from "../../cluster/free-ports.js";
 import { skipUnless } from "./probes.js";

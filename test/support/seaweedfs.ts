@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CreateBucketCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import type { Test } from "tap";
-import { isInstalled } from "../../bench/child.js";
+import { isInstalled } from "../../bench/lib/child.js";
 import { ServerProcess } from "../../bench/systems/server-process.js";
 import { freePorts } from "../../cluster/free-ports.js";
 import { skipUnless } from "./probes.js";

@@ -10,7 +10,7 @@ import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { LaunchError } from "../../../src/cli/launcher/errors.js";
 import { host } from "../../../src/cli/launcher/launcher.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
-import { runProgram } from "../../child.js";
+import { runProgram } from "../../lib/child.js";
 import { httpCall } from "../http-call.js";
 import { ATTEMPT_MS, forAll, onEachNode, type System } from "../system.js";
 import { API_KEY, connectToFolio, folioLeadingTerm } from "./folio-connection.js";

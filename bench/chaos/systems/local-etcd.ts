@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { host } from "../../../src/cli/launcher/launcher.js";
-import { runProgram } from "../../child.js";
+import { runProgram } from "../../lib/child.js";
 import { callEtcd, drawCall, type EtcdMember, etcdStatus, spawnEtcd } from "../../systems/etcd.js";
 import type { ServerProcess } from "../../systems/server-process.js";
 import { Network } from "../network.js";

@@ -2,8 +2,8 @@ import { useRef, useState } from "preact/hooks";
 import { Opener } from "../components/dialog-button.js";
 import { FormDialog } from "../components/form-dialog.js";
 import { pluralize } from "../format.js";
-import { ClosingForm, useClosingMode } from "../sequences/close-period.js";
-import { type ClosingFields, periodName } from "../sequences/report.js";
+import { ClosingForm, useClosingMode } from "../sequences/reports/close-period.js";
+import { type ClosingFields, periodName } from "../sequences/reports/report.js";
 import { useShared } from "../state.js";
 import { closeAll, type Row } from "./months.js";
 

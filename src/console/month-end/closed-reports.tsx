@@ -2,8 +2,8 @@ import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { pluralize } from "../format.js";
 import { saveAs } from "../page.js";
-import type { Review } from "../sequences/report.js";
-import { ReportSheet } from "../sequences/report-sheet.js";
+import type { Review } from "../sequences/reports/report.js";
+import { ReportSheet } from "../sequences/reports/report-sheet.js";
 import { useAttempt, useShared } from "../state.js";
 import { loadAuditorFiles, type Row } from "./months.js";
 

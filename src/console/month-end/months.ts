@@ -2,7 +2,13 @@ import { selects, withTenant } from "../../sequence/tenants.js";
 import type { Access } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { pluralize } from "../format.js";
-import { type ClosingFields, closePeriod, loadAuditorFile, loadReview, type Review } from "../sequences/report.js";
+import {
+  type ClosingFields,
+  closePeriod,
+  loadAuditorFile,
+  loadReview,
+  type Review,
+} from "../sequences/reports/report.js";
 
 /** Sequences per page. It is low because a report has to be loaded for each one. */
 const PAGE = 100;

@@ -11,9 +11,9 @@ import { count, fieldLabel } from "../format.js";
 import { linkTo } from "../router.js";
 import { useDebounced, useLoaded, useShared } from "../state.js";
 import { Suspension } from "../tenants/tenant-actions.js";
-import { DrawButton, useCanDraw } from "./draw.js";
+import { DrawButton, useCanDraw } from "./drawing/draw.js";
+import { SequenceForm } from "./form/sequence-form.js";
 import { NoNextNumber } from "./refusal.js";
-import { SequenceForm } from "./sequence-form.js";
 
 const PAGE = 25;
 const SHARED_MAX = 1000;

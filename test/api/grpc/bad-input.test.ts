@@ -1,7 +1,7 @@
 import { connect } from "node:http2";
 import { Metadata, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { seeded } from "../../../bench/random.js";
+import { seeded } from "../../../bench/lib/random.js";
 import {
   ConfigInfo,
   GetNextBatchRequest,

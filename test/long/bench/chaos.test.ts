@@ -6,7 +6,7 @@ import t, { type Test } from "tap";
 import type { Call } from "../../../bench/chaos/history.js";
 import type { ChaosReport } from "../../../bench/chaos/page.js";
 import { SLOW_DISK_MS } from "../../../bench/chaos/schedule.js";
-import { isInstalled } from "../../../bench/child.js";
+import { isInstalled } from "../../../bench/lib/child.js";
 import { within } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 

@@ -5,7 +5,7 @@ import { measureDigest, movableClocks } from "../../../bench/endurance/digest.js
 import { measureBook } from "../../../bench/endurance/old-books.js";
 import type { Scenario } from "../../../bench/endurance/scenario.js";
 import { sequences } from "../../../bench/endurance/sequences.js";
-import { getJson } from "../../../bench/measured-cluster.js";
+import { getJson } from "../../../bench/lib/measured-cluster.js";
 import { DAY_MS } from "../../../src/lib/time.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
-import { runProgram } from "../../../bench/child.js";
+import { runProgram } from "../../../bench/lib/child.js";
 import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { seeded } from "../../../bench/random.js";
+import { seeded } from "../../../bench/lib/random.js";
 import type { PeerCallFailure } from "../../../src/raft/transport/transport.js";
 import { MemoryWorld } from "./memory-world.js";
 import { CheckingSink, CountingSource, chunkOf, offers } from "./snapshot-ends.js";

@@ -1,4 +1,4 @@
-import { seeded } from "../../../../bench/random.js";
+import { seeded } from "../../../../bench/lib/random.js";
 
 /** Random choices that repeat for the same seed. */
 export class Dice {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { seeded } from "../../../../bench/random.js";
+import { seeded } from "../../../../bench/lib/random.js";
 import { Bootstrap } from "../../../../src/raft/replica/membership/bootstrap.js";
 import { Identities } from "../../../../src/raft/replica/membership/identities.js";
 import type { LogStore } from "../../../../src/raft/storage/log-store.js";

@@ -1,6 +1,6 @@
 import { cp, mkdir, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { seeded } from "../../../../bench/random.js";
+import { seeded } from "../../../../bench/lib/random.js";
 import { readFlag } from "../../../../src/raft/storage/leveldb/flag.js";
 import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
 import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";

@@ -1,0 +1,176 @@
+import { parseArgs } from "node:util";
+import { PROTOCOLS, type Protocol } from "../drivers/load.js";
+
+export interface BenchOptions {
+  /** Seconds of each measurement, after a shorter run to warm up. */
+  readonly seconds: number;
+  /** Seconds of each run with calls at random times. It is longer, because a p99 needs hundreds of calls. */
+  readonly arrivalSeconds: number;
+  readonly warmUpSeconds: number;
+  /** How often each load is measured; the median is reported. */
+  readonly runs: number;
+  /** A node of a running cluster; undefined: the benchmark starts its own. */
+  readonly server: URL | undefined;
+  readonly protocols: readonly Protocol[];
+  /** Whether to also measure Folio and etcd with their Go clients. */
+  readonly goClients: boolean;
+  /** How often the leader is killed under the Go client's load. */
+  readonly kills: number;
+  readonly inFlight: readonly number[];
+  readonly nodes: number;
+  /** Which node the load goes to. */
+  readonly at: "leader" | "follower";
+  /** Use the generators written in JavaScript even where wrk and h2load are installed. */
+  readonly builtIn: boolean;
+  /** Names of the systems to compare with, where they are installed. */
+  readonly against: readonly SystemName[];
+  /** The rates, in calls per second, at which to measure latency with random arrivals, on a new and a warm cluster. */
+  readonly rates: readonly number[];
+  /** How many draws make a cluster warm. */
+  readonly warmAfter: number;
+  /** For each of these counts, one measurement draws at random from that many sequences. */
+  readonly sequences: readonly number[];
+  /** "document" sends a new `document_ref` with each draw. */
+  readonly guard: "document" | "none";
+  /** Whether to also measure changes of stock. */
+  readonly stock: boolean;
+  /** Where to write the results as JSON. */
+  readonly json: string | undefined;
+  /** Where to write the page with plots. */
+  readonly page: string;
+}
+
+const systemNames = ["etcd", "redis", "postgresql"] as const;
+export type SystemName = (typeof systemNames)[number];
+
+/** The only sequence that is used on a running cluster. */
+export const SERVER_PREFIX = "FOLIO-BENCH";
+/** The options that can be combined with --server. All others concern servers that the benchmark starts itself. */
+const SERVER_OPTIONS = ["server", "quick", "seconds", "runs", "in-flight", "built-in", "no-documents", "page", "json"];
+const LOADS = [...PROTOCOLS, "go"] as const;
+
+export const help = `Usage: npm run bench [-- OPTIONS]
+
+Starts clusters on free loopback ports and measures latency with calls at random times, then throughput over REST and
+gRPC. It compares with a bare fastify and a bare grpc-js server, and with etcd, Redis and PostgreSQL where they are
+installed. After each load, the count must agree with what was acknowledged. See bench/README.md.
+
+Options:
+  --server ADDRESS     measure a running cluster instead, at a node's REST port, such as http://10.0.0.1:8080.
+                       Draws from the sequence ${SERVER_PREFIX}, whose records stay; define it first if AUTO_CREATE
+                       is off. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
+  --quick              one short run per load, and no draws from many sequences unless you ask for them
+  --seconds N          seconds per run (default 10, and 30 for --rates)
+  --runs N             runs per load, of which the median is reported (default 3)
+  --only LIST          of rest, grpc (a call for each draw), stream (many draws on one gRPC stream) and go (Folio's and
+                       etcd's own Go clients); default: all
+  --kills N            kill the leader N times under 64 goroutines, and report the longest waits
+  --in-flight 1,64     requests in flight (default 1,64,256)
+  --nodes 1|3|5        (default 3)
+  --at leader|follower which node gets the requests (default leader)
+  --built-in           use the JavaScript load generators, even where wrk and h2load are installed
+  --against LIST       systems to compare with: etcd,redis,postgresql (default: all that are installed), or none
+  --rates LIST         average calls a second, at random times on a new and a warm cluster (default 20,1000), or none
+  --warm-after N       how many draws make a cluster warm (default 30000)
+  --sequences LIST     numbers of sequences to draw from at random (default 1,1000,10000), or none
+  --no-documents       draw without a document_ref; by default each draw has a new, random one
+  --no-stock           skip the stock benchmark
+  --page FILE          the page with plots (default dist/bench.html)
+  --json FILE          also write the results as JSON
+  --help               this text
+`;
+
+/** The command line does not make sense; the message says why. */
+export class UsageError extends Error {
+  override readonly name = "UsageError";
+}
+
+export function oneOf<Value extends string>(option: string, text: string, allowed: readonly Value[]): Value {
+  const found = allowed.find((value) => value === text);
+  if (found === undefined) throw new UsageError(`--${option} takes ${allowed.join(", ")}, not "${text}"`);
+  return found;
+}
+
+export function wholeNumber(option: string, text: string, most: number): number {
+  const value = /^\d{1,10}$/.test(text) ? Number(text) : 0;
+  if (value < 1 || value > most)
+    throw new UsageError(`--${option} takes whole numbers from 1 to ${most}, not "${text}"`);
+  return value;
+}
+
+function addressOf(text: string): URL {
+  const url = URL.parse(text.includes("://") ? text : `http://${text}`);
+  if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return url;
+  throw new UsageError(`--server takes an address such as http://10.0.0.1:8080, not "${text}"`);
+}
+
+function listOf<Value>(text: string, read: (part: string) => Value): Value[] {
+  return text === "none" ? [] : text.split(",").map(read);
+}
+
+/** @returns undefined when only help was asked for; @throws UsageError */
+export function parseOptions(parameters: readonly string[]): BenchOptions | undefined {
+  const { values, tokens } = readParameters(parameters);
+  if (values.help === true) return undefined;
+  const seconds = wholeNumber("seconds", values.seconds ?? (values.quick === true ? "2" : "10"), 600);
+  const long = (list: string): string => (values.quick === true ? "none" : list);
+  const loads = values.only.split(",").map((text) => oneOf("only", text, LOADS));
+  const given = tokens.flatMap((token) => (token.kind === "option" ? token.name : []));
+  const unused = values.server === undefined ? undefined : given.find((name) => !SERVER_OPTIONS.includes(name));
+  if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --server`);
+  if (values.kills !== undefined && values.nodes === "1") throw new UsageError("--kills needs 3 or 5 nodes");
+  return {
+    seconds,
+    arrivalSeconds: values.seconds === undefined ? 3 * seconds : seconds,
+    runs: wholeNumber("runs", values.runs ?? (values.quick === true ? "1" : "3"), 99),
+    server: values.server === undefined ? undefined : addressOf(values.server),
+    goClients: loads.includes("go"),
+    kills: values.kills === undefined ? 0 : wholeNumber("kills", values.kills, 1000),
+    warmUpSeconds: Math.max(2, Math.ceil(seconds / 5)),
+    protocols: loads.filter((load) => load !== "go"),
+    inFlight: values["in-flight"].split(",").map((text) => wholeNumber("in-flight", text, 4096)),
+    nodes: Number(oneOf("nodes", values.nodes, ["1", "3", "5"])),
+    at: oneOf("at", values.at, ["leader", "follower"]),
+    builtIn: values["built-in"] === true,
+    against: listOf(values.against, (text) => oneOf("against", text, systemNames)),
+    rates: listOf(values.rates ?? "20,1000", (text) => wholeNumber("rates", text, 100_000)),
+    warmAfter: wholeNumber("warm-after", values["warm-after"], 10_000_000),
+    sequences: listOf(values.sequences ?? long("1,1000,10000"), (text) => wholeNumber("sequences", text, 999_999)),
+    guard: values["no-documents"] === true ? "none" : "document",
+    stock: values["no-stock"] !== true,
+    json: values.json,
+    page: values.page,
+  };
+}
+
+function readParameters(parameters: readonly string[]) {
+  try {
+    return parseArgs({
+      args: [...parameters],
+      tokens: true,
+      options: {
+        quick: { type: "boolean" },
+        "no-stock": { type: "boolean" },
+        "no-documents": { type: "boolean" },
+        seconds: { type: "string" },
+        only: { type: "string", default: LOADS.join(",") },
+        runs: { type: "string" },
+        kills: { type: "string" },
+        server: { type: "string" },
+        "in-flight": { type: "string", default: "1,64,256" },
+        nodes: { type: "string", default: "3" },
+        at: { type: "string", default: "leader" },
+        "built-in": { type: "boolean" },
+        against: { type: "string", default: systemNames.join(",") },
+        rates: { type: "string" },
+        "warm-after": { type: "string", default: "30000" },
+        sequences: { type: "string" },
+        json: { type: "string" },
+        page: { type: "string", default: "dist/bench.html" },
+        help: { type: "boolean", short: "h" },
+      },
+    });
+  } catch (error) {
+    throw new UsageError(error instanceof Error ? error.message : String(error));
+  }
+}

@@ -1,0 +1,174 @@
+import { useState } from "preact/hooks";
+import type { Definition } from "../../../api-calls/responses.js";
+import { readToday } from "../../../api-calls/today.js";
+import type { Connection } from "../../api/connection.js";
+import { DialogButton } from "../../components/dialog-button.js";
+import { Failure } from "../../components/feedback.js";
+import { Field, NameField, ReasonField } from "../../components/field.js";
+import { capitalised, count, fieldLabel } from "../../format.js";
+import { loadLists } from "../../import/load-lists.js";
+import { useDebounced, useLoaded, useShared } from "../../state.js";
+import { refusalOf } from "../refusal.js";
+import { Risk, TwoReadings, UNCONFIRMED_READING } from "../risk.js";
+
+/** The props of each task on a sequence's page. */
+export interface TaskProps {
+  readonly definition: Definition;
+  readonly onDone: () => void;
+}
+
+/** Resets a counter so that it continues with the given number. */
+export function NextNumber({ definition, onDone }: TaskProps) {
+  const { connection, may, showToast } = useShared();
+  const { prefix, scope } = definition;
+  const [next, setNext] = useState("");
+  const [scopeValue, setScopeValue] = useState("");
+  const [round, setRound] = useState(0);
+  const reload = async (): Promise<void> => {
+    // A new preview reads the counter again, and only then offers force, unticked.
+    setRound((before) => before + 1);
+    // If the counter can't be read, the form must not offer the reset again.
+    await connection.call("getStatus", statusRequest(definition, scopeValue));
+  };
+  const set = async (fields: Readonly<Record<string, string>>): Promise<void> => {
+    const number = await resetTo(connection, definition, fields);
+    showToast(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is ${number}`);
+    onDone();
+  };
+  return (
+    <DialogButton
+      label="Set the next number"
+      title={`Next number of ${prefix}`}
+      action="Set number"
+      if={scope === "site" ? may("operator") : may("operator", "allSites")}
+      isDangerous
+      save={set}
+      reload={reload}
+    >
+      <div class="columns">
+        <Field
+          label="Next number"
+          name="next"
+          required
+          placeholder="4711"
+          onInput={(event) => setNext(event.currentTarget.value.trim())}
+        />
+        {scope !== "global" && (
+          <Field
+            label={capitalised(fieldLabel(scope))}
+            name={scope}
+            required
+            onInput={(event) => setScopeValue(event.currentTarget.value.trim())}
+          />
+        )}
+      </div>
+      <Preview key={round} definition={definition} next={next} scopeValue={scopeValue} />
+      <ReasonField example="the old system ended at 4710" />
+      <NameField />
+    </DialogButton>
+  );
+}
+
+/** Makes the reset. `repeat`, `wider` and `digits` are the checkboxes in Preview. @returns the next full number */
+async function resetTo(
+  connection: Connection,
+  definition: Definition,
+  { next = "", repeat, wider, digits, reason = "", ...fields }: Readonly<Record<string, string>>,
+): Promise<string> {
+  const { prefix, scope, step } = definition;
+  const lists = await loadLists();
+  // The reset may create a tenant's copy of the sequence. This throws if that tenant's id looks mistyped.
+  await lists.checkNewSequence(connection, definition);
+  // Check here too, because the user may submit before the preview has loaded.
+  const status = await connection.call("getStatus", statusRequest(definition, fields[scope] ?? ""));
+  const { day } = await readToday(connection, definition);
+  const series = { ...fields, config: definition };
+  const typed = lists.counterReader(series, day)(next);
+  if ("problem" in typed) throw new Error(`The next number ${typed.problem}.`);
+  if (typed.warning && digits !== "on") throw new Error(UNCONFIRMED_READING);
+  // A reset takes the last used value, which is one step before the next number.
+  const request = { ...fields, prefix, reason, new_value: typed.counter - step, force: repeat === "on" };
+  if (wider !== "on" && lists.widthWarning(definition, request.new_value, status.current_counter))
+    throw new Error("Nothing was changed. Correct the number, or confirm that it should be longer.");
+  await connection.call("resetCounter", { ...request, period: typed.slot?.period || undefined });
+  return lists.numberWriter(series, day)(typed.counter);
+}
+
+/** Version 0 is a tenant's copy that doesn't exist yet. `or_shared` gets the status that it would start with. */
+function statusRequest({ prefix, scope, version }: Definition, scopeValue: string) {
+  const where: Readonly<Record<string, string>> = scope === "global" ? {} : { [scope]: scopeValue };
+  return { ...where, prefix, or_shared: version === 0 || undefined };
+}
+
+interface PreviewProps {
+  readonly definition: Definition;
+  readonly next: string;
+  readonly scopeValue: string;
+}
+
+/** Shows the effect of the reset before it is made. */
+function Preview({ definition, next, scopeValue }: PreviewProps) {
+  const { connection } = useShared();
+  const { prefix, scope, step } = definition;
+  const where = useDebounced<Readonly<Record<string, string>>>(scope === "global" ? {} : { [scope]: scopeValue });
+  const { value, error } = useLoaded(
+    async (signal) => {
+      if (where[scope] === "") return undefined;
+      const [status, { day }, lists] = await Promise.all([
+        connection.call("getStatus", statusRequest(definition, where[scope] ?? ""), { signal }),
+        readToday(connection.until(signal), definition),
+        loadLists(),
+      ]);
+      // This throws for a tenant id that looks mistyped. Ignore that in the preview: submitting the form reports it.
+      const warnings = await lists.checkNewSequence(connection, definition).catch(() => []);
+      const series = { config: definition, ...where };
+      return {
+        status,
+        warnings,
+        lists,
+        write: lists.numberWriter(series, day),
+        read: lists.counterReader(series, day),
+      };
+    },
+    `${prefix} ${JSON.stringify(where)}`,
+  );
+  if (value === undefined) return <Failure error={error} />;
+  const { status, warnings, lists, write, read } = value;
+  const typed = read(next);
+  // A number that is only partly typed has no preview. Submitting it says what is wrong.
+  const wanted = "problem" in typed ? Number.NaN : typed.counter;
+  const now = status.current_counter + step;
+  const tooWide = Number.isSafeInteger(wanted) && lists.widthWarning(definition, wanted - step, status.current_counter);
+  return (
+    <>
+      {warnings.length > 0 && <p class="failure">{warnings.join(" ")}</p>}
+      <output class="preview" aria-live="polite">
+        <span>
+          Now: <b>{status.next_full_number ?? (refusalOf(status) === undefined ? write(now) : "none")}</b>
+        </span>
+        {Number.isSafeInteger(wanted) && (
+          <span>
+            After: <b>{write(wanted)}</b>
+          </span>
+        )}
+      </output>
+      {"warning" in typed && <TwoReadings warning={typed.warning} />}
+      {wanted > now && (
+        <p>
+          {count((wanted - now) / step)} numbers from {write(now)} to {write(wanted - step)} are skipped. They are
+          recorded as gaps with your reason{definition.ranges?.length > 0 && ", except those that were never granted"}.
+        </p>
+      )}
+      {tooWide && (
+        <Risk key={next} name="wider" warning={tooWide}>
+          Continue with the longer number {write(wanted)}
+        </Risk>
+      )}
+      {wanted < now && (
+        <Risk name="repeat" warning={lists.FORCED_RESET_WARNING}>
+          Force it: issue numbers from {write(wanted)} to {write(now - step)} again, even if they were already drawn
+        </Risk>
+      )}
+    </>
+  );
+}

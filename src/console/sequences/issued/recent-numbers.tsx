@@ -1,0 +1,83 @@
+import { useEffect } from "preact/hooks";
+import type { Api } from "../../../api-calls/calls.js";
+import type { AuditEntry, FoundNumbers } from "../../../api-calls/responses.js";
+import { CallFailure } from "../../api/connection.js";
+import { LoadState } from "../../components/feedback.js";
+import { NumberLink } from "../../components/number-link.js";
+import { type Column, Table } from "../../components/table.js";
+import { capitalised, instant, pluralize } from "../../format.js";
+import { useLoaded, useShared } from "../../state.js";
+
+const SHOWN = 5;
+/** How many of the latest records are searched for draws. */
+const RECORDS_MAX = 500;
+const EVERY_MS = 10_000;
+
+type Found = FoundNumbers["numbers"][number];
+
+/** Loads the last number of each recent draw, with the state that it has now. */
+async function loadRecent(api: Api, prefix: string): Promise<readonly Found[]> {
+  const { records } = await api.call("listRecords", { prefix, order: "desc", limit: RECORDS_MAX });
+  const lookUp = async ({ last_full_number: text, ranges, message_id: id }: AuditEntry) => {
+    // A reservation's record has no formatted numbers.
+    const number = text === undefined ? { counter: ranges?.at(-1)?.last_counter } : { full_number: text };
+    try {
+      const found = await api.call("findNumbers", { prefix, ...number });
+      return "numbers" in found ? found.numbers.filter((one) => one.message_id === id).slice(0, 1) : [];
+    } catch (error) {
+      if (error instanceof CallFailure && error.status === 404) return [];
+      throw error;
+    }
+  };
+  return (await Promise.all(records.filter(isDraw).slice(0, SHOWN).map(lookUp))).flat();
+}
+
+/**
+ * Whether the record gave out numbers. That includes imports ("takenOver"), and confirmations of reservations with late
+ * binding. Such a reservation gets its numbers only when it is confirmed.
+ */
+function isDraw(record: AuditEntry): boolean {
+  const isLateBinding = record.kind === "confirmed" && Reflect.get(record, "drawn") === true;
+  return Boolean(record.ranges?.length) && (isLateBinding || ["drawn", "reserved", "takenOver"].includes(record.kind));
+}
+
+const COLUMNS: readonly Column<Found>[] = [
+  {
+    title: "Number",
+    cell: ({ prefix, full_number: text, count }) => (
+      <>
+        <NumberLink prefix={prefix} text={text} />
+        {count > 1 && <span class="aside">with {pluralize(count - 1, "other")}</span>}
+      </>
+    ),
+  },
+  { title: "State", cell: ({ state, imported }) => `${capitalised(state)}${imported ? " (imported)" : ""}` },
+  { title: "Document", cell: ({ document_ref: document }) => document },
+  { title: "Dated", cell: ({ document_date: date }) => date, class: "short" },
+  { title: "Drawn", cell: ({ generated_at: time }) => instant(time), class: "short wide" },
+];
+
+/** Lists a sequence's latest numbers. The parent increments `round` to reload the list. */
+export function RecentNumbers({ prefix, round }: { readonly prefix: string; readonly round: number }) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded(
+    (signal) => loadRecent(connection.until(signal), prefix),
+    prefix,
+    EVERY_MS,
+  );
+  useEffect(() => {
+    if (round > 0) reload();
+  }, [round, reload]);
+  const hasDates = value?.some(({ document_date: date }) => date !== "");
+  const columns = COLUMNS.filter(({ title }) => title !== "Dated" || hasDates);
+  return (
+    <section class="card">
+      <h2>Recent numbers</h2>
+      <LoadState of={{ value, error, reload }} />
+      {value?.length === 0 && <p class="aside">No numbers were drawn recently.</p>}
+      {value !== undefined && value.length > 0 && (
+        <Table label="Recent numbers" rows={value} columns={columns} keyOf={({ message_id: id }) => id} />
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,137 @@
+import { type Closing, closingOf } from "../../../api-calls/closings.js";
+import type { Unconfirmed } from "../../../api-calls/responses.js";
+import { coversScope } from "../../access.js";
+import { Failure, Working } from "../../components/feedback.js";
+import { NumberLink } from "../../components/number-link.js";
+import { type Column, Table } from "../../components/table.js";
+import { instant } from "../../format.js";
+import { NumberAction } from "../../numbers/number-actions.js";
+import { useLoaded, useShared } from "../../state.js";
+import { isRecent, loadUnsettled, type Report } from "../reports/report.js";
+
+const ADVICE =
+  "Look up each document in your own system. If it has this number, confirm the number. If it is still a draft, finish or delete it first. If no document has the number, void it.";
+
+interface SettleProps {
+  readonly onSettled: () => void;
+}
+
+/** Numbers that were drawn but never confirmed, in a sequence whose callers confirm. Shows nothing if there are none. */
+export function UnconfirmedNumbers({ prefix, onSettled }: SettleProps & { readonly prefix: string }) {
+  const { connection } = useShared();
+  const { value, error, reload } = useLoaded((signal) => loadUnsettled(connection, prefix, signal), prefix);
+  if ((value ?? error) === undefined) return <Working>Checking for unconfirmed numbers</Working>;
+  if (error === undefined && !value?.entries.length) return null;
+  const done = (): void => {
+    reload();
+    onSettled();
+  };
+  return (
+    <section class="card">
+      <h2>Unconfirmed numbers</h2>
+      <p class="hint">These were drawn over an hour ago and never confirmed. {ADVICE}</p>
+      <Failure error={error} onRetry={reload} />
+      {value !== undefined && <UnconfirmedTable prefix={prefix} {...value} onSettled={done} />}
+    </section>
+  );
+}
+
+/** Accounts for all unconfirmed numbers that a report counts, however recent. Shows nothing if there are none. */
+export function PeriodUnconfirmed({ report, onSettled }: SettleProps & { readonly report: Report }) {
+  return (
+    <>
+      {report.owned && <p class="hint no-print">{report.owned.text}</p>}
+      <NumbersToSettle report={report} onSettled={onSettled} />
+    </>
+  );
+}
+
+function NumbersToSettle({
+  report: { figures, closings, unconfirmed },
+  onSettled,
+}: SettleProps & { readonly report: Report }) {
+  if (unconfirmed === undefined) return null;
+  return (
+    <div class="card unconfirmed no-print">
+      <h2>Unconfirmed numbers of {figures.prefix}</h2>
+      <p class="failure">{unconfirmed.warning}</p>
+      <p class="hint">{ADVICE}</p>
+      {"entries" in unconfirmed ? (
+        <UnconfirmedTable prefix={figures.prefix} closings={closings} {...unconfirmed} onSettled={onSettled} />
+      ) : (
+        <Failure error={unconfirmed.error} />
+      )}
+    </div>
+  );
+}
+
+interface TableProps extends SettleProps {
+  readonly prefix: string;
+  readonly entries: readonly Unconfirmed[];
+  readonly isComplete: boolean;
+  readonly closings: readonly Closing[];
+  /** The cluster's time when the list was loaded. */
+  readonly now: number;
+}
+
+function UnconfirmedTable({ prefix, entries, isComplete, closings, now, onSettled }: TableProps) {
+  const shared = useShared();
+  // An application may have confirmed the number since the list was loaded. The node would void it anyway, so check its
+  // state again first.
+  const requireUnconfirmed = async (fullNumber: string, messageId: string): Promise<void> => {
+    const found = await shared.connection.call("findNumbers", { prefix, full_number: fullNumber });
+    if ("numbers" in found && found.numbers.some((one) => one.message_id === messageId && one.state === "issued"))
+      return;
+    throw new Error(`${fullNumber} has been confirmed or voided in the meantime, so nothing was changed.`);
+  };
+  // A number can't be voided if its day is closed permanently. Check each date, since that can apply to just a part of
+  // the period.
+  const kindsOn = (date: string) =>
+    closingOf(closings, [date])?.mode === "hard" ? (["confirm"] as const) : (["confirm", "void"] as const);
+  const actions = ({ first_full_number: fullNumber, message_id: messageId, document_date: date }: Unconfirmed) => (
+    <span class="buttons">
+      {kindsOn(date).map((kind) => (
+        <NumberAction
+          key={kind}
+          {...{ kind, prefix, fullNumber, messageId }}
+          check={() => requireUnconfirmed(fullNumber, messageId)}
+          onDone={onSettled}
+        />
+      ))}
+    </span>
+  );
+  const columns: readonly Column<Unconfirmed>[] = [
+    {
+      title: "Number",
+      cell: (entry) =>
+        entry.count === 1 ? (
+          <NumberLink prefix={prefix} text={entry.first_full_number} />
+        ) : (
+          `${entry.first_full_number} to ${entry.last_full_number}`
+        ),
+    },
+    { title: "Document", cell: ({ document_ref: document }) => document || "none" },
+    { title: "Dated", cell: ({ document_date: date }) => date, class: "short" },
+    {
+      title: "Drawn",
+      cell: ({ generated_at: time }) => (
+        <>
+          <time>{instant(time)}</time>
+          {isRecent(time, now) && <span class="aside">In the last hour: its document may not be saved yet.</span>}
+        </>
+      ),
+    },
+    { title: "Actions", cell: (entry) => coversScope(shared, entry.scope_key) && actions(entry) },
+  ];
+  return (
+    <>
+      <Table
+        label="Unconfirmed numbers"
+        rows={entries}
+        columns={columns}
+        keyOf={(entry) => `${entry.message_id} ${entry.first_counter}`}
+      />
+      {!isComplete && <p class="aside">There are more. They appear as you settle these.</p>}
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+import type { Api } from "../../../api-calls/calls.js";
+import { type PeriodReport, periodName } from "../../../api-calls/period-report.js";
+import { readToday } from "../../../api-calls/today.js";
+import { AGE_MS, hasUnconfirmed, SHOWN } from "../../../api-calls/unconfirmed.js";
+import type { Connection, Download } from "../../api/connection.js";
+import { pluralize } from "../../format.js";
+
+/**
+ * A report can take minutes. If the sequence has records from an old version of Folio (before feature level 7), the
+ * first report after a node starts has to read all of them.
+ */
+const TIMEOUT_MS = 600_000;
+
+export { periodName };
+
+export type Review = Awaited<ReturnType<typeof loadReview>>;
+export type Report = Awaited<ReturnType<typeof loadReport>>;
+
+function loadFigures(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
+  return connection.call("reportPeriod", { prefix, period }, { signal, timeoutMs: TIMEOUT_MS });
+}
+
+/**
+ * Loads a period's report in the wording of `folio report`, with the open tasks and warnings for closing the period.
+ */
+export async function loadReview(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
+  const { checkUnfinished, closingWarnings, ownedText, reportDocument, reportName } = await import("./report-text.js");
+  const figures = await loadFigures(connection, prefix, period, signal);
+  const reader = signal ? connection.until(signal) : connection;
+  const unfinished = await checkUnfinished(reader, prefix, period);
+  const listed = figures.unconfirmed ? await loadUnconfirmed(reader, figures) : undefined;
+  const unconfirmed = hasUnconfirmed(figures) && listed?.count !== 0 ? listed : undefined;
+  const work = [
+    ...(unfinished.hasOpenEnd && figures.mode !== "hard" ? ["an unfinished import"] : []),
+    ...(unconfirmed ? [pluralize(unconfirmed.count, "unconfirmed number")] : []),
+    ...(figures.reserved > 0 && figures.mode !== "hard" ? [pluralize(figures.reserved, "reserved number")] : []),
+  ];
+  return {
+    figures,
+    document: reportDocument(figures),
+    fileName: `${reportName(figures)}.json`,
+    /** The open tasks. The Month-end page doesn't close a sequence that has any. */
+    work,
+    /** The unconfirmed numbers to settle; undefined if there are none. */
+    unconfirmed,
+    /** The shop's share of the report's unconfirmed numbers; undefined if it has none. */
+    owned: listed?.owned ? { count: listed.owned, text: ownedText(listed.owned) } : undefined,
+    warnings: (isHard: boolean) => [...closingWarnings(figures, isHard), ...unfinished.warnings],
+  };
+}
+
+/** Loads a period's review with the sequence's closed periods. */
+export async function loadReport(connection: Connection, prefix: string, period: string, signal: AbortSignal) {
+  const review = await loadReview(connection, prefix, period, signal);
+  const { figures } = review;
+  const { closings } = await connection.call("listClosings", { prefix }, { signal });
+  const canReopen = closings.some(
+    ({ mode, first_day: first, last_day: last }) =>
+      mode === "soft" && first <= figures.last_day && last >= figures.first_day,
+  );
+  return { ...review, canReopen, closings };
+}
+
+/** Loads the period's unconfirmed numbers. An error is returned, not thrown, so the user can still close the period. */
+async function loadUnconfirmed(reader: Api, figures: PeriodReport) {
+  const { readUnconfirmedOf, unconfirmedText } = await import("./report-text.js");
+  const list = await Promise.all([readUnconfirmedOf(reader, figures, { most: SHOWN }), readToday(reader)]).then(
+    ([found, { now }]) => ({ ...found, now }),
+    (error: Error) => ({ error, count: figures.unconfirmed ?? 0, owned: 0 }),
+  );
+  return { warning: unconfirmedText(figures, list.count), ...list };
+}
+
+/** The fields of a dialog: `mode`, `reason` and `generated_by`. */
+export type ClosingFields = Readonly<Record<string, string>>;
+
+export function closePeriod(connection: Connection, prefix: string, period: string, fields: ClosingFields) {
+  const { mode = "", reason = "", generated_by: person } = fields;
+  return connection.call("closePeriod", { prefix, period, mode, reason, generated_by: person || undefined });
+}
+
+export async function loadAuditorFile(download: Download, { figures }: Review): Promise<Blob> {
+  const { auditorFile, recordsQuery } = await import("./report-text.js");
+  const exported = await download("exportRecords", recordsQuery(figures));
+  const parts: string[] = [];
+  for await (const part of auditorFile(figures, (await exported.text()).split("\n"))) parts.push(part);
+  return new Blob(parts, { type: "application/json" });
+}
+
+export function isRecent(drawnAt: string, now: number): boolean {
+  return Date.parse(drawnAt) >= now - AGE_MS;
+}
+
+export async function loadUnsettled(connection: Connection, prefix: string, signal: AbortSignal) {
+  const { readUnsettled } = await import("./report-text.js");
+  return readUnsettled(connection.until(signal), prefix, (month) => loadFigures(connection, prefix, month, signal));
+}
