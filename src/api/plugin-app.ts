@@ -5,6 +5,7 @@ import type { ConnectionLimit } from "../lib/net/connection-limit.js";
 import type { CallerSecurity } from "../lib/tls/tls-server.js";
 import type { TrustedProxies } from "./auth/trusted-proxies.js";
 import type { RequestLog } from "./observability/request-log.js";
+import { withFieldPurposes } from "./openapi/describe.js";
 import { documentation } from "./openapi/routes.js";
 import { enableTls, listenEverywhere } from "./rest/listen.js";
 import { clientAddress, onFinished } from "./rest/request-context.js";
@@ -87,6 +88,8 @@ export async function describe(app: RestApp, { hasKeys, ...about }: Description)
       info: { ...about, license: { name: "MIT", identifier: "MIT" } },
       ...(hasKeys ? keys : {}),
     },
+    transformObject: (document) =>
+      "openapiObject" in document ? withFieldPurposes(document.openapiObject) : document.swaggerObject,
   });
   await app.register(documentation);
 }

@@ -8,6 +8,7 @@ import { tolerantValidator, withoutBody } from "../api/rest/validator.js";
 import { provenance } from "../api/schema/caller.js";
 import { nameField, pageLimitField, reasonField } from "../api/schema/fields.js";
 import { toProblem } from "../api/schema/problem.js";
+import { optional, withPurpose } from "../api/schema/purpose.js";
 import { idempotencyHeaders } from "../api/schema/requests.js";
 import { SITES_SEQUENCE, utcMillis } from "../api/schema/sites.js";
 import { ignoredFieldLog } from "../api/schema/unknown-fields.js";
@@ -136,7 +137,12 @@ class SiteRoutes {
         config,
         schema: {
           ...described("/audit/number", "get", "List the audit records of one number, newest first"),
-          params: Type.Object({ sequenceNumber: Type.String({ pattern: "^[0-9]{1,15}$", description: "a number" }) }),
+          params: Type.Object({
+            sequenceNumber: withPurpose(
+              Type.String({ pattern: "^[0-9]{1,15}$", description: "a number" }),
+              "The number whose records to list",
+            ),
+          }),
           querystring: open(page),
         },
       },
@@ -147,7 +153,10 @@ class SiteRoutes {
 
   #addChanges(app: RestApp): void {
     const config = { access: "drawer", defaultPrefix: SITES_SEQUENCE } as const;
-    const querystring = open({ ...drawFields, count: countField(GET_COUNT_MAX) });
+    const querystring = open({
+      ...drawFields,
+      count: withPurpose(countField(GET_COUNT_MAX), "How many numbers to draw; defaults to 1"),
+    });
     const headers = idempotencyHeaders;
     app.get(
       "/next",
@@ -164,8 +173,16 @@ class SiteRoutes {
       { config, schema: { ...described("/next", "post", "Draw numbers for a site"), headers, body } },
       (request, reply) => this.#next(request.body, request, reply),
     );
-    const caller = { ...siteFields, requestId: Type.Optional(nameField) };
-    const releaseFields = { ...seriesSelectorFields, sequenceNumber: counterField, ...caller, reason: reasonField };
+    const caller = {
+      ...siteFields,
+      requestId: optional(nameField, "Your own request id, recorded in the audit trail"),
+    };
+    const releaseFields = {
+      ...seriesSelectorFields,
+      sequenceNumber: withPurpose(counterField, "The number to release"),
+      ...caller,
+      reason: reasonField,
+    };
     const released = open(releaseFields, [releaseExample]);
     app.post(
       "/release",

@@ -1,5 +1,6 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
 import { FULL_NUMBERS_MAX, nameField, prefixField } from "../api/schema/fields.js";
+import { optional, withPurpose } from "../api/schema/purpose.js";
 import { problemResponses } from "../api/schema/responses.js";
 import { withUnknownFields } from "../api/schema/unknown-fields.js";
 import { RESPONSE_EXAMPLES } from "./site-examples.js";
@@ -56,22 +57,28 @@ export const counterField = Type.Integer({
   maximum: Number.MAX_SAFE_INTEGER,
   description: "a positive integer",
 });
-export const siteFields = { siteId: nameField, partitionId: nameField };
-const sequenceFields = { prefix: Type.Optional(prefixField) };
+export const siteFields = {
+  siteId: withPurpose(nameField, "The site that uses the number"),
+  partitionId: withPurpose(nameField, "The partition that uses the number"),
+};
+const sequenceFields = { prefix: optional(prefixField, "The sequence; defaults to the one that all sites share") };
 /** Selects a series, if the sequence has a counter for each site, partition or type. */
 export const seriesSelectorFields = {
   ...sequenceFields,
-  siteId: Type.Optional(nameField),
-  partitionId: Type.Optional(nameField),
-  invoiceType: Type.Optional(nameField),
+  siteId: optional(nameField, "The site, if the sequence has a separate counter per site"),
+  partitionId: optional(nameField, "The partition, if the sequence has a separate counter per partition"),
+  invoiceType: optional(nameField, "The type of invoice, if the sequence has a separate counter per document type"),
 };
 export const drawFields = {
   ...sequenceFields,
   ...siteFields,
-  invoiceType: nameField,
-  requestId: Type.Optional(nameField),
+  invoiceType: withPurpose(nameField, "The type of invoice"),
+  requestId: optional(nameField, "Your own request id, recorded in the audit trail"),
 };
-export const postFields = { ...drawFields, count: countField(FULL_NUMBERS_MAX) };
+export const postFields = {
+  ...drawFields,
+  count: withPurpose(countField(FULL_NUMBERS_MAX), "How many numbers to draw; defaults to 1"),
+};
 export type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
 export function described(url: string, method: string, summary: string) {

@@ -8,6 +8,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, prefixField } from "../schema/fields.js";
+import { optional } from "../schema/purpose.js";
 import { instant, nextPage } from "../schema/responses.js";
 
 export const checkpointSchema = Type.Object({
@@ -31,8 +32,8 @@ export const LIST_CHECKPOINTS = defineEndpoint({
   tag: "audit",
   summary: "Get a signed checkpoint of each sequence's records, to store outside the cluster",
   request: {
-    prefix: Type.Optional(prefixField),
-    after: Type.Optional(prefixField),
+    prefix: optional(prefixField, "Limit the results to this sequence"),
+    after: optional(prefixField, "The `next` value from the previous page"),
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({

@@ -6,6 +6,7 @@ import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { fullNumberField, messageIdField, prefixField, reasonField, textField } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 
 /** Adds an explanation to the audit trail, such as why a number is missing. */
@@ -18,10 +19,13 @@ export const EXPLAIN = defineEndpoint({
   summary: "Add an explanation to the records of a sequence, or of one of its documents or numbers",
   request: {
     prefix: prefixField,
-    reason: reasonField,
-    document_ref: Type.Optional(textField),
-    full_number: Type.Optional(fullNumberField),
-    message_id: Type.Optional(messageIdField),
+    reason: withPurpose(reasonField, "The explanation"),
+    document_ref: optional(
+      textField,
+      "The document to explain. Without it or full_number, the explanation is about the whole sequence",
+    ),
+    full_number: optional(fullNumberField, "The number to explain, instead of document_ref"),
+    message_id: optional(messageIdField, "With full_number: the draw that is meant; defaults to the latest"),
     ...authorProperties,
   },
   response: Type.Object({ message_id: Type.String({ description: "The id of the new record" }) }),

@@ -14,6 +14,7 @@ import { readOptionsFor } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
 import { closedPeriodField, exportFormatField, instantField, prefixField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { noExtraProperties, prefixParams } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { AUDIT_COLUMNS } from "./export-columns.js";
@@ -107,11 +108,20 @@ function toRow(line: string): readonly unknown[] {
 
 export const exportQuery = Type.Object(
   {
-    from: Type.Optional(instantField),
-    to: Type.Optional(instantField),
-    period: Type.Optional(closedPeriodField),
-    document_period: Type.Optional(closedPeriodField),
-    format: Type.Optional(exportFormatField),
+    from: optional(instantField, "Only include records written at or after this time"),
+    to: optional(instantField, "Only include records written before this time"),
+    period: optional(
+      closedPeriodField,
+      "Only include records written in this period; an alternative to `from` and `to`",
+    ),
+    document_period: optional(
+      closedPeriodField,
+      "Only include records whose document date is in this period. To filter by when the record was written, use `period`",
+    ),
+    format: optional(
+      exportFormatField,
+      "The file's format. ndjson (the default) can be verified; csv and xlsx are for spreadsheets",
+    ),
   },
   noExtraProperties,
 );

@@ -3,17 +3,18 @@ import { kindsChosen } from "../../sequence/audit-trail.js";
 import type { AuditFilter } from "../../sequence/queries/audit.js";
 import { auditKindField, INSTANT_EXPECTED, instantField, isDay, textField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 
 /** The query parameters that filter the audit trail. */
 export const filterProperties = {
-  kind: Type.Optional(auditKindField),
-  from: Type.Optional(instantField),
-  to: Type.Optional(instantField),
-  client_id: Type.Optional(textField),
-  generated_by: Type.Optional(textField),
-  correlation_id: Type.Optional(textField),
-  document_ref: Type.Optional(textField),
-  site: Type.Optional(textField),
+  kind: optional(auditKindField, "Only include records of this kind"),
+  from: optional(instantField, "Only include records written at or after this time"),
+  to: optional(instantField, "Only include records written before this time"),
+  client_id: optional(textField, "Only include records with this client_id"),
+  generated_by: optional(textField, "Only include requests made on this person's behalf"),
+  correlation_id: optional(textField, "Only include records with this correlation id"),
+  document_ref: optional(textField, "Only include records for this document"),
+  site: optional(textField, "Only include records for this site"),
 };
 
 const filterSchema = Type.Object(filterProperties);

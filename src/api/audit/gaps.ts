@@ -25,6 +25,7 @@ import {
   prefixField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { nextPage, nullableText } from "../schema/responses.js";
 import { parseTime } from "./filter.js";
 
@@ -33,10 +34,13 @@ import { parseTime } from "./filter.js";
  * published regular expression may only gain alternatives. So the one for a prefix comes first, although it is
  * redundant.
  */
-const selectionField = Type.String({
-  ...patternField,
-  pattern: [prefixField, patternField].map((field) => Object(field).pattern).join("|"),
-});
+const selectionField = withPurpose(
+  Type.String({
+    ...patternField,
+    pattern: [prefixField, patternField].map((field) => Object(field).pattern).join("|"),
+  }),
+  "A sequence or a pattern",
+);
 
 const counterTextField = Type.String({
   description: "The counter's text if the current format has letters, such as 0014 for 20; otherwise its digits",
@@ -79,10 +83,13 @@ export const LIST_GAPS = defineEndpoint({
     "With `period`, only the series that share a day with it are read. A page can be empty and still have a `next`.",
   request: {
     prefix: selectionField,
-    state: Type.Optional(gapStateField),
+    state: optional(gapStateField, "Only include gaps in this state"),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
-    period: Type.Optional(closedPeriodField),
+    period: optional(
+      closedPeriodField,
+      "Only include series that share a day with this period; defaults to all periods",
+    ),
   },
   response: Type.Object({ prefix: Type.String(), gaps: Type.Array(gapSchema), next: nextPage }),
   example: { response: gapsExample },
@@ -142,11 +149,17 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     "Imported numbers are excluded, and by default so are the shop's invoices and credit notes. A page can be empty and still have a `next`.",
   request: {
     prefix: selectionField,
-    drawn_before: Type.String({ ...instantField, examples: ["2026-11-20T08:00:00Z"] }),
-    drawn_since: Type.Optional(instantField),
+    drawn_before: withPurpose(
+      Type.String({ ...instantField, examples: ["2026-11-20T08:00:00Z"] }),
+      "Only include numbers drawn before this time. Exclude the last few minutes, since those documents may still be in progress",
+    ),
+    drawn_since: optional(
+      instantField,
+      "Only include numbers drawn at or after this time, such as the day you started confirming numbers",
+    ),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
-    with_owned: Type.Optional(flagField),
+    with_owned: optional(flagField, "Also list the shop's invoices and credit notes, which need no confirmation"),
   },
   response: Type.Object({ prefix: Type.String(), numbers: Type.Array(unconfirmedSchema), next: nextPage }),
   example: { response: { prefix: "SG", numbers: [], next: null } },

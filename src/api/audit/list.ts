@@ -14,19 +14,26 @@ import {
   patternField,
   prefixField,
 } from "../schema/fields.js";
+import { optional } from "../schema/purpose.js";
 import { nextPage } from "../schema/responses.js";
 import { auditFilter, filterProperties } from "./filter.js";
 import { withNumbers } from "./record-numbers.js";
 import { recordJson, recordSchema } from "./record-schema.js";
 
 const pageFields = {
-  after: Type.Optional(messageIdField),
+  after: optional(messageIdField, "The `next` value from the previous page"),
   limit: Type.Optional(pageLimitField),
-  order: Type.Optional(orderField),
+  order: optional(orderField, "The sort order. asc (the default): oldest first; desc: newest first"),
   ...filterProperties,
-  with_numbers: Type.Optional(flagField),
+  with_numbers: optional(
+    flagField,
+    "Add the full numbers and the document to records that only store counters, such as voids",
+  ),
 };
-const anyFields = Type.Object({ ...pageFields, prefix: Type.Optional(patternField) });
+const anyFields = Type.Object({
+  ...pageFields,
+  prefix: optional(patternField, "Limit the results to this sequence or pattern"),
+});
 const page = {
   access: "reader",
   tag: "audit",

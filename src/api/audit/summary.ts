@@ -10,6 +10,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
+import { optional } from "../schema/purpose.js";
 import { RecordExports } from "./export-pages.js";
 import { resolvePeriod } from "./resolve-period.js";
 
@@ -35,7 +36,10 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "Summarize each series by document month: first and last number, total, and cancelled count",
-  request: { prefix: prefixField, period: Type.Optional(closedPeriodField) },
+  request: {
+    prefix: prefixField,
+    period: optional(closedPeriodField, "Only count documents that are dated in this period; defaults to all periods"),
+  },
   // All of the period's records are read before the first byte of the response.
   isLongRead: true,
   response: Type.Object({ prefix: Type.String(), months: Type.Array(countSchema) }),

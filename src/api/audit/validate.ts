@@ -13,6 +13,7 @@ import {
   patternField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { nextPage, nullableInteger } from "../schema/responses.js";
 
 const countSchema = Type.Object({
@@ -38,11 +39,17 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   tag: "audit",
   summary: "Check that every number in each series is accounted for",
   request: {
-    prefix: Type.Optional(patternField),
-    issued_twice: Type.Optional(flagField),
+    prefix: optional(patternField, "Limit the results to this sequence or pattern"),
+    issued_twice: optional(
+      flagField,
+      "Only include series with duplicates (a number issued twice without being released in between)",
+    ),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
-    short_pages: Type.Optional(flagField),
+    short_pages: optional(
+      flagField,
+      "End the page after a limited amount of work. It can then be empty and still have a `next`",
+    ),
   },
   response: Type.Object({
     valid: Type.Boolean({

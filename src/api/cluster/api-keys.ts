@@ -10,6 +10,7 @@ import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import { flagField, integer, patternField, textField, word } from "../schema/fields.js";
 import { invalidField, refusalProblem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 import { instant, nullable } from "../schema/responses.js";
 import { DrawActivity } from "../sequences/activity-reader.js";
@@ -24,8 +25,14 @@ const PREFIXES_MAX = 100;
 const CALLS_MAX = 10_000_000;
 
 const meanings = ROLES.map((role) => `${role}: ${ROLE_MEANINGS[role]}`).join(". ");
-const roleField = Type.Unsafe<string>({ ...word(ROLES), description: meanings });
-const nameField = Type.String({ minLength: 1, maxLength: 63, description: CALLER_NAME_EXPECTED, examples: ["erp"] });
+const roleField = withPurpose(
+  Type.Unsafe<string>({ ...word(ROLES), description: meanings }),
+  "The caller's role, which determines its permissions",
+);
+const nameField = withPurpose(
+  Type.String({ minLength: 1, maxLength: 63, description: CALLER_NAME_EXPECTED, examples: ["erp"] }),
+  "The caller",
+);
 const prefixesField = Type.Array(patternField, {
   maxItems: PREFIXES_MAX,
   description:
@@ -37,9 +44,12 @@ const sitesField = Type.Array(textField, {
 });
 const callsField = integer(0, CALLS_MAX, " (requests per minute on each node; 0 for no limit)");
 const limitFields = {
-  prefixes: Type.Optional(prefixesField),
-  sites: Type.Optional(sitesField),
-  calls_per_minute: Type.Optional(callsField),
+  prefixes: optional(
+    prefixesField,
+    "The sequences that the caller may read and change, or an empty list for no restriction",
+  ),
+  sites: optional(sitesField, "The sites whose numbers the caller may change, or an empty list for no restriction"),
+  calls_per_minute: optional(callsField, "The caller's rate limit on each node"),
 };
 
 /** The fields that describe a caller, which may hold several keys while one is rotated. */
@@ -73,7 +83,7 @@ export const LIST_KEYS = defineEndpoint({
   route: "GET /keys",
   summary:
     "List the callers whose API keys are stored in the cluster; keys configured in node settings aren't included",
-  request: { with_keyless: Type.Optional(flagField) },
+  request: { with_keyless: optional(flagField, "Also count the recent draws that had no API key") },
   response: Type.Object({
     callers: Type.Array(
       Type.Object({
@@ -164,7 +174,10 @@ export const ROTATE_KEY = defineEndpoint({
   summary: "Rotate a caller's key; its previous keys stay valid for overlap_seconds",
   request: {
     name: nameField,
-    overlap_seconds: Type.Optional(integer(0, OVERLAP_MAX, " (seconds)")),
+    overlap_seconds: optional(
+      integer(0, OVERLAP_MAX, " (seconds)"),
+      "How long the caller's previous keys stay valid after the rotation; defaults to one day",
+    ),
     ...authorProperties,
   },
   response: newKeyResponse,
@@ -183,7 +196,7 @@ export const CHANGE_KEY = defineEndpoint({
   summary: "Change a caller's name, role or limits without replacing its API keys",
   request: {
     name: nameField,
-    new_name: Type.Optional(nameField),
+    new_name: optional(nameField, "The caller's new name"),
     role: Type.Optional(roleField),
     ...limitFields,
     ...authorProperties,

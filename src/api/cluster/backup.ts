@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
 import { Type } from "typebox";
-import type { Administration, Consistency } from "../../lib/administration.js";
+import type { Administration } from "../../lib/administration.js";
 import { instantText } from "../../lib/time.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { sendDownload } from "../rest/download.js";
@@ -8,17 +8,17 @@ import { primeStream } from "../rest/primed-stream.js";
 import type { RestApp } from "../rest/types.js";
 import { consistencyField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { instant, problemResponses } from "../schema/responses.js";
 
 const MEDIA_TYPE = "application/octet-stream";
-const consistency = Type.Unsafe<Consistency>({
-  ...consistencyField,
-  description:
-    "linearizable: fails unless the node catches up with the leader within two seconds; local: the node's current state, " +
-    "which may be stale. By default, the node tries linearizable and falls back to local",
-});
-export const backupRequest = Type.Object({ consistency: Type.Optional(consistency) }, noExtraProperties);
+const consistency = optional(
+  consistencyField,
+  "How current the backup must be. linearizable: fails unless the node catches up with the leader within two seconds; " +
+    "local: the node's current state, which may be stale. By default, the node tries linearizable and falls back to local",
+);
+export const backupRequest = Type.Object({ consistency }, noExtraProperties);
 
 /** GET /cluster/backup: streams a consistent copy of this node's state, for `folio restore`. */
 export function backupRoutes(app: RestApp, administration: Administration, logger: Logger): void {
@@ -56,11 +56,17 @@ export const NOTE_BACKUP = defineEndpoint({
   tag: "administration",
   summary: "Record a verified backup, so that nodes can report the age of the last one",
   request: {
-    index: Type.Integer({
-      ...whole,
-      description: "The index of the last log entry in the backup, as given in the backup's header",
-    }),
-    bytes: Type.Integer({ ...whole, description: "The backup's size" }),
+    index: withPurpose(
+      Type.Integer({
+        ...whole,
+        description: "a non-negative integer",
+      }),
+      "The last log index in the backup, as given in its header",
+    ),
+    bytes: withPurpose(
+      Type.Integer({ ...whole, description: "a non-negative integer" }),
+      "The size of the backup in bytes",
+    ),
     ...authorProperties,
   },
   response: Type.Object({ time: instant }),

@@ -12,6 +12,7 @@ import {
   peerAddressField,
 } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { nullableInteger } from "../schema/responses.js";
 
 /** Endpoints that change the cluster's members and its leader. */
@@ -45,7 +46,11 @@ export const ADD_MEMBER = defineEndpoint({
   name: "addMember",
   route: "POST /cluster/members",
   summary: "Add a node as a learner; with voter=true, promote it once it has caught up",
-  request: { id: nodeIdField, address: peerAddressField, voter: Type.Optional(flagField) },
+  request: {
+    id: withPurpose(nodeIdField, "The new node"),
+    address: withPurpose(peerAddressField, "The address at which the other nodes reach the new node"),
+    voter: optional(flagField, "Promote the node to a voter once it has caught up"),
+  },
   example: { ...example, request: memberExample },
   handler: ({ id, address, voter = false }, context) =>
     change({ kind: "add", id, address: requireValidPort(address), voter }, context),
@@ -56,7 +61,7 @@ export const PROMOTE_MEMBER = defineEndpoint({
   name: "promoteMember",
   route: "POST /cluster/members/:id/promote",
   summary: "Promote a learner to a voter; the learner must have caught up",
-  request: { id: nodeIdText },
+  request: { id: withPurpose(nodeIdText, "The learner to promote") },
   example,
   handler: ({ id }, context) => change({ kind: "promote", id: parseNodeId(id) }, context),
 });
@@ -66,7 +71,13 @@ export const REMOVE_MEMBER = defineEndpoint({
   name: "removeMember",
   route: "DELETE /cluster/members/:id",
   summary: "Remove a node, even the leader; with final=true, it can't rejoin automatically",
-  request: { id: nodeIdText, final: Type.Optional(flagField) },
+  request: {
+    id: withPurpose(nodeIdText, "The node to remove"),
+    final: optional(
+      flagField,
+      "Prevent this node id from rejoining automatically. Also works for a node that was removed earlier",
+    ),
+  },
   example,
   handler: ({ id, final }, context) =>
     change({ kind: final === true ? "retire" : "remove", id: parseNodeId(id) }, context),
@@ -78,7 +89,10 @@ export const DISMISS_CLUSTER = defineEndpoint({
   route: "POST /cluster/dismiss",
   summary: "Ignore an older cluster that was detected at this cluster's addresses, and resume issuing numbers",
   request: {
-    cluster_id: Type.String({ pattern: "^[0-9a-f]{32}$", description: "a cluster id of 32 hexadecimal digits" }),
+    cluster_id: withPurpose(
+      Type.String({ pattern: "^[0-9a-f]{32}$", description: "a cluster id of 32 hexadecimal digits" }),
+      "The id of the older cluster that was detected at the same addresses, as reported by /ready",
+    ),
   },
   example: { ...example, request: { cluster_id: "5f0c2a9e41d7483b9a6e0d1c7b38f254" } },
   handler: ({ cluster_id: clusterId }, context) => change({ kind: "dismiss", clusterId }, context),
@@ -89,7 +103,7 @@ export const TRUST_MEMBER = defineEndpoint({
   name: "trustMember",
   route: "POST /cluster/members/:id/trust",
   summary: "Mark one voter's data as authoritative when nodes have diverged and no majority agrees",
-  request: { id: nodeIdText },
+  request: { id: withPurpose(nodeIdText, "The voter whose data is right") },
   example,
   handler: ({ id }, context) => change({ kind: "trust", id: parseNodeId(id) }, context),
 });
@@ -99,7 +113,9 @@ export const TRANSFER_LEADERSHIP = defineEndpoint({
   name: "transferLeadership",
   route: "POST /cluster/leader",
   summary: "Transfer leadership to the given voter or to a near one that is up to date",
-  request: { id: Type.Optional(nodeIdField) },
+  request: {
+    id: optional(nodeIdField, "The new leader. Without it, the leader chooses a near voter that is up to date"),
+  },
   example: { ...example, request: { id: 2 } },
   handler: ({ id }, context) => change({ kind: "transfer", id }, context),
 });

@@ -3,6 +3,7 @@ import { KEYS_MAX } from "../../sequence/state/settings.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { flagField, integer, reasonField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 
 export const CHANGE_SETTINGS = defineEndpoint({
@@ -12,8 +13,11 @@ export const CHANGE_SETTINGS = defineEndpoint({
   tag: "administration",
   summary: "Change AUTO_CREATE or IDEMPOTENCY_KEYS_MAX of the running cluster",
   request: {
-    auto_create: Type.Optional(flagField),
-    idempotency_keys_max: Type.Optional(integer(1, KEYS_MAX)),
+    auto_create: optional(flagField, "Whether the first draw of an unknown prefix creates its sequence"),
+    idempotency_keys_max: optional(
+      integer(1, KEYS_MAX),
+      "How many idempotency keys the cluster can remember. It must exceed the number in use",
+    ),
     reason: reasonField,
     ...authorProperties,
   },

@@ -7,6 +7,7 @@ import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import type { DemoOptions } from "../rest/types.js";
 import { provenance } from "../schema/caller.js";
 import { Problem } from "../schema/problem.js";
+import { withPurpose } from "../schema/purpose.js";
 import { SITES_SEQUENCE, utcMillis } from "../schema/sites.js";
 import { basicDemo, concurrentDemo, gapsDemo, loadDemo } from "./demos.js";
 import { DemoNumbers } from "./drawer.js";
@@ -48,8 +49,8 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
     }),
     defineEndpoint({
       ...route("demoConcurrent", "concurrent", "Draw numbers from many callers concurrently", {
-        threads: count(CALLERS_MAX, 4),
-        requestsPerThread: count(1000, 25),
+        threads: withPurpose(count(CALLERS_MAX, 4), "The number of concurrent callers"),
+        requestsPerThread: withPurpose(count(1000, 25), "How many calls each caller makes"),
       }),
       handler: ({ threads: callers = 4, requestsPerThread = 25 }, context) =>
         run(context, (numbers) =>
@@ -62,8 +63,8 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
     }),
     defineEndpoint({
       ...route("demoLoadTest", "load-test", "Run a load test that draws numbers as fast as possible", {
-        totalRequests: count(CALLS_MAX, 1000),
-        concurrentThreads: count(CALLERS_MAX, 10),
+        totalRequests: withPurpose(count(CALLS_MAX, 1000), "The total number of calls"),
+        concurrentThreads: withPurpose(count(CALLERS_MAX, 10), "The number of concurrent callers"),
       }),
       handler: ({ totalRequests: calls = 1000, concurrentThreads: callers = 10 }, context) =>
         run(context, (numbers) => loadDemo(numbers, { calls, callers })),

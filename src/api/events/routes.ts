@@ -22,6 +22,7 @@ import {
   waitSecondsField,
 } from "../schema/fields.js";
 import { Problem, toProblem } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { problemResponses } from "../schema/responses.js";
 import { EventFeed } from "./feed.js";
@@ -37,12 +38,15 @@ const STREAM_QUIET_MS = 10 * SECOND_MS;
 const ticketField = Type.String({ maxLength: 24_576, description: "a ticket from POST /events/ticket" });
 export const eventsRequest = Type.Object(
   {
-    after: Type.Optional(eventsAfterField),
+    after: optional(eventsAfterField, "Where to continue; defaults to the start of the audit trail"),
     limit: Type.Optional(pageLimitField),
-    wait_seconds: Type.Optional(waitSecondsField),
-    prefix: Type.Optional(patternField),
-    expand: Type.Optional(flagField),
-    ticket: Type.Optional(ticketField),
+    wait_seconds: optional(waitSecondsField, "How long a long poll waits for the first event; defaults to 0"),
+    prefix: optional(patternField, "Limit the results to this sequence or pattern"),
+    expand: optional(flagField, "List every number in each event"),
+    ticket: optional(
+      ticketField,
+      "A short-lived ticket to use instead of an API key, for browsers that can't send one",
+    ),
     ...filterProperties,
   },
   noExtraProperties,
@@ -51,7 +55,9 @@ export const eventsRequest = Type.Object(
  * An SSE client sends Last-Event-ID when it reconnects. It overrides `after`, which is still the original starting
  * point.
  */
-const headers = Type.Object({ "last-event-id": Type.Optional(eventsAfterField) });
+const headers = Type.Object({
+  "last-event-id": optional(eventsAfterField, "Overrides `after`; browsers send it when they reconnect"),
+});
 
 const eventsResponse = Type.Object({
   events: Type.Array(numberedRecordSchema),

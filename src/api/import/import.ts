@@ -26,6 +26,7 @@ import {
   textField,
 } from "../schema/fields.js";
 import { invalidField, noSequence, Problem, refusalProblem, toProblem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
 import { listEnds, toImportCommands } from "./parse-numbers.js";
 
@@ -108,10 +109,10 @@ const IN_FLIGHT_MAX = 100;
 
 const listed = Type.Object(
   {
-    full_number: fullNumberField,
-    count: Type.Optional(countField),
-    document_ref: Type.Optional(textField),
-    document_date: Type.Optional(documentDateField),
+    full_number: withPurpose(fullNumberField, "The number, as the other system issued it"),
+    count: optional(countField, "How many consecutive numbers to import, starting with this one; defaults to 1"),
+    document_ref: optional(textField, "The document that has this number. A later draw for it gets the same number"),
+    document_date: optional(documentDateField, "The date of the document that has this number"),
   },
   noExtraProperties,
 );
@@ -141,25 +142,30 @@ export const IMPORT_NUMBERS = defineEndpoint({
   summary: "Import numbers issued by another system, so that numbering continues where that system left off",
   request: {
     prefix: prefixField,
-    numbers: Type.Array(listed, {
-      minItems: 1,
-      maxItems: IMPORT_MAX,
-      description: `1 to ${IMPORT_MAX} numbers, ascending`,
-    }),
+    numbers: withPurpose(
+      Type.Array(listed, {
+        minItems: 1,
+        maxItems: IMPORT_MAX,
+        description: `1 to ${IMPORT_MAX} numbers, ascending`,
+      }),
+      "The numbers that another system issued",
+    ),
     reason: reasonField,
-    dry_run: Type.Optional(flagField),
-    behind: Type.Optional(
+    dry_run: optional(flagField, "Report what would happen, and change nothing"),
+    behind: optional(
       Type.Array(fullNumberField, {
         maxItems: IMPORT_MAX,
         description: "the last number of each series from earlier requests, when a dry run is split across several",
       }),
+      "For a dry run that spans several requests: the last number that the earlier requests listed for each series",
     ),
-    last_numbers: Type.Optional(
+    last_numbers: optional(
       Type.Array(fullNumberField, {
         maxItems: IMPORT_MAX,
         description:
           "the last number of each series in the whole list, when it is split across several requests; draws skip past these numbers until they are imported",
       }),
+      "The last number of each series, if the list takes several calls",
     ),
     ...authorProperties,
   },

@@ -13,6 +13,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { closedPeriodField, fullNumberField, patternField, prefixField, reasonField } from "../schema/fields.js";
 import { refusalProblem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 
 /**
@@ -75,7 +76,13 @@ export const LIST_UNFINISHED_IMPORTS = defineEndpoint({
   access: "reader",
   tag: "administration",
   summary: "List the imports that haven't reached the end of their list",
-  request: { prefix: Type.Optional(patternField), period: Type.Optional(closedPeriodField) },
+  request: {
+    prefix: optional(patternField, "Limit the results to this sequence or pattern"),
+    period: optional(
+      closedPeriodField,
+      "Only include series that share a day with this period; defaults to all periods",
+    ),
+  },
   response: Type.Object({
     imports: Type.Array(unfinishedImportSchema),
     more: Type.Boolean({ description: "There are more than the 1000 that are listed" }),
@@ -115,7 +122,12 @@ export const GIVE_UP_IMPORT = defineEndpoint({
   access: "operator",
   tag: "administration",
   summary: "Give up the rest of an unfinished import in one series, so that draws don't skip to the end of its list",
-  request: { prefix: prefixField, last_full_number: fullNumberField, reason: reasonField, ...authorProperties },
+  request: {
+    prefix: prefixField,
+    last_full_number: withPurpose(fullNumberField, "The end of the import's list, as a status shows it"),
+    reason: reasonField,
+    ...authorProperties,
+  },
   response: Type.Object({
     message: Type.String(),
     message_id: Type.String({ description: "The id of the audit record" }),

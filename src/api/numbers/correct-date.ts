@@ -17,6 +17,7 @@ import {
   textField,
 } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 import { resolveNumber } from "./resolve-number.js";
 
@@ -29,11 +30,11 @@ export const CORRECT_DATE = defineEndpoint({
   summary: "Correct a document's date; the new date must be in an open period and in the same series as its number",
   request: {
     prefix: prefixField,
-    full_number: Type.Optional(fullNumberField),
-    document_ref: Type.Optional(textField),
-    document_date: documentDateField,
+    full_number: optional(fullNumberField, "The number whose date is wrong"),
+    document_ref: optional(textField, "The document whose date is wrong, instead of full_number"),
+    document_date: withPurpose(documentDateField, "The correct date"),
     reason: reasonField,
-    dry_run: Type.Optional(flagField),
+    dry_run: optional(flagField, "Report what would happen, and change nothing"),
     ...authorProperties,
   },
   response: Type.Object({

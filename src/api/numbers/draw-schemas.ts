@@ -2,6 +2,7 @@ import { type Static, Type } from "typebox";
 import { counterBounds, createdField, type NumberFormatter, remainingField } from "../endpoint/number-formatter.js";
 import { batchDrawnExample, drawnExample } from "../schema/examples.js";
 import { countField, documentDateField, flagField, textField } from "../schema/fields.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { instant } from "../schema/responses.js";
 import type { DatedDraw } from "./retry-date.js";
@@ -11,15 +12,21 @@ import type { DatedDraw } from "./retry-date.js";
 export const drawProperties = {
   ...authorProperties,
   ...scopeProperties,
-  document_date: Type.Optional(documentDateField),
-  document_ref: Type.Optional(textField),
+  document_date: optional(
+    documentDateField,
+    "The document's date, which determines the numbering period; defaults to today",
+  ),
+  document_ref: optional(
+    textField,
+    "Your document's UUID, or another id that is never reused: the same id always gets the same number",
+  ),
 };
 
 export const batchProperties = {
   ...drawProperties,
-  count: countField,
-  expand: Type.Optional(flagField),
-  contiguous: Type.Optional(flagField),
+  count: withPurpose(countField, "How many numbers to draw"),
+  expand: optional(flagField, "List every number, not just the ranges, if there are at most 10000; defaults to true"),
+  contiguous: optional(flagField, "Require a single range of consecutive numbers; defaults to false"),
 };
 
 const remainingSchema = Type.Optional(

@@ -20,6 +20,7 @@ import {
   textField,
 } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { instant } from "../schema/responses.js";
 import { batchMessage } from "./draw.js";
 import { batchBody, batchResponse } from "./draw-schemas.js";
@@ -77,10 +78,13 @@ export const FIND_NUMBERS = defineEndpoint({
   tag: "sequences",
   summary: "Look up a number (by full_number or counter), or a document's numbers (by prefix and document_ref)",
   request: {
-    full_number: Type.Optional(fullNumberField),
-    counter: Type.Optional(counterField),
-    document_ref: Type.Optional(textField),
-    prefix: Type.Optional(patternField),
+    full_number: optional(fullNumberField, "The number to look up"),
+    counter: optional(
+      counterField,
+      "A counter value to look up instead of full_number. Searches the 50 most recently used series that have reached this value",
+    ),
+    document_ref: optional(textField, "A document id to look up instead of full_number; requires prefix"),
+    prefix: optional(patternField, "Only search this sequence or pattern"),
   },
   response: Type.Union([numberResponse, batchResponse, documentsResponse]),
   example: { response: foundNumberExample },

@@ -8,6 +8,7 @@ import { requestScope } from "../schema/caller.js";
 import { DAY_EXPECTED, documentDateField, isDay, prefixField, previewCountField } from "../schema/fields.js";
 import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { invalidField, noSequence, refusalProblem } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { scopeProperties } from "../schema/requests.js";
 
 const COUNT_DEFAULT = 10;
@@ -20,8 +21,11 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   summary: "Preview the next numbers without drawing them",
   request: {
     prefix: prefixField,
-    count: Type.Optional(previewCountField),
-    document_date: Type.Optional(documentDateField),
+    count: optional(previewCountField, `How many numbers to show; defaults to ${COUNT_DEFAULT}`),
+    document_date: optional(
+      documentDateField,
+      "The document's date, which determines the numbering period; defaults to today",
+    ),
     ...scopeProperties,
   },
   response: Type.Object({

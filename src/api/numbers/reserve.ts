@@ -19,6 +19,7 @@ import {
   ttlField,
 } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { instant, nullableInteger, nullableText } from "../schema/responses.js";
 import { createdSchema } from "./draw-schemas.js";
@@ -33,10 +34,16 @@ export const RESERVE = defineEndpoint({
   summary: "Reserve numbers, which are released automatically unless they are confirmed in time",
   request: {
     prefix: prefixField,
-    ttl_seconds: ttlField,
-    count: Type.Optional(reservedCountField),
-    binding: Type.Optional(bindingField),
-    document_date: Type.Optional(documentDateField),
+    ttl_seconds: withPurpose(ttlField, "How long the numbers stay reserved"),
+    count: optional(reservedCountField, "How many numbers to reserve; defaults to 1"),
+    binding: optional(
+      bindingField,
+      "When the numbers are drawn. early (the default): now; late: when the reservation is confirmed",
+    ),
+    document_date: optional(
+      documentDateField,
+      "The document's date, which determines the numbering period; defaults to today",
+    ),
     ...scopeProperties,
     ...authorProperties,
     idempotency_key: Type.Optional(idempotencyKeyField),

@@ -28,6 +28,7 @@ import {
   textField,
 } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { authorProperties, scopeProperties } from "../schema/requests.js";
 import { nullableInteger, nullableText } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";
@@ -93,17 +94,26 @@ const ACTIONS = {
 type Action = keyof typeof ACTIONS;
 type Settled = Extract<CommandResult, { readonly kind: (typeof ACTIONS)[Action]["result"] }>;
 
-const number = { counter: Type.Optional(counterField), full_number: Type.Optional(fullNumberField) };
+const number = {
+  counter: optional(counterField, "The number's counter value, as an alternative to full_number"),
+  full_number: optional(fullNumberField, "The formatted number, exactly as it was issued"),
+};
 const reservationFields = { ...number, ...authorProperties };
 const numberFields = {
   prefix: prefixField,
   ...number,
-  period: Type.Optional(periodField),
+  period: optional(
+    periodField,
+    "With counter: its period; defaults to the period of message_id's draw, or else the current one",
+  ),
   ...scopeProperties,
-  message_id: Type.Optional(messageIdField),
+  message_id: optional(
+    messageIdField,
+    "The id of the draw that issued the number. The request fails if the number has since been drawn again",
+  ),
   ...authorProperties,
 };
-const documentRef = { document_ref: Type.Optional(textField) };
+const documentRef = { document_ref: optional(textField, "The document that uses the number") };
 const optionalReason = { reason: Type.Optional(reasonField) };
 
 const response = Type.Object({

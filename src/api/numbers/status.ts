@@ -8,6 +8,7 @@ import { statusExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField } from "../schema/fields.js";
 import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { noSequence } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { scopeProperties } from "../schema/requests.js";
 import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
 import { toConfigInfo } from "../sequences/definition-schema.js";
@@ -18,7 +19,13 @@ const replicatedLog = {
 };
 
 const request = { prefix: prefixField, consistency: Type.Optional(consistencyField), ...scopeProperties };
-const routeRequest = { ...request, or_shared: Type.Optional(flagField) };
+const routeRequest = {
+  ...request,
+  or_shared: optional(
+    flagField,
+    "If the tenant doesn't have this sequence yet, use the per-tenant definition, with version 0",
+  ),
+};
 
 export const GET_STATUS = defineEndpoint({
   name: "getStatus",

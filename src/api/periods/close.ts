@@ -7,6 +7,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { unfinishedImportsOf } from "../import/unfinished.js";
 import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
+import { withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 
 const EFFECTS: Readonly<Record<string, string>> = {
@@ -24,8 +25,11 @@ export const CLOSE_PERIOD = defineEndpoint({
   summary: "Close a period, either reversibly (soft) or permanently (hard), or reopen a soft-closed period",
   request: {
     prefix: prefixField,
-    period: closedPeriodField,
-    mode: periodModeField,
+    period: withPurpose(closedPeriodField, "The period to close or reopen, by document date"),
+    mode: withPurpose(
+      periodModeField,
+      "Who can draw afterwards. soft: only administrators; hard: no caller, permanently; open: all callers",
+    ),
     reason: reasonField,
     ...authorProperties,
   },

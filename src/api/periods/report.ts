@@ -1,5 +1,4 @@
 import { setImmediate as turn } from "node:timers/promises";
-import { Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import { sealParts } from "../../sequence/checkpoint-text.js";
 import { daysFromCivil } from "../../sequence/definition/civil-date.js";
@@ -11,6 +10,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { checkpointsExample } from "../schema/examples.js";
 import { closedPeriodField, flagField, prefixField } from "../schema/fields.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { periodReport } from "./report-schema.js";
 
 /** After this many characters of the sealed text, other work gets a turn. */
@@ -82,7 +82,11 @@ export const REPORT_PERIOD = defineEndpoint({
   access: "reader",
   tag: "audit",
   summary: "Get the signed closing report of a period: its numbers, gaps, open reservations and later changes",
-  request: { prefix: prefixField, period: closedPeriodField, or_shared: Type.Optional(flagField) },
+  request: {
+    prefix: prefixField,
+    period: withPurpose(closedPeriodField, "The period to report on, by document date"),
+    or_shared: optional(flagField, "If the tenant doesn't have this sequence yet, use the per-tenant definition"),
+  },
   // Records are indexed by month only since level 7. If the sequence has older ones, the report must read them all
   // before it can respond.
   isLongRead: true,

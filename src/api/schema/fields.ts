@@ -6,10 +6,11 @@ import { RANGES_MAX } from "../../sequence/definition/ranges.js";
 import { TEMPLATE_LENGTH_MAX } from "../../sequence/definition/template/parser.js";
 import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
 import { NAME_SYNTAX, TENANT_SYNTAX } from "../../sequence/text.js";
+import { optional, withPurpose } from "./purpose.js";
 
 /**
  * The schemas of request fields, for REST and gRPC. A field's `description` completes the sentence "… must be", and
- * serves as both documentation and error message.
+ * serves as both documentation and error message. Only a field that means the same in every call has its purpose here.
  */
 
 export const COUNT_MAX = 1_000_000;
@@ -59,11 +60,14 @@ const MESSAGE_ID_SYNTAX = "[0-9]{1,16}-[0-9]{1,9}";
 export const PREFIX_EXPECTED =
   "1 to 50 of the characters A-Z a-z 0-9 . _ -, not starting with a dot, optionally preceded by a tenant and a colon";
 
-export const prefixField = Type.String({
-  pattern: `^${NAME_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}$`,
-  description: PREFIX_EXPECTED,
-  examples: ["SG"],
-});
+export const prefixField = withPurpose(
+  Type.String({
+    pattern: `^${NAME_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}$`,
+    description: PREFIX_EXPECTED,
+    examples: ["SG"],
+  }),
+  "The sequence",
+);
 
 /** Selects sequences, for lists and for the restrictions of keys. */
 export const patternField = Type.String({
@@ -72,11 +76,14 @@ export const patternField = Type.String({
   examples: ["SG"],
 });
 
-export const tenantField = Type.String({
-  pattern: `^${TENANT_SYNTAX}$`,
-  description: "1 to 64 of the characters A-Z a-z 0-9 . _ -, not starting with a dot",
-  examples: ["acme"],
-});
+export const tenantField = withPurpose(
+  Type.String({
+    pattern: `^${TENANT_SYNTAX}$`,
+    description: "1 to 64 of the characters A-Z a-z 0-9 . _ -, not starting with a dot",
+    examples: ["acme"],
+  }),
+  "The tenant's id, which comes before the colon in its prefixes",
+);
 
 /** The first characters of a prefix. */
 export const prefixStartField = Type.String({
@@ -97,20 +104,29 @@ function nonBlank(maximum: number) {
     description: `1 to ${maximum} printable characters, and not blank`,
   });
 }
-export const reasonField = nonBlank(REASON_LENGTH_MAX);
+export const reasonField = withPurpose(
+  nonBlank(REASON_LENGTH_MAX),
+  "The reason for the request, recorded in the audit trail",
+);
 export const nameField = nonBlank(TEXT_LENGTH_MAX);
 export const countField = integer(1, COUNT_MAX);
 export const reservedCountField = integer(1, RESERVED_MAX);
 export const ttlField = integer(1, RESERVED_SECONDS_MAX, " (seconds)");
 export const bindingField = Type.Unsafe<"early" | "late">({ ...word(["early", "late"]) });
 /** The prefix and the reserving command's message id, so that the id alone names the sequence. */
-export const reservationIdField = Type.String({
-  pattern: `^${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$`,
-  description: "a reservation_id returned by POST /reservations",
-  examples: ["INV~31-0"],
-});
+export const reservationIdField = withPurpose(
+  Type.String({
+    pattern: `^${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$|^${TENANT_SYNTAX}:${NAME_SYNTAX}~${MESSAGE_ID_SYNTAX}$`,
+    description: "a reservation_id returned by POST /reservations",
+    examples: ["INV~31-0"],
+  }),
+  "The reservation",
+);
 export const previewCountField = integer(1, PREVIEW_COUNT_MAX);
-export const pageLimitField = integer(1, PAGE_LIMIT_MAX);
+export const pageLimitField = withPurpose(
+  integer(1, PAGE_LIMIT_MAX),
+  `The page size; defaults to ${PAGE_LIMIT_DEFAULT}`,
+);
 export const flagField = Type.Boolean({ description: "true or false" });
 export const counterField = counter(0);
 export const versionField = counter(1);
@@ -138,20 +154,26 @@ export const closedPeriodField = Type.String({
 });
 export const periodModeField = word([...CLOSING_MODES, "open"]);
 
-export const idempotencyKeyField = Type.String({
-  // `""` would be an empty key, and unrelated draws would share it.
-  pattern: `^(?!""$)[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$`,
-  description: `1 to ${KEY_LENGTH_MAX} printable ASCII characters, optionally in quotes`,
-});
+export const idempotencyKeyField = withPurpose(
+  Type.String({
+    // `""` would be an empty key, and unrelated draws would share it.
+    pattern: `^(?!""$)[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$`,
+    description: `1 to ${KEY_LENGTH_MAX} printable ASCII characters, optionally in quotes`,
+  }),
+  "Makes the call safe to retry: a retry with the same key returns the same response and changes nothing",
+);
 
 /** X-Request-ID and x-request-id: visible ASCII. */
 export const REQUEST_ID = /^[\x21-\x7e]{1,128}$/;
 export const REQUEST_ID_EXPECTED = "1 to 128 visible ASCII characters";
 export const requestIdField = Type.String({ pattern: REQUEST_ID.source, description: REQUEST_ID_EXPECTED });
 
-export const consistencyField = Type.Unsafe<"linearizable" | "local">({
-  ...word(["linearizable", "local"]),
-});
+export const consistencyField = withPurpose(
+  Type.Unsafe<"linearizable" | "local">({
+    ...word(["linearizable", "local"]),
+  }),
+  "How current the result must be. linearizable (the default): up to date with the cluster; local: this node's state, which may be stale",
+);
 
 /** The states of numbers that no document uses. */
 export const gapStateField = Type.Unsafe<"reserved" | "released" | "void" | "skipped">({
@@ -159,7 +181,10 @@ export const gapStateField = Type.Unsafe<"reserved" | "released" | "void" | "ski
 });
 
 export const CURSOR_EXPECTED = "the `next` value of a previous page";
-export const cursorField = Type.String({ maxLength: 500, description: CURSOR_EXPECTED });
+export const cursorField = withPurpose(
+  Type.String({ maxLength: 500, description: CURSOR_EXPECTED }),
+  "Where to continue the list",
+);
 
 export const auditKindField = Type.Unsafe<AuditChoice>({ ...word(AUDIT_CHOICES) });
 
@@ -233,10 +258,10 @@ function rangeField() {
   const { start, maximum } = DEFINITION_SETTINGS;
   return Type.Object(
     {
-      start: settingField(start),
-      maximum: settingField(maximum),
-      valid_from: Type.Optional(validityField()),
-      valid_until: Type.Optional(validityField()),
+      start: withPurpose(settingField(start), "The range's first counter"),
+      maximum: withPurpose(settingField(maximum), "The range's last counter"),
+      valid_from: optional(validityField(), "The first document date that may use this range"),
+      valid_until: optional(validityField(), "The last document date that may use this range"),
     },
     {
       additionalProperties: false,

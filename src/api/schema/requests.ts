@@ -1,21 +1,22 @@
 import { type Static, type TSchema, Type } from "typebox";
 import { idempotencyKeyField, prefixField, textField } from "./fields.js";
 import { invalidField } from "./problem.js";
+import { optional } from "./purpose.js";
 
 // Parts of requests that several routes share. Every object is closed: an unknown field is an error.
 
 export const noExtraProperties = { additionalProperties: false } as const;
 
 export const authorProperties = {
-  client_id: Type.Optional(textField),
-  generated_by: Type.Optional(textField),
-  correlation_id: Type.Optional(textField),
+  client_id: optional(textField, "The name of the calling application, recorded in the audit trail"),
+  generated_by: optional(textField, "The person on whose behalf the request is made, recorded in the audit trail"),
+  correlation_id: optional(textField, "Your own transaction id, recorded in the audit trail"),
 };
 
 export const scopeProperties = {
-  site: Type.Optional(textField),
-  partition: Type.Optional(textField),
-  document_type: Type.Optional(textField),
+  site: optional(textField, "The site, if the sequence has a separate counter per site"),
+  partition: optional(textField, "The partition, if the sequence has a separate counter per partition"),
+  document_type: optional(textField, "The document type, if the sequence has a separate counter per document type"),
 };
 
 export const idempotencyHeaders = Type.Object({ "idempotency-key": Type.Optional(idempotencyKeyField) });
@@ -26,7 +27,7 @@ export function deprecated<Field extends TSchema>(field: Field): Field {
 }
 
 /** `admin_user` is the older name of `generated_by`. */
-export const olderAuthorProperties = { admin_user: Type.Optional(deprecated(textField)) };
+export const olderAuthorProperties = { admin_user: optional(deprecated(textField), "The older name of generated_by") };
 
 /**
  * Reads a field that also has an older name.

@@ -4,6 +4,7 @@ import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { activityExample } from "../schema/examples.js";
 import { PAGE_LIMIT_DEFAULT, pageLimitField, patternField, prefixField, prefixStartField } from "../schema/fields.js";
+import { optional } from "../schema/purpose.js";
 import { instant, nullableText } from "../schema/responses.js";
 import { TALLIED_HOURS } from "./activity-counter.js";
 import { DrawActivity } from "./activity-reader.js";
@@ -27,9 +28,9 @@ export const LIST_ACTIVITY = defineEndpoint({
   description:
     "The counts are built incrementally and only include draws after `since`. After a few requests, they cover a full day.",
   request: {
-    after: Type.Optional(prefixField),
-    prefix: Type.Optional(patternField),
-    starts_with: Type.Optional(prefixStartField),
+    after: optional(prefixField, "The `next` value from the previous page"),
+    prefix: optional(patternField, "Limit the results to this sequence or pattern"),
+    starts_with: optional(prefixStartField, "Only include sequences whose prefix starts with this text"),
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({ since: instant, sequences: Type.Array(activitySchema), next: nullableText }),

@@ -34,6 +34,7 @@ import { requestProvenance } from "../schema/caller.js";
 import { definitionExample, settingsExample } from "../schema/examples.js";
 import { consistencyField, flagField, prefixField, settingFields, versionField } from "../schema/fields.js";
 import { invalidField, noSequence, Problem } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties } from "../schema/requests.js";
 import { PUBLIC_NAMES, restName, toRanges, toSettingChange } from "../schema/setting-names.js";
 import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
@@ -45,8 +46,11 @@ import { ZoneCache } from "./zone-transitions.js";
 const readRequest = {
   prefix: prefixField,
   consistency: Type.Optional(consistencyField),
-  version: Type.Optional(versionField),
-  or_shared: Type.Optional(flagField),
+  version: optional(versionField, "The version to return; defaults to the current version"),
+  or_shared: optional(
+    flagField,
+    "If the tenant doesn't have this sequence yet, use the per-tenant definition, with version 0",
+  ),
 };
 
 const read = {
@@ -86,7 +90,7 @@ const writeRequest = {
   allow_overlap: Type.Optional(overlapField),
   ...authorProperties,
   ...olderAuthorProperties,
-  create_if_not_exists: Type.Optional(deprecated(flagField)),
+  create_if_not_exists: optional(deprecated(flagField), "Create the sequence if it doesn't exist; defaults to true"),
 };
 
 const write = {

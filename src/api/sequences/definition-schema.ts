@@ -12,6 +12,7 @@ import {
 import { publicValue } from "../../sequence/definition/ranges.js";
 import { definitionWarning } from "../../sequence/definition/warnings.js";
 import { settingFields } from "../schema/fields.js";
+import { optional } from "../schema/purpose.js";
 import { instant } from "../schema/responses.js";
 import {
   type ByRestName,
@@ -35,7 +36,7 @@ function byRestName<Value extends Readonly<Record<SettingName, unknown>>>(
 /** The settings in a request that changes a definition. */
 export const settingProperties = byRestName<{
   readonly [Name in SettingName]: TOptional<TUnsafe<GivenSettings[Name]>>;
-}>((name) => Type.Optional(settingFields[name]));
+}>((name) => optional(settingFields[name], DEFINITION_SETTINGS[name].purpose));
 
 const responseTypes: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kind"], () => TSchema>> = {
   integer: () => Type.Integer(),

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { flagField, prefixField, reasonField, versionField } from "../schema/fields.js";
+import { optional } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 
 /** Deletes a sequence created by mistake. */
@@ -14,8 +15,11 @@ export const DELETE = defineEndpoint({
   request: {
     prefix: prefixField,
     reason: reasonField,
-    force: Type.Optional(flagField),
-    expected_version: Type.Optional(versionField),
+    force: optional(
+      flagField,
+      "Delete the sequence even if it has issued numbers. A new sequence with this prefix could issue them again",
+    ),
+    expected_version: optional(versionField, "Proceed only if the definition's current version matches this value"),
     ...authorProperties,
   },
   response: Type.Object({ message: Type.String(), version: Type.Integer(), issued: Type.Integer() }),

@@ -13,6 +13,7 @@ import {
   prefixStartField,
 } from "../schema/fields.js";
 import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
+import { optional } from "../schema/purpose.js";
 import { nullableText } from "../schema/responses.js";
 import { definitionJson, definitionResponse } from "./definition-schema.js";
 
@@ -34,11 +35,11 @@ export const LIST_SEQUENCES = defineEndpoint({
   tag: "sequences",
   summary: "List the definitions of all sequences",
   request: {
-    after: Type.Optional(prefixField),
-    prefix: Type.Optional(patternField),
-    starts_with: Type.Optional(prefixStartField),
+    after: optional(prefixField, "The `next` value from the previous page"),
+    prefix: optional(patternField, "Limit the results to this sequence or pattern"),
+    starts_with: optional(prefixStartField, "Only include sequences whose prefix starts with this text"),
     limit: Type.Optional(pageLimitField),
-    with_status: Type.Optional(flagField),
+    with_status: optional(flagField, "Include each sequence's status"),
   },
   response: Type.Object({ sequences: Type.Array(listed), next: nullableText }),
   example: { response: { sequences: [definitionExample], next: null } },

@@ -13,10 +13,14 @@ import { mayRead } from "../endpoint/restricted-keys.js";
 import type { Caller } from "../schema/caller.js";
 import { patternField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 
-export const overlapField = Type.Boolean({
-  description: "Accept the definition even if another sequence could produce the same numbers",
-});
+export const overlapField = withPurpose(
+  Type.Boolean({
+    description: "Accept the definition even if another sequence could produce the same numbers",
+  }),
+  "Accept the definition even if another sequence could produce the same numbers",
+);
 
 /**
  * Other formats can be defined between our overlap check and our proposal. Apply rejects the proposal if one of them
@@ -92,7 +96,7 @@ export const LIST_OVERLAPS = defineEndpoint({
   access: "reader",
   tag: "sequences",
   summary: "List pairs of sequences that could produce the same number, except those defined with allow_overlap",
-  request: { prefix: Type.Optional(patternField) },
+  request: { prefix: optional(patternField, "Only include overlaps of this sequence or pattern") },
   response: Type.Object({
     overlaps: Type.Array(
       Type.Object({

@@ -18,6 +18,7 @@ import { requestProvenance } from "../schema/caller.js";
 import { settingsExample } from "../schema/examples.js";
 import { flagField, prefixField } from "../schema/fields.js";
 import { refusalProblem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
@@ -76,12 +77,15 @@ export const PLAN_SEQUENCES = defineEndpoint({
   tag: "administration",
   summary: "Preview the effect of applying a list of definitions in order (dry run)",
   request: {
-    sequences: Type.Array(sequence, {
-      minItems: 1,
-      maxItems: SEQUENCES_MAX,
-      description: `a list of 1 to ${SEQUENCES_MAX} sequences, each with its prefix`,
-    }),
-    preview: Type.Optional(flagField),
+    sequences: withPurpose(
+      Type.Array(sequence, {
+        minItems: 1,
+        maxItems: SEQUENCES_MAX,
+        description: `a list of 1 to ${SEQUENCES_MAX} sequences, each with its prefix`,
+      }),
+      "The sequences and their settings",
+    ),
+    preview: optional(flagField, "Preview the settings without saving them. Requires only the reader role"),
   },
   inQuery: ["preview"],
   bodyBytesMax: PLAN_BYTES_MAX,

@@ -14,6 +14,7 @@ import {
   versionField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import {
   authorProperties,
   deprecated,
@@ -23,14 +24,20 @@ import {
   scopeProperties,
 } from "../schema/requests.js";
 
-const series = { period: Type.Optional(periodField), ...scopeProperties };
+const series = {
+  period: optional(periodField, "The counter's period; defaults to the current period"),
+  ...scopeProperties,
+};
 const request = {
   prefix: prefixField,
-  new_value: Type.Optional(counterField),
-  set_to: Type.Optional(deprecated(counterField)),
+  new_value: optional(
+    counterField,
+    "The new counter value; the next number drawn is this value plus the sequence's step",
+  ),
+  set_to: optional(deprecated(counterField), "The older name of new_value"),
   reason: reasonField,
-  force: Type.Optional(flagField),
-  expected_version: Type.Optional(versionField),
+  force: optional(flagField, "Proceed even if issued numbers could be issued again"),
+  expected_version: optional(versionField, "Proceed only if the definition's current version matches this value"),
   ...series,
   ...authorProperties,
   ...olderAuthorProperties,

@@ -18,6 +18,7 @@ import {
   textField,
 } from "../schema/fields.js";
 import { Problem, refusalProblem } from "../schema/problem.js";
+import { optional } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 import { nullableText } from "../schema/responses.js";
 
@@ -31,8 +32,8 @@ const LIST_TENANTS = defineEndpoint({
   summary: "List the tenants that have sequences or are suspended",
   description: "A page can be short or empty before the end: continue until `next` is null.",
   request: {
-    search: Type.Optional(textField),
-    after: Type.Optional(tenantField),
+    search: optional(textField, "Only include ids that contain this text, in any letter case"),
+    after: optional(tenantField, "The `next` value from the previous page"),
     limit: Type.Optional(pageLimitField),
   },
   response: Type.Object({
@@ -65,7 +66,14 @@ const ADD_TENANT = defineEndpoint({
   tag: "administration",
   summary: "Give a tenant its copy of every per-tenant definition that it doesn't have yet",
   description: "The key must not be restricted to sequences or sites.",
-  request: { tenant: tenantField, restart_deleted: Type.Optional(flagField), ...authorProperties },
+  request: {
+    tenant: tenantField,
+    restart_deleted: optional(
+      flagField,
+      "Also create sequences that were deleted, which can then repeat their numbers. Defaults to true for administrators, and to false for operators",
+    ),
+    ...authorProperties,
+  },
   response: Type.Object({
     tenant: Type.String(),
     created: Type.Array(Type.String()),

@@ -1,24 +1,18 @@
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import type { Backend } from "../../../src/api/backend.js";
-import { FIELD_PURPOSES, OPERATION_PURPOSES } from "../../../src/api/openapi/describe.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { seed } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { inlinedOpenApi } from "../harness/openapi.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
-interface Schema {
-  readonly properties?: Readonly<Record<string, Schema>>;
-  readonly items?: Schema;
-}
-
 interface Operation {
   readonly operationId: string;
   readonly security: readonly object[];
   readonly parameters?: readonly { readonly name: string; readonly in: string; readonly example?: string }[];
   readonly requestBody?: {
-    readonly content: Readonly<Record<string, { readonly example: object; readonly schema: Schema }>>;
+    readonly content: Readonly<Record<string, { readonly example: object }>>;
   };
 }
 
@@ -40,37 +34,6 @@ async function callsOf(app: RestApp): Promise<readonly Call[]> {
       })),
   );
 }
-
-function fieldsOf({ properties = {}, items }: Schema): readonly string[] {
-  const inner = Object.entries(properties).flatMap(([name, field]) => [name, ...fieldsOf(field)]);
-  return items === undefined ? inner : [...inner, ...fieldsOf(items)];
-}
-
-t.test("the OpenAPI document describes every request field", async (t) => {
-  const { app } = await startTestServer(t, { demo: DEMO });
-  const fieldNames = new Set<string>();
-  const operationFields = new Set<string>();
-  for (const { operationId, parameters = [], requestBody } of await callsOf(app)) {
-    const bodies = Object.values(requestBody?.content ?? {}).flatMap(({ schema }) => fieldsOf(schema));
-    for (const name of [...parameters.map((each) => each.name), ...bodies]) {
-      fieldNames.add(name);
-      operationFields.add(`${operationId} ${name}`);
-      t.ok(OPERATION_PURPOSES[operationId]?.[name] ?? FIELD_PURPOSES[name], `${operationId}: ${name}`);
-    }
-  }
-  t.same(
-    Object.keys(FIELD_PURPOSES).filter((name) => !fieldNames.has(name)),
-    [],
-    "every description belongs to an existing field",
-  );
-  const described = Object.entries(OPERATION_PURPOSES).flatMap(([id, fields]) =>
-    Object.keys(fields).map((name) => `${id} ${name}`),
-  );
-  t.same(
-    described.filter((name) => !operationFields.has(name)),
-    [],
-  );
-});
 
 t.test("the OpenAPI security requirements show which key each route needs", async (t) => {
   const access = new ApiKeys({ clients: ["client-key"], admins: ["admin-key"] });
