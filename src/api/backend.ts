@@ -13,6 +13,8 @@ export interface ProposeOptions {
   readonly isAborted?: (() => boolean) | undefined;
   /** Identifies the caller, for the per-caller limit on slow reads. Absent for the node's own reads. */
   readonly callerKey?: string | undefined;
+  /** The read only looks up a few records. So it is neither limited nor queued, even if its kind can be slow. */
+  readonly isBrief?: true;
 }
 
 export interface QueryResult<Kind extends QueryKind = QueryKind> {

@@ -1,4 +1,5 @@
 import type { Backend, QueryResult } from "../api/backend.js";
+import { noticeOr, trackCommits } from "../api/endpoint/after-commit.js";
 import { expectResult } from "../api/endpoint/results.js";
 import { KEY_HEADER } from "../api/rest/request-context.js";
 import { SITES_SEQUENCE } from "../api/schema/sites.js";
@@ -52,12 +53,14 @@ export class SiteNumbers {
     const counters = drawn.ranges.flatMap(({ first, last }) =>
       Array.from({ length: (last - first) / step + 1 }, (_, index) => first + index * step),
     );
-    const { answer } = await this.status(prefix, scope);
+    counters.sort((a, b) => a - b);
+    // The counter is only informative. If it can't be read, it is at least the highest of these numbers.
+    const current = this.status(prefix, scope).then(({ answer }) => answer.currentCounter);
     return {
-      counters: counters.sort((a, b) => a - b),
+      counters,
       gapFilled: (drawn.reused?.length ?? 0) > 0,
       replayed: drawn.replayed,
-      counter: answer.currentCounter,
+      counter: await noticeOr(counters.at(-1) ?? 0, current),
     };
   }
 
@@ -131,10 +134,12 @@ export class SiteNumbers {
     const { start, step } = answer.definition;
     const newValue = Math.max(0, start - step);
     const reset = { kind: "reset", provenance, prefix, period: "", newValue, force: true } as const;
-    for (const scope of series) {
-      const done = await this.#backend.propose({ ...reset, scope, reason: "reset of all sites" });
-      expectResult(done, "reset", fieldName);
-    }
+    await trackCommits(this.#backend, async (backend) => {
+      for (const scope of series) {
+        const done = await backend.propose({ ...reset, scope, reason: "reset of all sites" });
+        expectResult(done, "reset", fieldName);
+      }
+    });
   }
 
   /**

@@ -203,13 +203,14 @@ export class NodeBackend implements Backend {
     consistency: Consistency,
     options?: ProposeOptions,
   ): Promise<QueryResult<Kind>> {
-    const { deadlineMs = this.#requestDeadlineMs, callerKey = "", isAborted } = options ?? {};
-    const freeSlot = isLongRead(query) ? this.#longReads.take(callerKey) : undefined;
+    const { deadlineMs = this.#requestDeadlineMs, callerKey = "", isAborted, isBrief } = options ?? {};
+    const isLong = !isBrief && isLongRead(query);
+    const freeSlot = isLong ? this.#longReads.take(callerKey) : undefined;
     try {
       if (consistency === "linearizable") await this.#caughtUp(Math.min(deadlineMs, this.#requestDeadlineMs));
       // Reads of events are queued too. They don't count against the caller's long reads, because event streams have
       // their own limit.
-      const turns = isLongRead(query) || query.kind === "events" ? this.#turnsOf(query.kind) : undefined;
+      const turns = isLong || query.kind === "events" ? this.#turnsOf(query.kind) : undefined;
       const pause = pauseWhile(turns?.pause ?? this.#queries.pause, isAborted);
       const read = () => this.#replica.reading(() => this.#readNow(query, pause));
       return await (turns === undefined ? read() : turns.enqueue(callerKey, () => pause().then(read)));

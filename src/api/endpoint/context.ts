@@ -4,6 +4,7 @@ import type { Command, CommandResult } from "../../sequence/command.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { Backend, CheckpointSigner, ProposeOptions, SecurityWarning } from "../backend.js";
 import { type Caller, requestProvenance } from "../schema/caller.js";
+import { trackCommits } from "./after-commit.js";
 import { NumberFormatter } from "./number-formatter.js";
 import { expectResult, type ResultKind } from "./results.js";
 
@@ -71,14 +72,25 @@ export function createDependencies(backend: Backend, signer: CheckpointSigner): 
   };
 }
 
-/** @param request its `client_id`, `generated_by` and `correlation_id` go into the audit trail with each command */
-export function createContext(dependencies: EndpointDependencies, call: Call, request: object): EndpointContext {
-  return {
-    ...dependencies,
-    ...call,
-    propose: async (command, kind, fieldName = snakeCase) => {
-      const authored = { ...command, provenance: requestProvenance(request, call.caller) } as Command;
-      return expectResult(await dependencies.backend.propose(authored, call.writeOptions), kind, fieldName);
-    },
-  };
+/**
+ * Runs a handler with the context of one call, over any protocol.
+ * @param request its `client_id`, `generated_by` and `correlation_id` go into the audit trail with each command
+ */
+export function runInContext<Response>(
+  dependencies: EndpointDependencies,
+  call: Call,
+  request: object,
+  handle: (context: EndpointContext) => Promise<Response>,
+): Promise<Response> {
+  return trackCommits(dependencies.backend, (backend) =>
+    handle({
+      ...dependencies,
+      ...call,
+      backend,
+      propose: async (command, kind, fieldName = snakeCase) => {
+        const authored = { ...command, provenance: requestProvenance(request, call.caller) } as Command;
+        return expectResult(await backend.propose(authored, call.writeOptions), kind, fieldName);
+      },
+    }),
+  );
 }

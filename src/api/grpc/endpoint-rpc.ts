@@ -3,7 +3,7 @@ import { SequentialIDServiceService } from "../../generated/sequentialid/sequent
 import { invariant } from "../../lib/assert.js";
 import { snakeCase } from "../../sequence/text.js";
 import { callerKey } from "../auth/caller-key.js";
-import { createContext, type EndpointContext, type EndpointDependencies } from "../endpoint/context.js";
+import { type EndpointContext, type EndpointDependencies, runInContext } from "../endpoint/context.js";
 import type { Endpoint, Fields } from "../endpoint/endpoint.js";
 import { requestReader, toMessage } from "../endpoint/messages.js";
 import type { Rpc, RpcName } from "../endpoint/rpc.js";
@@ -48,7 +48,8 @@ export function messageHandler<Request extends TProperties, Response>(
   return async (message, { caller, proposeOptions: writeOptions, isAborted }) => {
     const request = read(message);
     const readOptions = { isAborted, callerKey: callerKey(caller) };
-    return handler(request, createContext(dependencies, { caller, writeOptions, readOptions }, request));
+    const call = { caller, writeOptions, readOptions };
+    return runInContext(dependencies, call, request, (context) => handler(request, context));
   };
 }
 

@@ -9,6 +9,7 @@ import { refused } from "../../sequence/refusal.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import { isPattern } from "../../sequence/tenants.js";
 import type { Backend } from "../backend.js";
+import { noticeOr } from "../endpoint/after-commit.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { closedPeriodField, fullNumberField, patternField, prefixField, reasonField } from "../schema/fields.js";
@@ -156,7 +157,7 @@ export const GIVE_UP_IMPORT = defineEndpoint({
     const command = { kind: "giveUpImport", prefix, period, scopeKey, counter, fullNumber, reason } as const;
     const { messageId } = await propose(command, "importGivenUp", fieldName);
     // The change is made, so a failed read must not fail the call.
-    const next = await nextNumberIn(backend, definition, end).catch(() => undefined);
+    const next = await noticeOr(undefined, nextNumberIn(backend, definition, end));
     return {
       message: `${prefix} no longer skips to ${fullNumber}`,
       message_id: messageId,

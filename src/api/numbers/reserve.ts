@@ -120,7 +120,7 @@ async function originalExpiry({ prefix, messageId, time }: Reserved, context: En
   const [index, ordinal] = messageId.split("-");
   const after = `${index}-${Number(ordinal) + 1}`;
   const query = { kind: "audit", prefix, after, newestFirst: true, limit: 1, filter: {} } as const;
-  const [record] = (await queryExisting(context.backend, query, "local", context.readOptions)).records;
+  const [record] = (await queryExisting(context.backend, query, "local", { isBrief: true })).records;
   if (record?.messageId === messageId && record.limitMs !== undefined) return time + record.limitMs;
   throw new Problem("INTERNAL_ERROR", `the reservation ${prefix}~${messageId} exists, but its audit record is missing`);
 }

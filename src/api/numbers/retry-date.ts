@@ -1,6 +1,7 @@
 import type { Draw } from "../../sequence/command.js";
 import type { CommandResult, Drawn } from "../../sequence/result.js";
 import type { Backend, DrawBackend, ProposeOptions } from "../backend.js";
+import { afterCommit } from "../endpoint/after-commit.js";
 
 /** A draw's result, which tells a caller that retries with a new date that its numbers have a different one. */
 export interface DatedDraw extends Drawn {
@@ -26,7 +27,7 @@ export function withRetryDates(backend: Pick<Backend, "propose" | "query" | "isL
       const proposed = backend.propose(command, options);
       if (command.kind !== "draw" || command.documentDate === "") return proposed;
       return proposed.then<CommandResult>((result) =>
-        result.kind === "drawn" && result.replayed ? lookUp(result, command, options) : result,
+        result.kind === "drawn" && result.replayed ? afterCommit(lookUp(result, command, options)) : result,
       );
     },
   };

@@ -3,6 +3,7 @@ import { dayText } from "../../sequence/definition/closed-periods.js";
 import type { PeriodClosed } from "../../sequence/result.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import type { Backend } from "../backend.js";
+import { noticeOr } from "../endpoint/after-commit.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { unfinishedImportsOf } from "../import/unfinished.js";
@@ -66,7 +67,7 @@ export const CLOSE_PERIOD = defineEndpoint({
     const effective = isStillHard ? "hard" : isInFuture ? "soft" : mode;
     const message = `${firstDay} to ${isInFuture ? lastDay : hardUntil}: ${EFFECTS[effective]}`;
     const later = `. A hard close only extends to today: the remaining days up to ${lastDay} are soft-closed and can be reopened`;
-    const [end] = mode === "open" ? [] : await unfinishedImportsOf(backend, prefix, period);
+    const [end] = mode === "open" ? [] : await noticeOr([], unfinishedImportsOf(backend, prefix, period));
     const unfinished = end === undefined ? "" : `. The import of a list up to ${end.fullNumber} is unfinished`;
     return {
       message: (hardUntil < lastDay ? message + later : message) + unfinished,

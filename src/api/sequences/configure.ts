@@ -19,6 +19,7 @@ import type { Found } from "../../sequence/query.js";
 import type { Configured } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { Backend, ProposeOptions } from "../backend.js";
+import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields, type RestContext } from "../endpoint/endpoint.js";
 import {
@@ -230,9 +231,9 @@ async function configure(
     context,
     fieldName,
   );
-  const hint = await startHint(context.backend, command, configured, { options: context.writeOptions });
-  const warning = planned ? await changeWarning(context.backend, configured, planned) : "";
-  const notice = await changeNotice(context.backend, configured, planned);
+  const hint = await noticeOr("", startHint(context.backend, command, configured));
+  const warning = planned ? await noticeOr("", changeWarning(context.backend, configured, planned)) : "";
+  const notice = await noticeOr("", changeNotice(context.backend, configured, planned));
   const message = joinWarnings([describeConfigured(configured, warning), notice, hint]);
   return { definition: configured.definition, message, warning, notice };
 }
@@ -286,7 +287,7 @@ export async function repeatsNumbers(backend: Backend, { created, definition }: 
   // A new sequence continues the versions of a deleted one.
   if (!created || version === 1) return false;
   const query = { kind: "audit", prefix, newestFirst: true, after: "", limit: RECORDS_SEARCHED, filter: {} } as const;
-  const { answer } = await backend.query(query, "local");
+  const { answer } = await backend.query(query, "local", { isBrief: true });
   return answer.kind === "audit" && answer.records.some(({ kind, force }) => kind === "deleted" && force);
 }
 
@@ -366,14 +367,13 @@ export async function startHint(
   backend: Backend,
   { change: { start }, prefix }: Pick<Configure, "change" | "prefix">,
   { created, definition }: Configured,
-  { options, planned }: { readonly options?: ProposeOptions | undefined; readonly planned?: ConfigureDryRun },
+  planned?: ConfigureDryRun,
 ): Promise<string> {
   if (start === undefined || definition.ranges.length > 0) return "";
   if (created) return restartHint(definition);
   const isRepeated = planned?.before?.start === start;
-  // A dry run has just caught up with the leader.
-  const consistency = planned ? "local" : "linearizable";
-  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, consistency, options);
+  // This node has just applied the change, or caught up for its dry run.
+  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   if (answer.kind !== "status" || answer.totalGenerated === 0) return isRepeated ? "" : restartHint(definition);
   if (isRepeated && (definition.scope !== "global" || answer.currentCounter >= start)) return "";
   return continuationHint(definition, answer, planned?.nextNumbers[0]);

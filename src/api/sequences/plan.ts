@@ -143,7 +143,7 @@ export const PLAN_SEQUENCES = defineEndpoint({
       // `unused`: the change grants numbers that the counter has already passed, so they become gaps.
       if (result.unused) one.creates_gaps = true;
       if (await repeatsNumbers(backend, result)) one.repeats_numbers = true;
-      const note = await startHint(backend, commands[index] as Configure, result, { planned: outcome });
+      const note = await startHint(backend, commands[index] as Configure, result, outcome);
       if (note) one.note = note;
       // Local reads don't yield to the event loop by themselves.
       if (index > 0) await setImmediate();

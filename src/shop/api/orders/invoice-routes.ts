@@ -1,6 +1,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
+import { afterCommit } from "../../../api/endpoint/after-commit.js";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { accepts } from "../../../api/rest/request-context.js";
 import { reasonField } from "../../../api/schema/fields.js";
@@ -178,7 +179,7 @@ export function invoiceEndpoints(
         const { order } = accepted(await orders.credit(Number(request.params.id), credit, authorOf(request)));
         const note = order?.creditNotes.find((one) => one.reference === reference);
         if (order === undefined || note === undefined) throw new Error("the credit returned no credit note");
-        return buildDocument(order, note);
+        return afterCommit(buildDocument(order, note));
       },
     }),
   ];

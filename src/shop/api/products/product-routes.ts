@@ -1,4 +1,5 @@
 import { type Static, type TOptional, type TSchema, type TString, type TUnsafe, Type } from "typebox";
+import { afterCommit } from "../../../api/endpoint/after-commit.js";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
@@ -201,7 +202,10 @@ async function putProducts(
   // An export lists the units set aside for stores separately. A new product has no shares, so they become available.
   const created = absent.map((one) => asNew({ ...one, available: (one.available ?? 0) + (one.set_aside ?? 0) }));
   await run(absent, "created", { $case: "create", value: { products: created } });
-  if (update) await run(differing, "changed", { $case: "set", value: { products: differing.map(changeOf) } });
+  if (update) {
+    const updating = run(differing, "changed", { $case: "set", value: { products: differing.map(changeOf) } });
+    await (absent.length > 0 ? afterCommit(updating) : updating);
+  }
   return products.map((product) => ({ product_id: product.product_id, ...results.get(product) }));
 }
 
