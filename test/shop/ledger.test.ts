@@ -130,10 +130,25 @@ const credit = step(
     );
     const order = trial.ledger.orders.get(id);
     if (note === undefined || order?.notes.has(key) !== false) return;
-    order.notes.set(key, { total: cents(note.total_price), isVoid: false });
-    trial.ledger.credit(order, part, restock);
+    const pieces = trial.ledger.credit(order, part, restock);
+    order.notes.set(key, { total: cents(note.total_price), pieces, isVoid: false });
   },
 );
+
+const voidNote = step("void a credit note", { choice: fc.nat(20) }, async (trial, { choice }) => {
+  const { shop, ledger } = trial;
+  const notes = [...ledger.orders].flatMap(([id, order]) =>
+    [...order.notes.values()].map((note, index) => ({ order, note, path: `/orders/${id}/credit-notes/${index + 1}` })),
+  );
+  const chosen = notes[choice % notes.length];
+  if (chosen === undefined) return;
+  const { order, note, path } = chosen;
+  const isPossible = !order.isDeleted && (order.status === "cancelled" || ledger.canTakeBack(note));
+  const isReachable = shop.replica.failure === undefined;
+  const voided = await send(trial, `POST ${path}/void`, { reason: "a mistake" });
+  if (isReachable) equal(voided !== undefined, isPossible, `whether ${path} was voided`);
+  if (voided !== undefined) ledger.voidNote(order, note);
+});
 
 /** Voids or releases the number of a valid invoice or credit note. An older node releases it without a check. */
 const endNumber = step(
@@ -267,11 +282,13 @@ async function checkMoney(trial: Trial, id: number, order: LedgerOrder): Promise
   const total = invoiceTotal(order);
   equal(cents(invoice.total_price), total, `the total of order ${id}`);
   equal(invoice.void, order.status === "cancelled" || order.isVoid === true);
-  const refunded = [...order.notes.values()].reduce((sum, one) => sum + one.total, 0);
+  const refunded = [...order.notes.values()].reduce((sum, one) => sum + (one.pieces.length > 0 ? one.total : 0), 0);
+  equal(cents(invoice.credited?.total_price ?? 0), refunded);
   ok(refunded <= total, `order ${id} refunds more than it charged`);
   if (order.lines.every(({ credited, quantity }) => credited === quantity)) equal(refunded, total);
-  for (const [index, { isVoid }] of [...order.notes.values()].entries()) {
+  for (const [index, { isVoid, total: issued }] of [...order.notes.values()].entries()) {
     const note = await send(trial, `GET /orders/${id}/credit-notes/${index + 1}`);
+    equal(cents(note.total_price), issued, `the amount of ${note.number}`);
     deepEqual([note.void, invoice.credit_notes[index].void], [isVoid, isVoid], `credit note ${note.number}`);
   }
   return [invoice, ...invoice.credit_notes].flatMap((document) => (document.void ? [] : document.number));
@@ -305,7 +322,8 @@ t.test("stock and money balance, and every number is accounted for, under retrie
     weighted(5, sell),
     sellOne,
     weighted(5, setStatus),
-    weighted(4, credit),
+    weighted(7, credit),
+    weighted(3, voidNote),
     weighted(6, endNumber),
     ...others,
   );

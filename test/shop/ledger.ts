@@ -14,6 +14,14 @@ export interface LedgerLine {
   credited: number;
 }
 
+export interface LedgerNote {
+  readonly total: number;
+  /** What it credits and has restocked of each line. Empty once the note is voided. */
+  pieces: readonly { readonly line: LedgerLine; readonly count: number; readonly restocked: number }[];
+  /** Its number is void or released, whether or not the note itself was voided. */
+  isVoid: boolean;
+}
+
 export interface LedgerOrder {
   readonly lines: readonly LedgerLine[];
   /** undefined: an order of the older services, without lines. */
@@ -24,7 +32,7 @@ export interface LedgerOrder {
   /** Its invoice's number was voided or released in the number service. */
   isVoid?: boolean;
   /** Its credit notes, oldest first, by their idempotency keys. */
-  readonly notes: Map<number, { readonly total: number; isVoid: boolean }>;
+  readonly notes: Map<number, LedgerNote>;
 }
 
 export class ShopLedger {
@@ -58,21 +66,39 @@ export class ShopLedger {
 
   setStatus(order: LedgerOrder, status: string): void {
     const sign = Number(status === "cancelled") - Number(order.status === "cancelled");
-    for (const { product, quantity } of order.lines) this.add(product, sign * quantity);
+    for (const { product, quantity, credited } of order.lines) this.add(product, sign * (quantity - credited));
     // A reopened order gets a new invoice.
     if (sign < 0) order.isVoid = false;
     order.status = status;
     order.isHeld &&= status === "pending";
   }
 
-  credit(order: LedgerOrder, part: { line: number; quantity: number } | undefined, restocks: boolean): void {
-    for (const [place, line] of order.lines.entries()) {
+  credit(order: LedgerOrder, part: { line: number; quantity: number } | undefined, restocks: boolean) {
+    ok(order.isVoid !== true, "a void invoice is not credited");
+    return order.lines.map((line, place) => {
       const count =
         part === undefined ? line.quantity - line.credited : part.quantity * Number(part.line === place + 1);
       line.credited += count;
       ok(line.credited <= line.quantity, "no more is credited than was invoiced");
       if (restocks) this.add(line.product, count);
+      return { line, count, restocked: restocks && this.pieces.has(line.product) ? count : 0 };
+    });
+  }
+
+  /** Whether the stock still has what a note put back. */
+  canTakeBack({ pieces }: LedgerNote): boolean {
+    const needed = (product: string) =>
+      pieces.reduce((sum, one) => sum + (one.line.product === product ? one.restocked : 0), 0);
+    return [...this.pieces.keys()].every((product) => needed(product) <= this.at(product));
+  }
+
+  voidNote(order: LedgerOrder, note: LedgerNote): void {
+    for (const { line, count, restocked } of note.pieces) {
+      line.credited -= count;
+      if (order.status !== "cancelled" && this.pieces.has(line.product)) this.add(line.product, -restocked);
     }
+    note.pieces = [];
+    note.isVoid = true;
   }
 
   count(product: string, counted: number, subtractsUnshipped: boolean | undefined): void {

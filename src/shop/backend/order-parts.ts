@@ -45,6 +45,8 @@ export const SHOP_DOCUMENTS: DocumentOwner = {
 export interface NumberPart extends Part {
   /** Set if it is a draw. */
   readonly documentRef?: string;
+  /** It voids a released number. That is a gap already, so the change can go ahead if a closed period rejects this part. */
+  readonly isOptional?: boolean;
 }
 
 /** Long enough for a caller's retries. */
@@ -131,9 +133,21 @@ export class OrderParts {
 
   /** Builds the part that returns pieces to stock, except those of deleted products. */
   returned(pieces: readonly Pieces[], author: Author, reason: string): Part | undefined {
-    const counted = pieces.filter(({ productId }) => this.#options.products.product(productId) !== undefined);
-    return this.#stockPart(counted, 1, author, reason);
+    return this.#stockPart(pieces.filter(this.#exists), 1, author, reason);
   }
+
+  /** Builds the part that undoes `returned`. */
+  takenBack(pieces: readonly Pieces[], author: Author, reason: string): Part | undefined {
+    return this.#stockPart(pieces.filter(this.#exists), -1, author, reason);
+  }
+
+  /** The products that `returned` leaves out, if the cluster's level lets a credit note record them. */
+  notReturned(pieces: readonly Pieces[]): string[] {
+    if (!rulesAt(this.#options.replica.level).voidsCreditNotes) return [];
+    return pieces.filter((one) => !this.#exists(one)).map(({ productId }) => productId);
+  }
+
+  readonly #exists = ({ productId }: Pieces): boolean => this.#options.products.product(productId) !== undefined;
 
   /**
    * Builds a stock part. It must come after the order's part, because it reads the order's id from that part's output.
@@ -159,24 +173,31 @@ export class OrderParts {
   }
 
   /**
-   * Builds the part that voids an order's invoice number. There is no part if the order has no number, or the number is
-   * already void. There is none either if it was reused, or the sequence was reset or deleted (`numberGone`), because
-   * the same number may now belong to another document.
+   * Builds the part that voids the number of an order's invoice, or of one of its credit notes. There is no part if the
+   * order has no number, or the number is already void. There is none either if it was reused, or the sequence was
+   * reset or deleted (`numberGone`), because the same number may now belong to another document.
    */
-  async voided(order: Order, why: string, author: Author): Promise<{ number?: Part; numberGone: boolean }> {
+  async voided(
+    order: Order,
+    why: string,
+    author: Author,
+    note?: CreditNote,
+  ): Promise<{ number?: NumberPart; numberGone: boolean }> {
     if (order.invoiceNumber === "") return { numberGone: false };
-    const found = await this.#drawOf(order);
+    const found = await this.#drawOf(order, note);
     if (found?.state === "void") return { numberGone: false };
     if (found?.isCurrent !== true) return { numberGone: true };
 
-    const reason = `order ${order.id} was cancelled${why && `: ${why}`}`;
+    const what =
+      note === undefined ? `order ${order.id} was cancelled` : `a credit note of order ${order.id} was voided`;
+    const reason = `${what}${why && `: ${why}`}`;
     const command: Void = { kind: "void", provenance: provenanceOf(author), ...toNumberRef(found), reason };
-    return { number: sequencePart(command), numberGone: false };
+    return { number: { ...sequencePart(command), isOptional: found.state === "released" }, numberGone: false };
   }
 
   async numberStatus(order: Order, note?: CreditNote): Promise<NumberStatus> {
     const found = await this.#drawOf(order, note);
-    const isVoid = found?.state === "void" || found?.state === "released";
+    const isVoid = note?.voided !== undefined || found?.state === "void" || found?.state === "released";
     return { date: found && formatCivilDate(found.date), isVoid };
   }
 

@@ -15,15 +15,23 @@ import type {
 import { INVENTORY_MACHINE_ID } from "../domain/inventory/machine/inventory-machine.js";
 import type { Outcome as StockOutcome } from "../domain/inventory/outcome.js";
 import { pricedCart } from "../domain/orders/cart.js";
-import { uncreditedLines } from "../domain/orders/credits.js";
+import { noCreditNote, uncreditedLines } from "../domain/orders/credits.js";
 import type { AuditTrail } from "../domain/orders/machine/audit-trail.js";
 import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { decimalOf, totalsOf } from "../domain/orders/money.js";
-import { CANCELLED, hasShipped, noOrder, type OrderStatus, outdated, takesNumber } from "../domain/orders/orders.js";
+import {
+  CANCELLED,
+  hasShipped,
+  liveNotes,
+  noOrder,
+  type OrderStatus,
+  outdated,
+  takesNumber,
+} from "../domain/orders/orders.js";
 import { acts, type Outcome, readable, refuses } from "../domain/orders/outcome.js";
 import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
-import type { CreditNote, Order, User } from "../domain/orders/state.js";
+import type { CreditedLine, CreditNote, Order, User } from "../domain/orders/state.js";
 import { creditReference, type NumberPart, OrderParts, type OrderPartsOptions } from "./order-parts.js";
 import { orderPart, type Part, proposeParts } from "./parts.js";
 
@@ -61,6 +69,7 @@ interface StatusChangeParts {
   readonly productId?: string;
   readonly cart?: Order["cart"];
   readonly cancellation?: Order["cancellation"];
+  readonly invoiceVoid?: true | undefined;
 }
 
 /** A transaction's results by machine; undefined for a part that did nothing. */
@@ -202,7 +211,7 @@ export class OrdersBackend implements OrdersPort {
       if (wanted.seen === undefined && isLateRepeat(seen, status)) return acts({ order: seen }).outcome;
       const parts = await this.#partsWith(seen, status, { author, reason });
       if ("refusal" in parts) return parts;
-      const { productId = seen.productId, cart, cancellation } = parts;
+      const { productId = seen.productId, cart, cancellation, invoiceVoid } = parts;
       const value = {
         id,
         status,
@@ -212,11 +221,13 @@ export class OrdersBackend implements OrdersPort {
         customer,
         cart,
         cancellation,
+        invoiceVoid,
         productId: productId === seen.productId ? "" : productId,
         seller: this.#options.seller,
       };
       const order = orderPart({ $case: "changeOrder", value }, author);
-      return this.#withNumber(parts.number, order, parts.stock);
+      const joint = await this.#withNumber(parts.number, order, parts.stock);
+      return status === CANCELLED ? this.#withRepairHint(seen, joint) : joint;
     });
   }
 
@@ -231,7 +242,11 @@ export class OrdersBackend implements OrdersPort {
       if (status !== CANCELLED || order.status === CANCELLED) return {};
       const { number, numberGone } = await parts.voided(order, reason, author);
       const cancellation = reason === "" && !numberGone ? undefined : { reason, numberGone };
-      return { number, stock: parts.returned(stockedItems(order), author, reason), cancellation };
+      // Only these orders need `invoiceVoid`. All others can be cancelled at lower levels, too.
+      const isFinal = order.cart !== undefined && (order.status === "delivered" || liveNotes(order).length > 0);
+      const invoiceVoid = (isFinal && (await parts.numberStatus(order)).isVoid) || undefined;
+      const stock = parts.returned(stockedPieces(order, uncreditedLines(order)), author, reason);
+      return { number, stock, cancellation, invoiceVoid };
     }
     // A held order already has its pieces.
     if (order.status !== CANCELLED) return { number: parts.draw(order.reference, author, `order ${order.id}`) };
@@ -249,23 +264,52 @@ export class OrdersBackend implements OrdersPort {
   }
 
   credit(id: number, { lines, reason, reference, restocks }: Credit, author: Author): Promise<Outcome> {
-    return this.#untilApplied(id, (seen) => {
+    return this.#untilApplied(id, async (seen) => {
       const { revision, creditNotes } = seen;
       const known = creditNotes.find((note) => note.reference === reference);
-      const credited = lines ?? known?.lines ?? uncreditedLines(seen);
-      const value = { id, revision, reason, reference, lines: [...credited], restocks };
-      const order = orderPart({ $case: "creditOrder", value }, author);
-      const returnedItems = credited.flatMap(({ line, quantity }) => {
-        const sold = (seen.cart?.lines ?? [seen])[line - 1];
-        return sold?.takesStock === true ? { productId: sold.productId, quantity } : [];
-      });
       const isNew = known === undefined;
+      const isInvoiced = seen.status !== CANCELLED && seen.invoiceNumber !== "";
+      // A void that overtakes this check has the same result as one just after the credit note, which is allowed.
+      if (isNew && isInvoiced && (await this.numberStatus(seen)).isVoid) return voidInvoice(seen);
+      const credited = lines ?? known?.lines ?? uncreditedLines(seen);
+      const returned = isNew && restocks ? stockedPieces(seen, credited) : [];
+      const notRestocked = this.#parts.notReturned(returned);
+      const value = { id, revision, reason, reference, lines: [...credited], restocks, notRestocked };
+      const order = orderPart({ $case: "creditOrder", value }, author);
       const documentRef = creditReference(seen, creditNotes.length);
       const purpose = `order ${id}, credit note for ${seen.invoiceNumber}`;
       const number = isNew ? this.#parts.draw(documentRef, author, purpose) : undefined;
-      const stock = isNew && restocks ? this.#parts.returned(returnedItems, author, reason) : undefined;
-      return this.#withNumber(number, order, stock);
+      const joint = await this.#withNumber(number, order, this.#parts.returned(returned, author, reason));
+      return isNew && isInvoiced ? this.#withRepairHint(seen, joint) : joint;
     });
+  }
+
+  voidCreditNote(id: number, position: number, reason: string, author: Author): Promise<Outcome> {
+    return this.#untilApplied(id, async (seen) => {
+      const note = seen.creditNotes[position - 1];
+      if (note === undefined) return readable(noCreditNote(id, position).outcome);
+      if (note.voided !== undefined) return acts({ order: seen }).outcome;
+      const { number } = await this.#parts.voided(seen, reason, author, note);
+      const value = { id, revision: seen.revision, note: position, reason };
+      const order = orderPart({ $case: "voidCreditNote", value }, author);
+      // A cancelled order has sold nothing, so its pieces stay in stock.
+      const returned = note.restocks && seen.status !== CANCELLED ? stockedPieces(seen, note.lines) : [];
+      const restocked = returned.filter(({ productId }) => !note.notRestocked.includes(productId));
+      const stock = this.#parts.takenBack(restocked, author, `credit note ${note.number} was voided: ${reason}`);
+      return withVoidAdvice(note, await this.#withNumber(number, order, stock));
+    });
+  }
+
+  /** Adds the way out to a rejection that may be due to a credit note of which only the number was voided. */
+  async #withRepairHint(seen: Order, joint: OrderResults): Promise<OrderResults> {
+    if (joint.order?.refusal !== "conflict") return joint;
+    for (const note of liveNotes(seen)) {
+      if (!(await this.numberStatus(seen, note)).isVoid) continue;
+      const call = `POST /api/v1/orders/${seen.id}/credit-notes/${seen.creditNotes.indexOf(note) + 1}/void`;
+      const hint = `The number ${note.number} is void, but its credit note counts until you void that too: ${call}`;
+      return { ...joint, order: { ...joint.order, detail: `${joint.order.detail}. ${hint}` } };
+    }
+    return joint;
   }
 
   numberStatus(order: Order, note?: CreditNote): Promise<NumberStatus> {
@@ -287,6 +331,7 @@ export class OrdersBackend implements OrdersPort {
   /** Proposes an order's transaction, and looks up the earlier number if one blocked its draw. */
   async #withNumber(number: NumberPart | undefined, order: Part, stock: Part | undefined): Promise<OrderResults> {
     const joint = await this.#jointly([number, order, stock]);
+    if (number?.isOptional === true && isClosed(joint.number)) return this.#jointly([order, stock]);
     const documentRef = number?.documentRef;
     if (documentRef === undefined || !hasEarlierNumber(joint)) return joint;
     const fullNumber = await this.#parts.numberOf(documentRef);
@@ -385,6 +430,41 @@ function isLateRepeat({ cart, status }: Order, next: string): boolean {
 /** An order's items whose stock is tracked. */
 function stockedItems(order: Pick<Order, "productId" | "quantity" | "takesStock" | "cart">) {
   return (order.cart?.lines ?? [order]).filter(({ takesStock }) => takesStock);
+}
+
+/** The products and quantities of these lines, if their stock is tracked. */
+function stockedPieces(order: Order, lines: readonly CreditedLine[]) {
+  return lines.flatMap(({ line, quantity }) => {
+    const sold = (order.cart?.lines ?? [order])[line - 1];
+    return sold?.takesStock === true ? { productId: sold.productId, quantity } : [];
+  });
+}
+
+/** Rejects a credit note for a void invoice, which would reverse the sale a second time. */
+function voidInvoice(order: Order): Outcome {
+  const notes = liveNotes(order).length > 0 ? "void its credit notes and " : "";
+  const detail = `invoice ${order.invoiceNumber} is void, so it can't be credited: ${notes}cancel order ${order.id} instead`;
+  return refuses("conflict", detail).outcome;
+}
+
+/** Says what to do if the stock or a closed period keeps a credit note from being voided. */
+function withVoidAdvice(note: CreditNote, joint: OrderResults): OrderResults {
+  const { number, stock } = joint;
+  const problem = `credit note ${note.number} can't be voided, because`;
+  if (isClosed(number)) {
+    const detail = `${problem} its period is permanently closed. To charge for its pieces again, place a new order`;
+    return { ...joint, number: { ...number, detail } };
+  }
+  if (stock?.refusal !== "insufficient_inventory") return joint;
+  const detail =
+    `${problem} the pieces that it restocked are no longer available (${stock.detail}). ` +
+    "Cancel the order that took them, or add the missing pieces with a stock change, and then try again";
+  return { ...joint, stock: { ...stock, detail } };
+}
+
+/** Whether a void was rejected for a closed period. Nothing else about a current number conflicts with voiding it. */
+function isClosed(number: CommandResult | undefined): number is Extract<CommandResult, { kind: "refused" }> {
+  return number?.kind === "refused" && number.code === "CONFLICT" && number.field === "counter";
 }
 
 /** Whether a product was deleted after this node looked it up. The next attempt looks it up again. */

@@ -44,6 +44,8 @@ export interface Order {
   /** When the hold expires, in RFC 3339. A held order gets its number when it is confirmed. */
   readonly heldUntil?: string;
   readonly creditNotes?: readonly { readonly id: number; readonly number: string }[];
+  /** The ids of the credit notes that `voidCreditNote` has voided. */
+  readonly voidedCreditNotes?: readonly number[];
   readonly fullyCredited?: boolean;
   /** numberGone: the invoice number could not be voided, because it was reused, or its sequence reset or deleted. */
   readonly cancellation?: { readonly reason: string; readonly numberGone: boolean };
@@ -110,9 +112,11 @@ export interface OrderDocument {
   readonly lines: readonly OrderLine[];
   readonly taxes: readonly { readonly taxRate: number; readonly net: number; readonly tax: number }[];
   readonly totalPrice: number;
-  /** Whether its order was cancelled, or its number voided or released. */
+  /** Whether it was cancelled or voided, or its number voided or released. */
   readonly void?: boolean;
   readonly creditNotes?: readonly { readonly id: number; readonly number: string; readonly totalPrice: number }[];
+  /** The sum of an invoice's credit notes, except those that `voidCreditNote` has voided. */
+  readonly credited?: Pick<OrderDocument, "lines" | "taxes" | "totalPrice">;
   /** The invoice that a credit note refers to. */
   readonly invoiceNumber?: string;
   readonly reason?: string;
@@ -213,6 +217,15 @@ export class FolioOrders {
   credit(id: number, { key, ...credit }: Credit = {}): Promise<OrderDocument> {
     const call = { method: "POST", path: `/orders/${id}/credit-notes`, body: credit } as const;
     return this.#one({ ...call, repeatability: "keyed", idempotencyKey: key });
+  }
+
+  /**
+   * Voids a credit note and its number, takes back what it restocked, and lets its pieces be credited again.
+   * @param note its `id` in the order's `creditNotes`
+   */
+  voidCreditNote(id: number, note: number, reason: string): Promise<OrderDocument> {
+    const path = `/orders/${id}/credit-notes/${note}/void`;
+    return this.#one({ method: "POST", path, body: { reason }, repeatability: "idempotent" });
   }
 
   order(id: number): Promise<Order> {

@@ -185,8 +185,12 @@ export class ShopCalls {
     if (random.chance(0.05)) return [this.#order({ $case: "deleteOrder", value: { id } })];
     if (random.chance(0.2)) {
       const credit = { id, revision, reason: "broken", reference: random.pick(["c1", "c2"]), restocks: true };
-      const value = { ...credit, lines: [{ line: 1, quantity: 1 }] };
+      const value = { ...credit, lines: [{ line: 1, quantity: 1 }], notRestocked: this.#maybe(["P2"], 0.2) ?? [] };
       return [this.#draw("INV"), this.#order({ $case: "creditOrder", value }), this.#moveStock(1)];
+    }
+    if (random.chance(0.15)) {
+      const value = { id, revision, note: random.integer(1, 2), reason: "a mistake" };
+      return [this.#order({ $case: "voidCreditNote", value }), this.#moveStock(-1)];
     }
     const value: orders.ChangeOrder = {
       id,
@@ -195,6 +199,7 @@ export class ShopCalls {
       movesStock: true,
       userChecked: false,
       productId: "",
+      invoiceVoid: this.#maybe(true, 0.3),
       endsHold: this.#maybe(true, 0.1),
       customer: this.#maybe({ name: "Bo", email: "bo@example.com" }),
       cancellation: this.#maybe({ reason: "not wanted", numberGone: false }),

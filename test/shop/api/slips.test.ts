@@ -59,6 +59,7 @@ const OWN: Readonly<Record<string, readonly Fields[]>> = {
   "POST /api/v1/orders/{id}/credit-notes": [
     { lines: [{ line: 1, quantity: 1 }], reason: "why", restock: true, idempotency_key: "k" },
   ],
+  "POST /api/v1/orders/{id}/credit-notes/{note}/void": [{ reason: "why" }],
   "GET /api/v1/products": [PAGE, { cursor: "after-Wg" }],
   "POST /api/v1/products": [PRODUCT],
   "PUT /api/v1/products": [{ products: [{ ...PRODUCT, version: 3, set_aside: 0 }], update: true, reason: "why" }],
@@ -153,8 +154,9 @@ function* slipsOf(fields: Fields, isOwn: boolean, valid: readonly string[]): Gen
 }
 
 t.test("no stock or order route silently ignores a misspelled or misplaced field", async (t) => {
-  const { apps, stock, replica, place } = await openShop(t);
+  const { apps, stock, replica, place, orders } = await openShop(t);
   await place();
+  await orders("POST", "/api/v1/orders/1/credit-notes", { lines: [{ line: 1, quantity: 1 }] });
   await stock.call("PUT", "/v1/admin/allotments/set", {
     allotments: [{ storeId: "s9", productId: "LAMP", quantity: 1 }],
   });
@@ -194,7 +196,7 @@ t.test("no stock or order route silently ignores a misspelled or misplaced field
     const parameters = new URLSearchParams(Object({ ...query, ...(method === "GET" && body) }));
     const answer = await routes.get(route)?.inject({
       method,
-      url: `${path.replace("{id}", "1")}?${parameters}`,
+      url: `${path.replace(/\{(id|note)\}/g, "1")}?${parameters}`,
       ...(method !== "GET" && { payload: { ...body } }),
       headers: { "x-api-key": /admin|^P.*products/.test(route) ? "admin-demo" : "demo" },
     });

@@ -68,7 +68,10 @@ export interface StatusChange {
 }
 
 /** The commands that change only users or orders, without drawing a number or moving stock. */
-type PlainCommand = Exclude<OrdersCommand["body"], { readonly $case: "createOrder" | "changeOrder" | "creditOrder" }>;
+type PlainCommand = Exclude<
+  OrdersCommand["body"],
+  { readonly $case: "createOrder" | "changeOrder" | "creditOrder" | "voidCreditNote" }
+>;
 
 /** The API's interface to users and orders. Every method rejects with OperatingFailure only (src/lib/errors.ts). */
 export interface OrdersPort {
@@ -79,6 +82,8 @@ export interface OrdersPort {
   setStatus(id: number, change: StatusChange, author: Author): Promise<Outcome>;
   /** Issues a credit note with its own number, for part or all of an invoice. The returned order lists the note. */
   credit(id: number, credit: Credit, author: Author): Promise<Outcome>;
+  /** Voids a credit note and its number, and takes back what it restocked. @param note its position, from 1 */
+  voidCreditNote(id: number, note: number, reason: string, author: Author): Promise<Outcome>;
   /** Looks up the number of an order's invoice, or of one of its credit notes. */
   numberStatus(order: Order, note?: CreditNote): Promise<NumberStatus>;
   /** Cancels orders whose hold has expired. */

@@ -129,12 +129,14 @@ function authorFields({ createdBy, updatedBy }: { readonly createdBy: string; re
 function invoiceFields(order: Order) {
   const { cart, hold, cancellation } = order;
   const notes = order.creditNotes.map(({ number }, index) => ({ id: index + 1, number }));
+  const voided = order.creditNotes.flatMap((note, index) => (note.voided === undefined ? [] : index + 1));
   return {
     invoice_number: order.invoiceNumber,
     ...(cart && { currency: cart.currency, taxes_included: cart.taxesIncluded }),
     ...(cart && { billing_address: cart.billingAddress, lines: lineResponses(cart) }),
     ...(hold && { held_until: instantText(hold.until) }),
     ...(notes.length > 0 && { credit_notes: notes, fully_credited: uncreditedLines(order).length === 0 }),
+    ...(voided.length > 0 && { voided_credit_notes: voided }),
     ...(cancellation && { cancellation: { reason: cancellation.reason, number_gone: cancellation.numberGone } }),
   };
 }

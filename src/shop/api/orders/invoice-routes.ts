@@ -6,6 +6,7 @@ import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endp
 import { accepts } from "../../../api/rest/request-context.js";
 import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
+import { withPurpose } from "../../../api/schema/purpose.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import { decimalsOf } from "../../domain/orders/money.js";
 import { CANCELLED } from "../../domain/orders/orders.js";
@@ -182,7 +183,35 @@ export function invoiceEndpoints(
         return afterCommit(buildDocument(order, note));
       },
     }),
+    voidEndpoint(orders, buildDocument),
   ];
+}
+
+function voidEndpoint(orders: OrdersPort, buildDocument: ReturnType<typeof documentBuilder>): DialectEndpoint {
+  return defineEndpoint({
+    name: "voidCreditNote",
+    route: "POST /orders/:id/credit-notes/:note/void",
+    access: "drawer",
+    config: { tokenRoles: ["admin"] },
+    tag: "orders",
+    summary: "Void a credit note and its number, take back what it restocked, and let its pieces be credited again",
+    params: noteParams,
+    body: Type.Object(
+      { reason: withPurpose(reasonField, "Why the credit note is wrong") },
+      { examples: [{ reason: "only one lamp came back" }] },
+    ),
+    responses: documentResponses.voided,
+    handler: async (request) => {
+      const { params, body } = request;
+      const position = Number(params.note);
+      const { order } = accepted(
+        await orders.voidCreditNote(Number(params.id), position, body.reason, authorOf(request)),
+      );
+      const note = order?.creditNotes[position - 1];
+      if (order === undefined || note === undefined) throw new Error("the void returned no credit note");
+      return afterCommit(buildDocument(order, note));
+    },
+  });
 }
 
 /** Returns a function that builds an order's invoice, or one of its credit notes. */
@@ -196,7 +225,7 @@ function documentBuilder(orders: OrdersPort, userOf: (id: number) => Promise<Use
         ? invoiceDocument(order, customer, await voidNotes(orders, order))
         : creditDocument(order, note, customer);
     const { date = document.issued_at.slice(0, 10), isVoid } = await orders.numberStatus(order, note);
-    return { ...document, void: isVoid || order.status === CANCELLED, date };
+    return { ...document, void: isVoid || (note === undefined && order.status === CANCELLED), date };
   };
 }
 

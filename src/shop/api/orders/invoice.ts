@@ -1,37 +1,16 @@
 import { instantText } from "../../../lib/time.js";
-import {
-  creditedPieces,
-  creditTotals,
-  decimalOf,
-  lineAmount,
-  TAX_RATE_UNIT,
-  type Totals,
-  totalsOf,
-} from "../../domain/orders/money.js";
-import type { Cart, CreditedLine, CreditNote, Order } from "../../domain/orders/state.js";
+import { decimalOf, lineAmount, TAX_RATE_UNIT, type Totals, totalsOf } from "../../domain/orders/money.js";
+import { liveNotes } from "../../domain/orders/orders.js";
+import { type PricedLine, priceNotes, type Refund } from "../../domain/orders/refunds.js";
+import type { Cart, CreditNote, Order } from "../../domain/orders/state.js";
 import type { DocumentResponse, LineResponse } from "./responses.js";
 
-type CreditedLines = readonly CreditedLine[];
-
-/**
- * Formats the lines of an invoice or a credit note.
- * @param pieces the lines and quantities to show; default: all
- * @param before what earlier credit notes covered. Amounts are rounded cumulatively, so that all credits for a line add
- * up to exactly its invoiced amount
- */
-export function lineResponses(
-  cart: Cart,
-  pieces: CreditedLines = allOf(cart),
-  before: CreditedLines = [],
-): LineResponse[] {
+/** Formats the lines of an invoice, or those of a credit note. */
+export function lineResponses(cart: Cart, priced = allOf(cart)): LineResponse[] {
   const { lines, currency } = cart;
-  const counted = creditedPieces(cart, before);
-  return pieces.flatMap(({ line: number, quantity }) => {
+  return priced.flatMap(({ line: number, quantity, amount }) => {
     const line = lines[number - 1];
     if (line === undefined) return [];
-    const from = counted[number - 1] ?? 0;
-    counted[number - 1] = from + quantity;
-    const amount = lineAmount(line, from + quantity) - lineAmount(line, from);
     return {
       line: number,
       product_id: line.productId,
@@ -45,8 +24,8 @@ export function lineResponses(
   });
 }
 
-function allOf({ lines }: Cart): CreditedLines {
-  return lines.map(({ quantity }, index) => ({ line: index + 1, quantity }));
+function allOf({ lines }: Cart): readonly PricedLine[] {
+  return lines.map((line, index) => ({ line: index + 1, quantity: line.quantity, amount: lineAmount(line) }));
 }
 
 /**
@@ -60,40 +39,41 @@ export function invoiceDocument(
   voidNotes: readonly CreditNote[],
 ) {
   const { cart, invoiceNumber, invoicedAt = order.createdAt } = order;
-  // An order without line items (`cart`) has one product, a total price, and no taxes.
-  const whole = { taxes: [], total_price: order.totalPrice, lines: [onlyLine(order)] };
+  const { refunds, credited } = cart === undefined ? {} : priceNotes(cart, order.creditNotes);
   return {
     number: invoiceNumber,
     issued_at: instantText(invoicedAt),
     ...partiesOf(order, customer),
-    ...(cart === undefined ? whole : { lines: lineResponses(cart), ...totalsJson(totalsOf(cart), cart) }),
-    credit_notes: order.creditNotes.map((note, index) => {
-      return {
-        id: index + 1,
-        number: note.number,
-        total_price: totalOfNote(order, note).total_price,
-        void: voidNotes.includes(note),
-      };
-    }),
+    ...amountsOf(order, cart && { lines: allOf(cart), ...totalsOf(cart) }),
+    credit_notes: order.creditNotes.map((note, index) => ({
+      id: index + 1,
+      number: note.number,
+      total_price: amountsOf(order, refunds?.[index]).total_price,
+      void: voidNotes.includes(note),
+    })),
+    ...(liveNotes(order).length > 0 && { credited: amountsOf(order, credited) }),
   };
 }
 
 export function creditDocument(order: Order, note: CreditNote, customer: DocumentResponse["customer"]) {
-  const { cart } = order;
+  const { cart, creditNotes } = order;
   return {
     number: note.number,
     issued_at: instantText(note.createdAt),
     ...partiesOf(order, customer),
-    lines: cart === undefined ? [onlyLine(order)] : lineResponses(cart, note.lines, creditedBefore(order, note)),
-    ...totalOfNote(order, note),
-    invoice_number: order.invoiceNumber,
+    ...amountsOf(order, cart && priceNotes(cart, creditNotes).refunds[creditNotes.indexOf(note)]),
+    invoice_number: note.voided?.invoiceNumber ?? order.invoiceNumber,
     reason: note.reason,
   };
 }
 
-/** The line of an order that was placed without lines. */
-function onlyLine({ productId, quantity, totalPrice }: Order): LineResponse {
-  return { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
+/** A document's lines and totals. An order without line items (`cart`) has one product, a total price, and no taxes. */
+function amountsOf({ cart, productId, quantity, totalPrice }: Order, priced: Refund | undefined) {
+  if (cart !== undefined && priced !== undefined) {
+    return { lines: lineResponses(cart, priced.lines), ...totalsJson(priced, cart) };
+  }
+  const line = { line: 1, product_id: productId, name: productId, quantity, amount: totalPrice };
+  return { lines: [line], taxes: [], total_price: totalPrice };
 }
 
 /** The fields that an invoice and its credit notes share: seller, customer, address and currency. */
@@ -108,16 +88,6 @@ function partiesOf({ id, seller = "", cart, customer: stored }: Order, customer:
     currency,
     taxes_included: taxesIncluded,
   };
-}
-
-function creditedBefore({ creditNotes }: Order, note: CreditNote): CreditedLines {
-  return creditNotes.slice(0, creditNotes.indexOf(note)).flatMap(({ lines }) => lines);
-}
-
-function totalOfNote(order: Order, note: CreditNote) {
-  const { cart } = order;
-  if (cart === undefined) return { taxes: [], total_price: order.totalPrice };
-  return totalsJson(creditTotals(cart, { before: creditedBefore(order, note), credited: note.lines }), cart);
 }
 
 function totalsJson({ taxes, total }: Totals, { currency }: Cart) {

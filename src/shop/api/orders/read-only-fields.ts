@@ -19,7 +19,7 @@ const FIXED = {
 /** Read-only fields that Folio itself updates. A client's copy may be outdated, so their values aren't compared. */
 const VOLATILE = {
   user: ["updated_at", "updated_by"],
-  order: ["updated_at", "updated_by", "user", "credit_notes", "fully_credited", "cancellation"],
+  order: ["updated_at", "updated_by", "user", "credit_notes", "voided_credit_notes", "fully_credited", "cancellation"],
 };
 /** Each string lists names that clients confuse. A request with `state` is rejected, with a hint to send `status`. */
 const SYNONYMS = { user: [], order: ["status state", "idempotency_key key"] };

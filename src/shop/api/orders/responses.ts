@@ -35,10 +35,20 @@ const cart = {
   lines: Type.Optional(Type.Array(Type.Object(line))),
   held_until: Type.Optional(timeField()),
   credit_notes: Type.Optional(Type.Array(Type.Object(note))),
+  voided_credit_notes: Type.Optional(
+    Type.Array(Type.Integer(), {
+      description: "The ids of the credit notes that were voided, so that their pieces can be credited again",
+    }),
+  ),
   fully_credited: Type.Optional(Type.Boolean()),
 };
 const isVoid = () =>
-  Type.Optional(Type.Boolean({ description: "Whether its order was cancelled, or its number voided or released" }));
+  Type.Optional(Type.Boolean({ description: "Whether it was cancelled or voided, or its number voided or released" }));
+const amounts = {
+  lines: Type.Array(Type.Object(line)),
+  taxes: Type.Array(Type.Object({ tax_rate: Type.Number(), net: Type.Number(), tax: Type.Number() })),
+  total_price: Type.Number(),
+};
 const document = Type.Object({
   number: Type.String(),
   issued_at: timeField(),
@@ -52,9 +62,13 @@ const document = Type.Object({
   billing_address: Type.String(),
   currency: Type.String(),
   taxes_included: Type.Boolean(),
-  lines: Type.Array(Type.Object(line)),
-  taxes: Type.Array(Type.Object({ tax_rate: Type.Number(), net: Type.Number(), tax: Type.Number() })),
-  total_price: Type.Number(),
+  ...amounts,
+  credited: Type.Optional(
+    Type.Object(amounts, {
+      description:
+        "For an invoice: the sum of its credit notes, except the order's `voided_credit_notes`; absent if there are none",
+    }),
+  ),
   void: isVoid(),
   credit_notes: Type.Optional(Type.Array(Type.Object({ ...note, total_price: Type.Number(), void: isVoid() }))),
   invoice_number: Type.Optional(Type.String({ description: "For a credit note: the invoice that it credits" })),
@@ -119,7 +133,7 @@ const audit = Type.Object({
   actor: Type.String(),
   action: Type.String({
     description:
-      "user.create, user.update, user.delete, user.restore, order.create, order.update, order.delete or order.credit",
+      "user.create, user.update, user.delete, user.restore, order.create, order.update, order.delete, order.credit or order.void_credit",
   }),
   resource_type: Type.String(),
   resource_id: Type.String(),
@@ -192,6 +206,7 @@ export function orderResponses({ responseFields: fields }: DialectResponses) {
 /** The responses for invoices and credit notes. */
 export const documentResponses = {
   one: withErrors(200, document, [400, 404]),
+  voided: withErrors(200, document, [400, 401, 403, 404, 409]),
   created: withErrors(201, document, [400, 404, 409]),
 } as const;
 

@@ -1,5 +1,5 @@
 import type { Command } from "../../../generated/folio/orders/v1/orders.js";
-import { planCreditOrder } from "./credits.js";
+import { planCreditOrder, planVoidCreditNote } from "./credits.js";
 import { levelFor } from "./levels.js";
 import { planChangeOrder, planCreateOrder, planDeleteOrder } from "./orders.js";
 import type { Decision, Outcome } from "./outcome.js";
@@ -14,11 +14,14 @@ export function levelOf({ body }: OrdersCommand): number {
   const isConditional =
     (kind === "changeUser" || kind === "deleteUser" || kind === "deleteOrder") && value.revision !== undefined;
   const isInvoice = kind === "creditOrder" || (kind === "createOrder" && value.cart !== undefined);
+  const isForVoiding = kind === "voidCreditNote" || (kind === "creditOrder" && value.notRestocked.length > 0);
   return levelFor([
     "orders",
     isConditional ? "conditionalChanges" : undefined,
     kind === "restoreUser" ? "restoresUsers" : undefined,
     isInvoice ? "invoices" : undefined,
+    isForVoiding ? "voidsCreditNotes" : undefined,
+    kind === "changeOrder" && value.invoiceVoid !== undefined ? "cancelsVoidInvoices" : undefined,
   ]);
 }
 
@@ -43,6 +46,8 @@ export function decideCommand(state: OrdersState, { author, body }: OrdersComman
       return planDeleteOrder(state, body.value, context);
     case "restoreUser":
       return planRestoreUser(state, body.value, context);
+    case "voidCreditNote":
+      return planVoidCreditNote(state, body.value, context);
     case "creditOrder":
       return planCreditOrder(state, body.value, context);
   }

@@ -1,7 +1,7 @@
-import type { CreditOrder, Order } from "../../../generated/folio/orders/v1/orders.js";
+import type { CreditOrder, Order, VoidCreditNote } from "../../../generated/folio/orders/v1/orders.js";
 import type { Rules } from "./levels.js";
 import { creditedPieces } from "./money.js";
-import { changedMeanwhile, liveOrder, noOrder } from "./orders.js";
+import { changedMeanwhile, liveNotes, liveOrder, noOrder } from "./orders.js";
 import { acts, type Decision, refuses, say } from "./outcome.js";
 import type { OrdersContext, OrdersState } from "./state.js";
 
@@ -33,13 +33,33 @@ export function planCreditOrder(state: OrdersState, credit: CreditOrder, context
     reference,
     lines,
     restocks,
+    notRestocked: context.rules.voidsCreditNotes ? credit.notRestocked : [],
   };
   const creditNotes = [...order.creditNotes, note];
   return acts({ order: { ...order, creditNotes, updatedAt: time, updatedBy: by, revision: revision + 1 } });
 }
 
+/** Voids a credit note. It keeps its position and its key, and its pieces can be credited again. */
+export function planVoidCreditNote(state: OrdersState, command: VoidCreditNote, { time, by }: OrdersContext): Decision {
+  const { id, revision, note: position } = command;
+  const order = liveOrder(state, id);
+  if (order === undefined) return noOrder(id);
+  const note = order.creditNotes[position - 1];
+  if (note === undefined) return noCreditNote(id, position);
+  if (order.revision !== revision || note.voided !== undefined) return changedMeanwhile(id);
+  const voided = { noteCount: order.creditNotes.length, invoiceNumber: order.invoiceNumber };
+  const creditNotes = order.creditNotes.with(position - 1, { ...note, voided });
+  return acts({ order: { ...order, creditNotes, updatedAt: time, updatedBy: by, revision: revision + 1 } });
+}
+
+export function noCreditNote(id: number, note: number): Decision {
+  return refuses("not_found", say("creditNotFound", { id, note }));
+}
+
 /** The pieces of each line that have not been credited yet. */
-export function uncreditedLines({ cart, creditNotes, quantity: ordered }: Order): CreditOrder["lines"] {
+export function uncreditedLines(order: Order): CreditOrder["lines"] {
+  const { cart, quantity: ordered } = order;
+  const creditNotes = liveNotes(order);
   if (cart === undefined) return creditNotes.length === 0 ? [{ line: 1, quantity: ordered }] : [];
   const pieces = creditedPieces(
     cart,
@@ -60,12 +80,12 @@ function creditRefusal(order: Order, lines: CreditOrder["lines"], rules: Rules) 
   if (cart === undefined && !rules.creditsWithoutLines) return say("creditNeedsLines", { id });
   if (status === "cancelled") return say("creditOfCancelled", { id });
   if (invoiceNumber === "") return say("creditNeedsInvoice", { id });
-  if (cart === undefined) return fullCreditRefusal(order, lines);
   if (creditNotes.length >= CREDIT_NOTES_MAX) return say("creditLimit", { id, max: CREDIT_NOTES_MAX });
+  if (cart === undefined) return fullCreditRefusal(order, lines);
   // Line numbers are checked first, because they are used as indexes below.
   const unknown = lines.find(({ line }) => cart.lines[line - 1] === undefined);
   if (unknown !== undefined) return say("creditNoLine", { id, line: unknown.line });
-  const before = creditNotes.flatMap((note) => note.lines);
+  const before = liveNotes(order).flatMap((note) => note.lines);
   const pieces = creditedPieces(cart, [...before, ...lines]);
   const over = pieces.findIndex((quantity, index) => quantity > (cart.lines[index]?.quantity ?? 0));
   if (over !== -1) {
@@ -76,8 +96,9 @@ function creditRefusal(order: Order, lines: CreditOrder["lines"], rules: Rules) 
 }
 
 /** An order without line items can only be credited in full: it has no unit price to compute a partial amount from. */
-function fullCreditRefusal({ id, quantity, creditNotes }: Order, lines: CreditOrder["lines"]) {
-  if (creditNotes.length > 0) return say("creditNothingLeft", { id });
+function fullCreditRefusal(order: Order, lines: CreditOrder["lines"]) {
+  const { id, quantity } = order;
+  if (liveNotes(order).length > 0) return say("creditNothingLeft", { id });
   const isFull = lines.length === 1 && lines[0]?.line === 1 && lines[0].quantity === quantity;
   return isFull ? undefined : say("creditOnlyInFull", { id });
 }

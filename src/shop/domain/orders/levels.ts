@@ -29,6 +29,11 @@ const SINCE = {
    * its invoice number can no longer be voided.
    */
   creditsWithoutLines: 9,
+
+  /** A credit note can be voided, and records which products it couldn't restock. */
+  voidsCreditNotes: 15,
+  /** An order whose invoice number is void can be cancelled, even if it was delivered or partly credited. */
+  cancelsVoidInvoices: 15,
 } as const;
 
 export type Rule = keyof typeof SINCE;

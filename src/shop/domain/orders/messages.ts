@@ -25,6 +25,7 @@ export const MESSAGES = {
   creditOfCancelled: "order {id} was cancelled: its invoice is void",
   creditNeedsInvoice: "order {id} has no invoice yet: cancel it instead",
   creditLimit: "order {id} has reached the limit of {max} credit notes",
+  creditNotFound: "order {id} has no credit note {note}",
   creditNoLine: "order {id} has no line {line}",
   creditTooMany: "line {line} of order {id} has only {left} units left to credit",
   creditNothingLeft: "order {id} is already fully credited",

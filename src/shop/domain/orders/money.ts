@@ -36,6 +36,8 @@ export function decimalOf(amount: number, currency: string): number {
   return amount / 10 ** decimalsOf(currency);
 }
 
+export type LinePrice = Pick<Line, "quantity" | "unitPrice" | "discount" | "taxRate">;
+
 /** The net amount and the tax at one rate. */
 export interface TaxTotal {
   readonly taxRate: number;
@@ -55,46 +57,28 @@ export interface Totals {
  * The cost of a line, or of its first `pieces` units. Partial credits are differences between these values, so rounding
  * errors don't add up: 3 units for 100 cents give 33, 67 and 100, and are credited as 33, 34 and 33.
  */
-export function lineAmount({ quantity, unitPrice, discount }: Line, pieces = quantity): number {
+export function lineAmount({ quantity, unitPrice, discount }: LinePrice, pieces = quantity): number {
   const whole = BigInt(quantity) * BigInt(unitPrice) - BigInt(discount);
   return Number(divideRounded(whole * BigInt(pieces), BigInt(quantity)));
 }
 
-/**
- * Computes a cart's totals. Tax is rounded once per rate, on the sum of the lines with that rate.
- * @param pieces how many units of each line to include; default: all
- */
-export function totalsOf({ lines, taxesIncluded }: Cart, pieces = lines.map(({ quantity }) => quantity)): Totals {
+/** Computes a cart's totals. Tax is rounded once per rate, on the sum of the lines with that rate. */
+export function totalsOf({ lines, taxesIncluded }: Cart): Totals {
   const sums = new Map<number, number>();
-  for (const [index, line] of lines.entries()) {
-    sums.set(line.taxRate, (sums.get(line.taxRate) ?? 0) + lineAmount(line, pieces[index] ?? 0));
-  }
+  for (const line of lines) sums.set(line.taxRate, (sums.get(line.taxRate) ?? 0) + lineAmount(line));
   const taxes = [...sums]
     .sort(([a], [b]) => a - b)
     .map(([taxRate, sum]) => {
-      const tax = Number(
-        divideRounded(
-          BigInt(sum) * BigInt(taxRate),
-          BigInt(taxesIncluded ? HUNDRED_PERCENT + taxRate : HUNDRED_PERCENT),
-        ),
-      );
+      const tax = taxOn(sum, taxRate, taxesIncluded);
       return { taxRate, net: taxesIncluded ? sum - tax : sum, tax };
     });
   return sumTaxes(taxes);
 }
 
-/** The totals of a credit note. All notes of a fully credited order add up to exactly its invoice. */
-export function creditTotals(
-  cart: Cart,
-  { before, credited }: { readonly before: readonly CreditedLine[]; readonly credited: readonly CreditedLine[] },
-): Totals {
-  const earlier = totalsOf(cart, creditedPieces(cart, before)).taxes;
-  const later = totalsOf(cart, creditedPieces(cart, [...before, ...credited])).taxes;
-  const taxes = later.map(({ taxRate, net, tax }, index) => {
-    const { net: netBefore = 0, tax: taxBefore = 0 } = earlier[index] ?? {};
-    return { taxRate, net: net - netBefore, tax: tax - taxBefore };
-  });
-  return sumTaxes(taxes.filter(({ net, tax }) => net > 0 || tax > 0));
+/** The tax that is added to a sum of prices, or included in it. */
+export function taxOn(sum: number, taxRate: number, isIncluded: boolean): number {
+  const divisor = isIncluded ? HUNDRED_PERCENT + taxRate : HUNDRED_PERCENT;
+  return Number(divideRounded(BigInt(sum) * BigInt(taxRate), BigInt(divisor)));
 }
 
 /** The credited pieces of each line. */
@@ -104,7 +88,7 @@ export function creditedPieces({ lines }: Cart, credited: readonly CreditedLine[
   return pieces;
 }
 
-function sumTaxes(taxes: readonly TaxTotal[]): Totals {
+export function sumTaxes(taxes: readonly TaxTotal[]): Totals {
   const net = taxes.reduce((sum, one) => sum + one.net, 0);
   const tax = taxes.reduce((sum, one) => sum + one.tax, 0);
   return { net, tax, total: net + tax, taxes };

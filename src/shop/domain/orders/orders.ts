@@ -1,6 +1,6 @@
 import type { ChangeOrder, CreateOrder, DeleteOrder } from "../../../generated/folio/orders/v1/orders.js";
 import { acts, type Decision, refuses, say } from "./outcome.js";
-import type { Order, OrdersContext, OrdersState } from "./state.js";
+import type { CreditNote, Order, OrdersContext, OrdersState } from "./state.js";
 import { liveUser, noUser } from "./users.js";
 
 export const ORDER_STATUSES = ["pending", "confirmed", "shipped", "delivered", "cancelled"] as const;
@@ -10,6 +10,11 @@ export const CANCELLED: OrderStatus = "cancelled";
 /** Whether the order is shipped or delivered. */
 export function hasShipped({ status }: { readonly status: string }): boolean {
   return status === "shipped" || status === "delivered";
+}
+
+/** An order's credit notes, except those that it has voided. */
+export function liveNotes({ creditNotes }: Order): readonly CreditNote[] {
+  return creditNotes.filter(({ voided }) => voided === undefined);
 }
 
 /** Returns an order unless it was deleted. */
@@ -134,8 +139,10 @@ function isHeld(status: string): boolean {
 }
 
 /** Explains why the status can't change. Orders without lines may change to any status, unless they were credited. */
-function statusRefusal(order: Order, { status, endsHold }: ChangeOrder, { steadyTime, rules }: OrdersContext) {
-  const { id, cart, hold, creditNotes } = order;
+function statusRefusal(order: Order, change: ChangeOrder, { steadyTime, rules }: OrdersContext) {
+  const { status, endsHold, invoiceVoid } = change;
+  const { id, cart, hold } = order;
+  const creditNotes = liveNotes(order);
   if (endsHold === true && (hold === undefined || hold.freeAt > steadyTime)) return say("orderHoldNotExpired", { id });
   if (cart === undefined)
     return status === CANCELLED && creditNotes.length > 0 ? say("orderFullyCredited", { id }) : undefined;
@@ -144,6 +151,8 @@ function statusRefusal(order: Order, { status, endsHold }: ChangeOrder, { steady
   if (order.status === CANCELLED && order.invoiceNumber !== "" && rules.cancellations) {
     return say("orderCancelled", { id, invoiceNumber: order.invoiceNumber });
   }
+  // A void invoice can't be credited, so cancelling is the only way to end its order.
+  if (status === CANCELLED && invoiceVoid === true && rules.cancelsVoidInvoices) return undefined;
   if (order.status === "delivered") return say("orderDelivered", { id });
   return status === CANCELLED && creditNotes.length > 0 ? say("orderHasCredits", { id }) : undefined;
 }

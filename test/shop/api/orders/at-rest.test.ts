@@ -138,6 +138,8 @@ t.test("the FolioOrders client can call the order API", async (t) => {
   const { invoiceNumber } = await shop.setStatus(cart.id, "confirmed");
   t.match(await shop.credit(cart.id, { lines: [{ line: 1, quantity: 1 }] }), { invoiceNumber, totalPrice: 36.67 });
   t.match(await shop.invoice(cart.id), { number: invoiceNumber, creditNotes: [{ totalPrice: 36.67 }] });
+  t.match(await shop.voidCreditNote(cart.id, 1, "a mistake"), { void: true, totalPrice: 36.67 });
+  t.match(await shop.order(cart.id), { voidedCreditNotes: [1] });
   t.match(await shop.orders({ invoiceNumber, minTotal: 110 }), { items: [{ id: cart.id }], total: 1 });
   t.match(await shop.restoreUser(userId), { id: userId });
 });
@@ -169,6 +171,7 @@ t.test("an API key restricted to certain sequences can't change users, stock or 
       { user_id: 1, currency: "EUR", lines: [{ product_id: "SKU-001", quantity: 1 }], hold_seconds: 9 },
     ],
     ["POST", "orders/1/credit-notes", {}],
+    ["POST", "orders/1/credit-notes/1/void", { reason: "a mistake" }],
   ] as const;
   for (const [method, path, payload] of changes) {
     const { status, body } = await held(method, path, payload);

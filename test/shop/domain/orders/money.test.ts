@@ -1,17 +1,17 @@
 import { deepStrictEqual as deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { Cart, CreditedLine } from "../../../../src/generated/folio/orders/v1/orders.js";
+import type { Cart, CreditedLine, CreditNote } from "../../../../src/generated/folio/orders/v1/orders.js";
 import {
   AMOUNT_MAX,
   amountOf,
   creditedPieces,
-  creditTotals,
   decimalOf,
   lineAmount,
   type Totals,
   totalsOf,
 } from "../../../../src/shop/domain/orders/money.js";
+import { priceNotes, priceRefund, type Refund } from "../../../../src/shop/domain/orders/refunds.js";
 import { holds } from "../../../sequence/holds.js";
 
 /** Currencies with 2, 0, 3 and 4 decimal places. Amounts are integers in the currency's smallest unit. */
@@ -35,6 +35,8 @@ const cart: fc.Arbitrary<Cart> = fc.record({
   billingAddress: fc.constant(""),
   request: fc.constant(""),
 });
+type Note = Pick<CreditNote, "lines" | "voided">;
+const chargedTaxes = (ordered: Cart) => totalsOf(ordered).taxes.filter(({ net, tax }) => net + tax > 0);
 const RUNS = { seed: 33, numRuns: 1000 };
 
 t.test("invoice totals are exact in minor currency units, and each tax amount is off by at most half a unit", (t) => {
@@ -62,9 +64,17 @@ t.test("partial credit notes, issued in any order, add up to the invoice total a
   const run = (ordered: Cart, wanted: readonly CreditedLine[]) => {
     const before: CreditedLine[] = [];
     const notes: Totals[] = [];
+    const issued: Note[] = [];
     const credit = (credited: readonly CreditedLine[]) => {
-      notes.push(creditTotals(ordered, { before, credited }));
+      notes.push(priceRefund(ordered, priceNotes(ordered, issued).credited, credited));
+      issued.push({ lines: [...credited] });
       before.push(...credited);
+      // Released versions computed a note from what all credited pieces cost, and issued notes must keep their amounts.
+      const pieces = creditedPieces(ordered, before);
+      const lines = ordered.lines.map((one, place) => {
+        return { ...one, quantity: 1, unitPrice: lineAmount(one, pieces[place]), discount: 0 };
+      });
+      deepEqual(priceNotes(ordered, issued).credited.taxes, chargedTaxes({ ...ordered, lines }));
     };
     const leftOf = (place: number) =>
       (ordered.lines[place]?.quantity ?? 0) - (creditedPieces(ordered, before)[place] ?? 0);
@@ -79,6 +89,57 @@ t.test("partial credit notes, issued in any order, add up to the invoice total a
     deepEqual([sum("net"), sum("tax"), sum("total")], [net, tax, total]);
   };
   holds(t, fc.property(cart, credits, run), RUNS);
+  t.end();
+});
+
+t.test("voiding changes no issued note, and the valid ones still add up to the invoice at each tax rate", (t) => {
+  // With prices of a few cents, almost every note is rounded.
+  const cheap = cart.map((ordered) => {
+    const lines = ordered.lines.slice(0, 2).map((one) => {
+      const [quantity, unitPrice] = [1 + (one.quantity % 12), one.unitPrice % 4];
+      return { ...one, quantity, unitPrice, discount: one.discount % (quantity * unitPrice + 1) };
+    });
+    return { ...ordered, lines };
+  });
+  const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(20)), { minLength: 20, maxLength: 40 });
+  const run = (ordered: Cart, list: readonly (readonly [boolean, number])[]) => {
+    const notes: Note[] = [];
+    const issued: Refund[] = [];
+    const left = ordered.lines.map(({ quantity }, place) => ({ line: place + 1, quantity }));
+    const credit = (lines: CreditedLine[]) => {
+      issued.push(priceRefund(ordered, priceNotes(ordered, notes).credited, lines));
+      notes.push({ lines });
+    };
+    for (const [voids, choice] of list) {
+      const note = notes[choice % notes.length];
+      const open = left[voids ? (note?.lines[0]?.line ?? 0) - 1 : choice % left.length];
+      if (open === undefined || (voids ? note?.voided : open.quantity === 0)) continue;
+      if (voids && note !== undefined) note.voided = { noteCount: notes.length, invoiceNumber: "" };
+      else credit([{ line: open.line, quantity: 1 }]);
+      open.quantity += voids ? 1 : -1;
+    }
+    credit(left.filter(({ quantity }) => quantity > 0));
+    deepEqual(priceNotes(ordered, notes).refunds, issued);
+    for (const { lines, taxes, net, total } of issued) {
+      ok(taxes.every((one) => one.net >= 0 && one.tax >= 0));
+      ok(
+        lines.every(
+          (one) => one.amount >= 0 && one.amount <= one.quantity * Number(ordered.lines[one.line - 1]?.unitPrice),
+        ),
+      );
+      deepEqual(
+        lines.reduce((sum, { amount }) => sum + amount, 0),
+        ordered.taxesIncluded ? total : net,
+      );
+    }
+    const valid = issued.flatMap(({ taxes }, place) => (notes[place]?.voided ? [] : taxes));
+    for (const { taxRate, net, tax } of totalsOf(ordered).taxes) {
+      const sum = (part: "net" | "tax") =>
+        valid.reduce((all, one) => all + (one.taxRate === taxRate ? one[part] : 0), 0);
+      deepEqual([sum("net"), sum("tax")], [net, tax]);
+    }
+  };
+  holds(t, fc.property(fc.oneof(cheap, cart), steps, run), RUNS);
   t.end();
 });
 

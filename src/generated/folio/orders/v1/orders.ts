@@ -22,6 +22,9 @@ export interface Command {
     /** From level 5, like everything about carts, holds, credit notes, sellers and customers. */
     { $case: "restoreUser"; value: RestoreUser }
     | { $case: "creditOrder"; value: CreditOrder }
+    | //
+    /** From level 15. */
+    { $case: "voidCreditNote"; value: VoidCreditNote }
     | undefined;
 }
 
@@ -131,6 +134,17 @@ export interface CreditOrder {
   lines: CreditedLine[];
   /** Another part of the command puts the pieces back. */
   restocks: boolean;
+  /** The products whose pieces can't be put back, because they were deleted. From level 15. */
+  notRestocked: string[];
+}
+
+/** Lets a credit note's pieces be credited again. Other parts of the command void its number and take back its stock. */
+export interface VoidCreditNote {
+  id: number;
+  revision: number;
+  /** The note's position in the order, starting at 1. */
+  note: number;
+  reason: string;
 }
 
 export interface CreditedLine {
@@ -148,6 +162,16 @@ export interface CreditNote {
   lines: CreditedLine[];
   /** The pieces were returned to stock. */
   restocks: boolean;
+  /** The products whose pieces weren't returned, because they had been deleted. Not recorded before level 15. */
+  notRestocked: string[];
+  voided?: VoidedNote | undefined;
+}
+
+export interface VoidedNote {
+  /** How many notes the order had when this one was voided. Only their amounts can depend on it. */
+  noteCount: number;
+  /** The invoice that it credited. The order gets another if it is cancelled and reopened. */
+  invoiceNumber: string;
 }
 
 export interface ChangeOrder {
@@ -175,7 +199,14 @@ export interface ChangeOrder {
     | Customer
     | undefined;
   /** From level 6 on. */
-  cancellation?: Cancellation | undefined;
+  cancellation?:
+    | Cancellation
+    | undefined;
+  /**
+   * The invoice's number is already void, so the order can be cancelled even if it was delivered or partly credited.
+   * From level 15.
+   */
+  invoiceVoid?: boolean | undefined;
 }
 
 export interface Cancellation {
@@ -310,6 +341,9 @@ export const Command: MessageFns<Command> = {
       case "creditOrder":
         CreditOrder.encode(message.body.value, writer.uint32(74).fork()).join();
         break;
+      case "voidCreditNote":
+        VoidCreditNote.encode(message.body.value, writer.uint32(82).fork()).join();
+        break;
     }
     return writer;
   },
@@ -397,6 +431,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "creditOrder", value: CreditOrder.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.body = { $case: "voidCreditNote", value: VoidCreditNote.decode(reader, reader.uint32()) };
             continue;
           }
         }
@@ -1193,7 +1235,7 @@ export const Customer: MessageFns<Customer> = {
 };
 
 function createBaseCreditOrder(): CreditOrder {
-  return { id: 0, revision: 0, reason: "", reference: "", lines: [], restocks: false };
+  return { id: 0, revision: 0, reason: "", reference: "", lines: [], restocks: false, notRestocked: [] };
 }
 
 export const CreditOrder: MessageFns<CreditOrder> = {
@@ -1215,6 +1257,9 @@ export const CreditOrder: MessageFns<CreditOrder> = {
     }
     if (message.restocks !== false) {
       writer.uint32(48).bool(message.restocks);
+    }
+    for (const v of message.notRestocked) {
+      writer.uint32(58).string(v!);
     }
     return writer;
   },
@@ -1278,6 +1323,93 @@ export const CreditOrder: MessageFns<CreditOrder> = {
             }
 
             message.restocks = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.notRestocked.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseVoidCreditNote(): VoidCreditNote {
+  return { id: 0, revision: 0, note: 0, reason: "" };
+}
+
+export const VoidCreditNote: MessageFns<VoidCreditNote> = {
+  encode(message: VoidCreditNote, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== 0) {
+      writer.uint32(8).int64(message.id);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(16).int64(message.revision);
+    }
+    if (message.note !== 0) {
+      writer.uint32(24).int64(message.note);
+    }
+    if (message.reason !== "") {
+      writer.uint32(34).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VoidCreditNote {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVoidCreditNote();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.id = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.int64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.note = longToNumber(reader.int64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.reason = reader.string();
             continue;
           }
         }
@@ -1351,7 +1483,17 @@ export const CreditedLine: MessageFns<CreditedLine> = {
 };
 
 function createBaseCreditNote(): CreditNote {
-  return { number: "", createdAt: 0, createdBy: "", reason: "", reference: "", lines: [], restocks: false };
+  return {
+    number: "",
+    createdAt: 0,
+    createdBy: "",
+    reason: "",
+    reference: "",
+    lines: [],
+    restocks: false,
+    notRestocked: [],
+    voided: undefined,
+  };
 }
 
 export const CreditNote: MessageFns<CreditNote> = {
@@ -1376,6 +1518,12 @@ export const CreditNote: MessageFns<CreditNote> = {
     }
     if (message.restocks !== false) {
       writer.uint32(56).bool(message.restocks);
+    }
+    for (const v of message.notRestocked) {
+      writer.uint32(66).string(v!);
+    }
+    if (message.voided !== undefined) {
+      VoidedNote.encode(message.voided, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -1449,6 +1597,79 @@ export const CreditNote: MessageFns<CreditNote> = {
             message.restocks = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.notRestocked.push(reader.string());
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.voided = VoidedNote.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseVoidedNote(): VoidedNote {
+  return { noteCount: 0, invoiceNumber: "" };
+}
+
+export const VoidedNote: MessageFns<VoidedNote> = {
+  encode(message: VoidedNote, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.noteCount !== 0) {
+      writer.uint32(8).int64(message.noteCount);
+    }
+    if (message.invoiceNumber !== "") {
+      writer.uint32(18).string(message.invoiceNumber);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VoidedNote {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVoidedNote();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.noteCount = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.invoiceNumber = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1475,6 +1696,7 @@ function createBaseChangeOrder(): ChangeOrder {
     endsHold: undefined,
     customer: undefined,
     cancellation: undefined,
+    invoiceVoid: undefined,
   };
 }
 
@@ -1512,6 +1734,9 @@ export const ChangeOrder: MessageFns<ChangeOrder> = {
     }
     if (message.cancellation !== undefined) {
       Cancellation.encode(message.cancellation, writer.uint32(90).fork()).join();
+    }
+    if (message.invoiceVoid !== undefined) {
+      writer.uint32(96).bool(message.invoiceVoid);
     }
     return writer;
   },
@@ -1615,6 +1840,14 @@ export const ChangeOrder: MessageFns<ChangeOrder> = {
             }
 
             message.cancellation = Cancellation.decode(reader, reader.uint32());
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.invoiceVoid = reader.bool();
             continue;
           }
         }

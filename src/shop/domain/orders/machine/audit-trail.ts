@@ -20,6 +20,7 @@ const KINDS: readonly Kind[] = [
   { resource: "user", action: "user.restore", phrase: "was restored" },
   { resource: "order", action: "order.create", phrase: "was placed" },
   { resource: "order", action: "order.credit", phrase: "was credited" },
+  { resource: "order", action: "order.void_credit", phrase: "had a credit note voided" },
   { resource: "order", action: "order.delete", phrase: "was deleted" },
   ...ORDER_STATUSES.map((status) => ({ resource: "order", action: "order.update", phrase: `is ${status}` }) as const),
 ];
@@ -31,6 +32,7 @@ const ACTIONS = {
   changeOrder: "order.update",
   deleteOrder: "order.delete",
   restoreUser: "user.restore",
+  voidCreditNote: "order.void_credit",
   creditOrder: "order.credit",
 } as const;
 
@@ -139,6 +141,10 @@ export class AuditTrail {
     this.#resources.set(id, resource.id);
     this.#actors.set(id, actorCode);
     if (order !== undefined) this.#addRemark(id, action, order);
+    if (body.$case === "voidCreditNote") {
+      const { note, reason } = body.value;
+      this.#remarks.set(id, ` (${order?.creditNotes[note - 1]?.number})${reason && `: ${reason}`}`);
+    }
   }
 
   #addRemark(id: number, action: string, order: Order): void {
