@@ -635,6 +635,30 @@
     - next: { prefix: "${prefix}", idempotency_key: "${key}" }
       gives: { counter: 1, replayed: true }
 
+- name: a list of numbers is confirmed in one call, which fails if any of them is rejected
+  steps:
+    - client: {}
+    - next_batch: { prefix: "${prefix}", count: 3 }
+      gives: { count: 3 }
+    - confirm_batch: { numbers: [{ each: [3, 4], prefix: "${prefix}", full_number: "${prefix}00000#" }] }
+      fails: { code: NOT_FOUND, field: numbers/1, message: /confirmed 1 of 2 numbers/ }
+    - confirm_batch: { numbers: [{ each: [2, 3], prefix: "${prefix}", full_number: "${prefix}00000#" }] }
+      gives: [{ state: confirmed, counter: 2, replayed: false }, { state: confirmed, counter: 3, replayed: true }]
+
+- name: after a lost response, a list of confirms is only retried if each number names its draw
+  steps:
+    - client: {}
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 1 }
+    - client: { at: [loses-first] }
+    - confirm_batch: { numbers: [{ prefix: "${prefix}", full_number: "${prefix}000001", message_id: "${message}" }] }
+      gives: [{ counter: 1, replayed: true }]
+      asked: 2
+    - client: { at: [loses-first] }
+    - confirm_batch: { numbers: [{ prefix: "${prefix}", full_number: "${prefix}000001" }] }
+      fails: { code: OUTCOME_UNKNOWN }
+      asked: 1
+
 - name: a confirm, release or void whose responses are all lost has an unknown outcome
   steps:
     - client: {}

@@ -121,6 +121,8 @@ options:
     fields: document_ref who
     typescript: document_ref who counter full_number
     python: document_ref who reservation_id prefix counter full_number period where message_id
+  IssuedNumber: { of: IssuedNumber, fields: prefix! full_number! message_id, plain: true }
+  ConfirmBatchOptions: { of: ConfirmBatchRequest, fields: who }
   ReleaseOptions:
     of: ReleaseRequest
     fields: reason who
@@ -181,13 +183,23 @@ flags:
   without_key: "Draws without any key: then a draw with an unknown outcome isn't retried."
 
 # `send` says when a call is retried after an unknown outcome: `read` always, `keyed` if it has a key or document,
-# `own` if it can't affect another caller's number, and `once` never. `part` is the field of the response to return.
+# `own` if it can't affect another caller's number, `all_own` if that holds for its whole list, and `once` never.
+# `part` is the field of the response to return. A parameter that lists messages needs an option type of their name.
 # Without `gives`, only the request is generated, and the call itself is handwritten.
 calls:
   next: { rpc: GetNext, takes: prefix, options: DrawOptions, gives: DrawnNumber, send: keyed }
   next_batch: { rpc: GetNextBatch, takes: prefix count, options: BatchOptions, gives: DrawnBatch, send: keyed }
   reserve: { rpc: Reserve, takes: prefix, options: ReserveOptions, gives: Reservation, send: once }
   confirm: { rpc: Confirm, takes: number, options: ConfirmOptions, gives: SettledNumbers, send: own }
+  confirm_batch:
+    {
+      rpc: ConfirmBatch,
+      takes: numbers,
+      options: ConfirmBatchOptions,
+      part: results,
+      gives: SettledNumbers,
+      send: all_own,
+    }
   release: { rpc: Release, takes: number, options: ReleaseOptions, gives: SettledNumbers, send: own }
   void:
     {

@@ -19,7 +19,9 @@ type balancer struct {
 	position, drawPosition int
 	// leader is the node whose latest response to a draw said that it is the leader; nil if unknown.
 	leader *node
-	closed bool
+	// leaderServesUntil is how long calls other than draws may go to the leader. Each success there extends it.
+	leaderServesUntil time.Time
+	closed            bool
 }
 
 func newBalancer(nodes []*node) *balancer {
@@ -28,9 +30,12 @@ func newBalancer(nodes []*node) *balancer {
 }
 
 // take returns the node for an attempt of any call but a draw.
-func (r *balancer) take() *node {
+func (r *balancer) take(prefersLeader bool) *node {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
+	if prefersLeader && r.leader != nil && time.Now().Before(r.leaderServesUntil) {
+		return r.leader
+	}
 	return r.next(&r.position, time.Now(), func(*node) time.Duration { return 0 })
 }
 
@@ -92,6 +97,15 @@ func (r *balancer) failed(node *node) {
 	}
 }
 
+// unsuccessful notes any error, because another node may accept a key that the leader has rejected.
+func (r *balancer) unsuccessful(node *node) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if r.leader == node {
+		r.leaderServesUntil = time.Time{}
+	}
+}
+
 func (r *balancer) succeeded(node *node, response any) {
 	drawn, isDraw := response.(interface{ GetAtLeader() bool })
 	r.mutex.Lock()
@@ -101,5 +115,8 @@ func (r *balancer) succeeded(node *node, response any) {
 		r.leader = node
 	} else if isDraw && r.leader == node {
 		r.leader = nil
+	}
+	if r.leader == node {
+		r.leaderServesUntil = time.Now().Add(silenceTime)
 	}
 }

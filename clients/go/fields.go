@@ -45,3 +45,7 @@ func toGrantedRanges(ranges []GrantedRange) *sequentialid.GrantedRanges {
 		return &sequentialid.GrantedRange{Start: one.Start, Maximum: one.Maximum, ValidFrom: one.ValidFrom, ValidUntil: one.ValidUntil}
 	})}
 }
+
+func toIssuedNumber(one IssuedNumber) *sequentialid.IssuedNumber {
+	return &sequentialid.IssuedNumber{Prefix: one.Prefix, FullNumber: one.FullNumber, MessageId: one.MessageID}
+}

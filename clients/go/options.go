@@ -98,6 +98,21 @@ type ConfirmOptions struct {
 	GeneratedBy   string
 }
 
+// IssuedNumber are all optional but Prefix and FullNumber. See Ptr.
+type IssuedNumber struct {
+	Prefix     string
+	FullNumber string
+	// The draw that the number must still belong to. If every number has one, clients retry after an unknown outcome.
+	MessageID string
+}
+
+// ConfirmBatchOptions are all optional. See Ptr.
+type ConfirmBatchOptions struct {
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
 // ReleaseOptions are all optional. See Ptr.
 type ReleaseOptions struct {
 	// May be empty with a reservation.

@@ -32,6 +32,15 @@ func (c *Client) Confirm(ctx context.Context, number NumberName, options Confirm
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Confirm, settledNumbersOf)
 }
 
+// ConfirmBatch confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names
+// it, but the others are still confirmed.
+func (c *Client) ConfirmBatch(ctx context.Context, numbers []IssuedNumber, options ConfirmBatchOptions) ([]SettledNumbers, error) {
+	request := confirmBatchRequest(numbers, options)
+	return run(ctx, c, settlingAll(numbers), request, sequentialid.SequentialIDServiceClient.ConfirmBatch, func(answer *sequentialid.ConfirmBatchResponse) []SettledNumbers {
+		return each(answer.GetResults(), settledNumbersOf)
+	})
+}
+
 // Release releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 func (c *Client) Release(ctx context.Context, number NumberName, options ReleaseOptions) (SettledNumbers, error) {
 	request := releaseRequest(number, options)

@@ -71,6 +71,15 @@ func confirmRequest(number NumberName, options ConfirmOptions) *sequentialid.Con
 	}
 }
 
+func confirmBatchRequest(numbers []IssuedNumber, options ConfirmBatchOptions) *sequentialid.ConfirmBatchRequest {
+	return &sequentialid.ConfirmBatchRequest{
+		Numbers:       each(numbers, toIssuedNumber),
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+	}
+}
+
 func releaseRequest(number NumberName, options ReleaseOptions) *sequentialid.ReleaseRequest {
 	return &sequentialid.ReleaseRequest{
 		ReservationId: number.ReservationID,

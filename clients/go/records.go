@@ -325,7 +325,7 @@ func reservationOf(message *sequentialid.ReserveResponse) Reservation {
 	}
 }
 
-// SettledNumbers is what Confirm, Release, Void answer.
+// SettledNumbers is what Confirm, ConfirmBatch, Release, Void answer.
 type SettledNumbers struct {
 	// confirmed, released or void.
 	State  string

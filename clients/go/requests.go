@@ -13,6 +13,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"folio-numbers/folio/sequentialid"
 )
 
 type requestIDKey struct{}
@@ -129,6 +131,26 @@ func (n NumberName) settling() call {
 		return call{repeatability: keyed}
 	}
 	return call{repeatability: once}
+}
+
+// settlingAll lets a list be retried if each of its numbers may be.
+func settlingAll(numbers []IssuedNumber) call {
+	for _, number := range numbers {
+		if number.MessageID == "" {
+			return call{repeatability: once}
+		}
+	}
+	return call{repeatability: keyed}
+}
+
+// prefersLeader reports whether a request is one of the frequent writes besides draws, which a follower would forward.
+func prefersLeader(request proto.Message) bool {
+	switch request.(type) {
+	case *sequentialid.ReserveRequest, *sequentialid.ConfirmRequest, *sequentialid.ConfirmBatchRequest,
+		*sequentialid.ReleaseRequest, *sequentialid.VoidRequest:
+		return true
+	}
+	return false
 }
 
 // Ptr returns a pointer, for options where zero differs from unset: folio.Ptr[int32](8).

@@ -27,6 +27,8 @@ type call struct {
 	// prefix is a draw's sequence, and place its place in the drawWindow.
 	prefix string
 	place  *place
+	// prefersLeader: the first attempt goes to the leader, although the call is no draw.
+	prefersLeader bool
 }
 
 // rpc is a unary method of the generated client.
@@ -48,6 +50,7 @@ func run[Request proto.Message, Response, Record any](
 		return nothing, fault
 	}
 	call.began, call.requestID = time.Now(), requestID
+	call.prefersLeader = prefersLeader(request)
 	authorization, fault := c.authorization(ctx)
 	if fault != nil {
 		return nothing, fault
@@ -137,6 +140,7 @@ func tryNodes[Response any](
 			c.balancer.succeeded(node, response)
 			return response, nil
 		}
+		c.balancer.unsuccessful(node)
 		if failure.isLateTurn() {
 			return response, attempts.outcome(failure)
 		}
@@ -156,7 +160,7 @@ func tryNodes[Response any](
 
 func (c *Client) nodeFor(call call, isRetry bool) *node {
 	if call.place == nil {
-		return c.balancer.take()
+		return c.balancer.take(call.prefersLeader && !isRetry)
 	}
 	if isRetry {
 		c.window.retry(call.place)

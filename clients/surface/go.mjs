@@ -111,14 +111,18 @@ function sourceOf({ from, name, compound }) {
   return `${from === "compound" ? compound.name : "options"}.${goName(name)}`;
 }
 
+function givenValue(field) {
+  if (field.wrapper) return `to${field.wrapper}(${sourceOf(field)})`;
+  return field.isRepeated ? `each(${sourceOf(field)}, to${field.message})` : sourceOf(field);
+}
+
 function requestRows(fields, indent) {
   const rows = fields
     .filter(({ from }) => from !== "message")
     .map((field) => {
       // A parameter is a plain value, so pass its address if the protocol's field is optional (a pointer).
       const isPointer = field.isOptional && field.from === "parameter";
-      const value = field.wrapper ? `to${field.wrapper}(${sourceOf(field)})` : sourceOf(field);
-      return { name: `${pascal(field.wire)}:`, value: `${isPointer ? "&" : ""}${value},` };
+      return { name: `${pascal(field.wire)}:`, value: `${isPointer ? "&" : ""}${givenValue(field)},` };
     });
   const inner = fields.filter(({ from }) => from === "message");
   return [
@@ -132,7 +136,8 @@ function requestRows(fields, indent) {
 }
 
 function parameterTexts({ parameters, options: taken }) {
-  const texts = parameters.map(({ name, compound, type }) => `${camel(name)} ${compound ?? TYPES[type]}`);
+  const typeOf = ({ compound, type, isRepeated, message }) => (isRepeated ? `[]${message}` : (compound ?? TYPES[type]));
+  const texts = parameters.map((parameter) => `${camel(parameter.name)} ${typeOf(parameter)}`);
   return taken === undefined ? texts : [...texts, `options ${taken.name}`];
 }
 
@@ -152,6 +157,7 @@ function requestFunction(call) {
 const SENDING = {
   keyed: "options.drawing(&request.IdempotencyKey)",
   own: "number.settling()",
+  all_own: "settlingAll(numbers)",
   read: "call{repeatability: read}",
   once: "call{repeatability: once}",
 };

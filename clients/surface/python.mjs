@@ -1,10 +1,11 @@
 import { calls, options, records, requestFields, wrapped } from "./model.mjs";
 
 const TYPES = { text: "str", flag: "bool", int32: "int", int64: "int", enum: "bool", map: "Mapping[str, str]" };
-/** Options that fields.py converts to text. */
+/** Arguments that the client converts before it sends them. */
 const WIDER_TYPES = {
   document_ref: "Union[str, int, UUID]",
   document_date: "Union[str, date]",
+  numbers: "Sequence[Union[options.IssuedNumber, records.DrawnNumber]]",
   ...Object.fromEntries(
     ["drawn_before", "drawn_since", "from_time", "to_time"].map((name) => [name, "Union[str, datetime]"]),
   ),
@@ -120,7 +121,7 @@ function methodLines(call, isAsync) {
   ];
 }
 
-const SENDING = { keyed: "draw", own: "settle", read: "read", once: "change" };
+const SENDING = { keyed: "draw", own: "settle", all_own: "settle_all", read: "read", once: "change" };
 
 function answerOf({ name }, part, converter) {
   if (part === undefined) return [`records.${name}`, converter];
@@ -235,7 +236,7 @@ export function python() {
       "from __future__ import annotations",
       "",
       "from datetime import date, datetime",
-      "from typing import TYPE_CHECKING, Optional, Union",
+      "from typing import TYPE_CHECKING, Optional, Sequence, Union",
       "from uuid import UUID",
       "",
       "from . import calls, options, records",

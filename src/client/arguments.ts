@@ -140,7 +140,7 @@ function checkUnknown(field: string, values: Readonly<Record<string, unknown>>, 
     throw rejection(path + field, `${path}${field} is not a known option. Did you mean ${meant}?`);
   // Callers often pass their own database rows to name a number or to import an old one, so extra fields in those
   // arguments get no warning.
-  const isRow = shape === shapes.NumberName || shape === shapes.OldNumber;
+  const isRow = shape === shapes.NumberName || shape === shapes.OldNumber || shape === shapes.IssuedNumber;
   if (!isRow) warnOnce(`${field} is not a known option, and is ignored.`);
 }
 

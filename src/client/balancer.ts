@@ -1,5 +1,7 @@
 /** How long a node that failed is skipped while others are available. */
 const SKIP_MS = 1000;
+/** A node that completes no call for this long is silent. Replacing a frozen leader takes about as long. */
+export const SILENT_MS = 1500;
 
 /** The node that was picked for one attempt, and its position in the list of nodes. */
 export interface Turn<Node> {
@@ -24,6 +26,8 @@ export class LoadBalancer<Node> {
   readonly #positions: Record<"draws" | "others", number>;
   /** The node whose latest response to a draw said that it leads. */
   #leader: Turn<Node> | undefined;
+  /** Until then, calls other than draws may go to the leader. Each success there extends it. */
+  #leaderServesUntil = 0;
   #closed = false;
 
   constructor(nodes: readonly Node[], explain?: (message: string) => string) {
@@ -52,6 +56,11 @@ export class LoadBalancer<Node> {
     return this.#leader;
   }
 
+  /** The leader, if its latest response was a recent success. So neither a frozen node nor a denial holds calls. */
+  get servingLeader(): Turn<Node> | undefined {
+    return performance.now() < this.#leaderServesUntil ? this.#leader : undefined;
+  }
+
   /**
    * Picks the next node that isn't being skipped; if all are, the one that failed first.
    * @param postponedMs lets the caller treat a node as skipped for this long
@@ -74,11 +83,16 @@ export class LoadBalancer<Node> {
     this.#doesNotLead(turn);
   }
 
+  rejected({ index }: Turn<Node>): void {
+    if (this.#leader?.index === index) this.#leaderServesUntil = 0;
+  }
+
   /** @param atLeader whether the node said that it is the leader; undefined unless the call was a draw */
   succeeded(turn: Turn<Node>, atLeader: boolean | undefined): void {
     this.#skippedUntil[turn.index] = 0;
     if (atLeader === true) this.#leader = turn;
     if (atLeader === false) this.#doesNotLead(turn);
+    if (this.#leader?.index === turn.index) this.#leaderServesUntil = performance.now() + SILENT_MS;
   }
 
   #doesNotLead({ index }: Turn<Node>): void {

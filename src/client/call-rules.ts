@@ -1,5 +1,5 @@
 import { checkIdentifier, invalid, rejection } from "./arguments.js";
-import type { ConfirmOptions, DrawOptions, NumberName } from "./generated/options.js";
+import type { ConfirmOptions, DrawOptions, IssuedNumber, NumberName } from "./generated/options.js";
 import type { Call, CallOptions } from "./transport.js";
 
 /** The target of a confirm, release or void: numbers of a reservation, or a single number. */
@@ -45,6 +45,11 @@ export function settleCall(number: string | NumberName, options: ConfirmOptions)
   checkIdentifier(options.documentRef, "documentRef");
   const namesDraw = typeof number === "string" || Boolean(number.messageId);
   return { repeatability: namesDraw ? "keyed" : "once", options };
+}
+
+/** A list may be retried if each of its numbers may. */
+export function settleAllCall(numbers: readonly IssuedNumber[], options: CallOptions): Call {
+  return { repeatability: numbers.every(({ messageId }) => messageId) ? "keyed" : "once", options };
 }
 
 /** Picks what makes a draw safe to retry: the caller's key, its document, or a generated key. An empty key turns retries off. */

@@ -154,6 +154,7 @@ async function attemptOnce<Node, Result>(
     if (!(error instanceof FolioError)) throw error;
     if (!error.isUnreached) balancer.hasReachedNode = true;
     if (isNodeFault(error)) balancer.failed(turn);
+    else balancer.rejected(turn);
     return { ok: false, error };
   }
 }

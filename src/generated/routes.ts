@@ -8,6 +8,7 @@ export const DECLARED_ROUTES = {
   changeSettings: "POST /cluster/settings",
   closePeriod: "POST /periods/:prefix/close",
   confirm: "POST /confirm",
+  confirmBatch: "POST /confirm/batch",
   confirmReservation: "POST /reservations/:id/confirm",
   correctDate: "POST /dates/:prefix",
   defineSequence: "POST /sequences/:prefix",

@@ -29,6 +29,7 @@ const CALLS: Readonly<Record<string, readonly Parameter[]>> = {
   nextBatch: ["text!", "number!", shapes.BatchOptions],
   reserve: ["text!", shapes.ReserveOptions],
   confirm: [shapes.NumberName, shapes.ConfirmOptions],
+  confirmBatch: [[shapes.IssuedNumber], shapes.ConfirmBatchOptions],
   release: [shapes.NumberName, shapes.ReleaseOptions],
   void: [shapes.NumberName, shapes.VoidOptions],
   gaps: ["text!", shapes.GapOptions],

@@ -42,6 +42,8 @@ function script(prefix: string): readonly ((folio: Client, results: readonly nev
     (folio) => folio.void({ prefix, counter: 5 }, { reason }),
     (folio) => folio.release({ prefix, counter: 6 }, { reason }),
     (folio) => folio.confirm("nonsense"),
+    (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}000001` }], { clientId: "erp" }),
+    (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}0000005`, messageId: "1-0" }]),
     (folio) => folio.find(prefix, "a/b?c"),
     (folio) => folio.find(prefix, "none"),
     (folio) => folio.correctDate(prefix, documentDate, { documentRef: "d", reason }),
@@ -173,7 +175,7 @@ const GATEWAY_REPLIES = [
 
 t.test("no call mistakes a gateway's own 200 for Folio's response", async (t) => {
   const writes =
-    /folio\.(next|nextBatch|reserve|confirm|release|void|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|giveUpImport|deleteSequence|\w+Tenant)\(/;
+    /folio\.(next|nextBatch|reserve|confirm|confirmBatch|release|void|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|giveUpImport|deleteSequence|\w+Tenant)\(/;
   const wrong: string[] = [];
   for (const [body, type] of [...GATEWAY_REPLIES, ['{"accepted":true,"id":7}', "application/json"]]) {
     const fetch = async () => new Response(body, { headers: { "content-type": type } });

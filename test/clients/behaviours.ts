@@ -19,6 +19,7 @@ import { type Driver, outputOf, type Workbench } from "./language.js";
 import { testOverload } from "./overload.js";
 import { python } from "./python.js";
 import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
+import { testSettling } from "./settling.js";
 import { testSparseDraws } from "./sparse-draws.js";
 import { testTokens } from "./tokens.js";
 import { overRest, typescriptDriver } from "./typescript.js";
@@ -99,6 +100,7 @@ t.test("all clients behave the same", async (t) => {
     if (!usesRest) await testSparseDraws(t, driver, language !== python.name);
     if (!usesRest) await testOverload(t, driver);
     if (!usesRest) await testDenials(t, driver);
+    if (!usesRest) await testSettling(t, driver);
     await t.test("tokens", (t) => testTokens(t, driver, usesRest));
     for (const [number, { name, steps, not_in = "", only_in = language }] of behaviours.entries()) {
       if (not_in.split(" ").some((one) => one === language || one === variant) || only_in !== language) continue;

@@ -36,6 +36,7 @@ const MOVED: Readonly<Record<string, string>> = {
 const ADDED_CALLS = [
   { level: 11, calls: ["tenants", "addTenant", "suspendTenant", "resumeTenant"] },
   { level: 12, calls: ["giveUpImport"] },
+  { level: 15, calls: ["confirmBatch"] },
 ];
 
 function adapted(source: string, commit: string): string {

@@ -29,6 +29,9 @@ type SequentialIDServiceClient interface {
 	Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*ReserveResponse, error)
 	// Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
 	Confirm(ctx context.Context, in *ConfirmRequest, opts ...grpc.CallOption) (*SettledResponse, error)
+	// Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names it, but the
+	// others are still confirmed.
+	ConfirmBatch(ctx context.Context, in *ConfirmBatchRequest, opts ...grpc.CallOption) (*ConfirmBatchResponse, error)
 	// Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 	Release(ctx context.Context, in *ReleaseRequest, opts ...grpc.CallOption) (*SettledResponse, error)
 	// Voids a number, which leaves a permanent gap.
@@ -159,6 +162,15 @@ func (c *sequentialIDServiceClient) Reserve(ctx context.Context, in *ReserveRequ
 func (c *sequentialIDServiceClient) Confirm(ctx context.Context, in *ConfirmRequest, opts ...grpc.CallOption) (*SettledResponse, error) {
 	out := new(SettledResponse)
 	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/Confirm", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sequentialIDServiceClient) ConfirmBatch(ctx context.Context, in *ConfirmBatchRequest, opts ...grpc.CallOption) (*ConfirmBatchResponse, error) {
+	out := new(ConfirmBatchResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/ConfirmBatch", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -470,6 +482,9 @@ type SequentialIDServiceServer interface {
 	Reserve(context.Context, *ReserveRequest) (*ReserveResponse, error)
 	// Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
 	Confirm(context.Context, *ConfirmRequest) (*SettledResponse, error)
+	// Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names it, but the
+	// others are still confirmed.
+	ConfirmBatch(context.Context, *ConfirmBatchRequest) (*ConfirmBatchResponse, error)
 	// Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 	Release(context.Context, *ReleaseRequest) (*SettledResponse, error)
 	// Voids a number, which leaves a permanent gap.
@@ -550,6 +565,9 @@ func (UnimplementedSequentialIDServiceServer) Reserve(context.Context, *ReserveR
 }
 func (UnimplementedSequentialIDServiceServer) Confirm(context.Context, *ConfirmRequest) (*SettledResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Confirm not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) ConfirmBatch(context.Context, *ConfirmBatchRequest) (*ConfirmBatchResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ConfirmBatch not implemented")
 }
 func (UnimplementedSequentialIDServiceServer) Release(context.Context, *ReleaseRequest) (*SettledResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Release not implemented")
@@ -739,6 +757,24 @@ func _SequentialIDService_Confirm_Handler(srv interface{}, ctx context.Context, 
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(SequentialIDServiceServer).Confirm(ctx, req.(*ConfirmRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SequentialIDService_ConfirmBatch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ConfirmBatchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).ConfirmBatch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/ConfirmBatch",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).ConfirmBatch(ctx, req.(*ConfirmBatchRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1254,6 +1290,10 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Confirm",
 			Handler:    _SequentialIDService_Confirm_Handler,
+		},
+		{
+			MethodName: "ConfirmBatch",
+			Handler:    _SequentialIDService_ConfirmBatch_Handler,
 		},
 		{
 			MethodName: "Release",

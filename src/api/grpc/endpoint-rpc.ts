@@ -32,8 +32,10 @@ export function endpointRpc(
   if (endpoint.route === undefined) {
     return { ...rules, ...(endpoint.sequencesIn && { sequencesIn: endpoint.sequencesIn }), run: handle };
   }
+  const sequencesIn = endpoint.config?.sequencesIn;
   return {
     ...rules,
+    ...(sequencesIn && { sequencesIn: (message: object) => sequencesIn({ params: message, body: message }) }),
     run: async (message, call) => ({ ...emptyResponse, ...Object(toMessage(await handle(message, call))) }),
   };
 }

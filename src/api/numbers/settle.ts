@@ -116,7 +116,7 @@ const numberFields = {
 const documentRef = { document_ref: optional(textField, "The document that uses the number") };
 const optionalReason = { reason: Type.Optional(reasonField) };
 
-const response = Type.Object({
+export const settledResponse = Type.Object({
   state: Type.String({ description: "confirmed, released or void" }),
   prefix: Type.String(),
   period: Type.String(),
@@ -130,12 +130,19 @@ const response = Type.Object({
   ),
 });
 
-const shared = { access: "drawer", tag: "numbers", response } as const;
+const shared = { access: "drawer", tag: "numbers", response: settledResponse } as const;
 const config = {
   sequencesIn: ({ params }: { readonly params: unknown }) => [reservedPrefix(propertiesOf(params)["id"])],
 };
 const invoice = { prefix: "INV", full_number: "INV2026-0003" };
-const settled = { ...invoice, period: "2026", count: 1, counter: 3, full_numbers: ["INV2026-0003"], replayed: false };
+export const settledExample = {
+  ...invoice,
+  period: "2026",
+  count: 1,
+  counter: 3,
+  full_numbers: ["INV2026-0003"],
+  replayed: false,
+};
 const cancelled = { reason: "the order was cancelled" };
 
 export const SETTLE_ENDPOINTS = [
@@ -145,7 +152,7 @@ export const SETTLE_ENDPOINTS = [
     route: "POST /confirm",
     summary: "Confirm that a number is permanently in use",
     request: { ...numberFields, ...documentRef },
-    example: { request: invoice, response: { state: "confirmed", ...settled } },
+    example: { request: invoice, response: { state: "confirmed", ...settledExample } },
     handler: (request, context) => settle("confirm", request, context),
   }),
   defineEndpoint({
@@ -155,7 +162,7 @@ export const SETTLE_ENDPOINTS = [
     config,
     summary: "Confirm one or all of the numbers in a reservation",
     request: { id: reservationIdField, ...reservationFields, ...documentRef },
-    example: { response: { state: "confirmed", ...settled } },
+    example: { response: { state: "confirmed", ...settledExample } },
     handler: ({ id, ...request }, context) => settle("confirm", { ...request, reservation_id: id }, context),
   }),
   defineEndpoint({
@@ -165,7 +172,7 @@ export const SETTLE_ENDPOINTS = [
     summary:
       "Release an unused number; depending on gap_policy, it is either reused or left as a gap with a recorded reason",
     request: { ...numberFields, reason: reasonField },
-    example: { request: { ...invoice, ...cancelled }, response: { state: "released", ...settled } },
+    example: { request: { ...invoice, ...cancelled }, response: { state: "released", ...settledExample } },
     handler: (request, context) => settle("release", request, context),
   }),
   defineEndpoint({
@@ -175,7 +182,7 @@ export const SETTLE_ENDPOINTS = [
     config,
     summary: "Release one or all of the numbers in a reservation",
     request: { id: reservationIdField, ...reservationFields, ...optionalReason },
-    example: { request: cancelled, response: { state: "released", ...settled } },
+    example: { request: cancelled, response: { state: "released", ...settledExample } },
     handler: ({ id, ...request }, context) => settle("release", { ...request, reservation_id: id }, context),
   }),
   defineEndpoint({
@@ -185,7 +192,10 @@ export const SETTLE_ENDPOINTS = [
     rpc: "void",
     summary: "Void a number, which leaves a permanent gap",
     request: { ...numberFields, reason: reasonField },
-    example: { request: { ...invoice, reason: "the form was misprinted" }, response: { state: "void", ...settled } },
+    example: {
+      request: { ...invoice, reason: "the form was misprinted" },
+      response: { state: "void", ...settledExample },
+    },
     handler: (request, context) => settle("void", request, context),
   }),
   twoRouteRpc("confirm", documentRef, documentRef),
@@ -212,11 +222,11 @@ function twoRouteRpc<Rpc extends "confirm" | "release">(rpc: Rpc, forNumber: TPr
   });
 }
 
-async function settle(
+export async function settle(
   action: Action,
   request: NumberFields & { readonly document_ref?: string },
   context: EndpointContext,
-): Promise<Static<typeof response>> {
+): Promise<Static<typeof settledResponse>> {
   const { backend, caller, formatter, propose } = context;
   const author = requestProvenance(request, caller);
   const find = () => resolveNumber(request, backend, action === "release" ? author : undefined);

@@ -98,6 +98,19 @@ export interface ConfirmOptions extends CallOptions {
   readonly fullNumber?: string;
 }
 
+export interface IssuedNumber {
+  readonly prefix: string;
+  readonly fullNumber: string;
+  /** The draw that the number must still belong to. If every number has one, clients retry after an unknown outcome. */
+  readonly messageId?: string;
+}
+
+export interface ConfirmBatchOptions extends CallOptions {
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
 export interface ReleaseOptions extends CallOptions {
   /** May be empty with a reservation. */
   readonly reason?: string;

@@ -9,6 +9,8 @@ export const shapes = {
   ReserveOptions: { ttlSeconds: "number!", count: "number", binding: "text", documentDate: "text", site: "text", partition: "text", documentType: "text", clientId: "text", correlationId: "text", generatedBy: "text", idempotencyKey: "text", deadlineMs: "number", requestId: "text" },
   NumberName: { prefix: "text", counter: "number", fullNumber: "text", period: "text", site: "text", partition: "text", documentType: "text", messageId: "text", fullNumbers: "ignored", reservationId: "text" },
   ConfirmOptions: { documentRef: "text", clientId: "text", correlationId: "text", generatedBy: "text", counter: "number", fullNumber: "text", deadlineMs: "number", requestId: "text" },
+  IssuedNumber: { prefix: "text!", fullNumber: "text!", messageId: "text" },
+  ConfirmBatchOptions: { clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },
   ReleaseOptions: { reason: "text", clientId: "text", correlationId: "text", generatedBy: "text", counter: "number", fullNumber: "text", deadlineMs: "number", requestId: "text" },
   VoidOptions: { reason: "text!", clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },
   PageOptions: { after: "text", limit: "number", deadlineMs: "number", requestId: "text" },

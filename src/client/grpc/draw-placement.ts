@@ -1,4 +1,4 @@
-import type { LoadBalancer, Turn } from "../balancer.js";
+import { type LoadBalancer, SILENT_MS, type Turn } from "../balancer.js";
 import type { FolioErrorCode } from "../error.js";
 
 // Chooses the node for each draw. clients/README.md#which-node explains the rules.
@@ -6,8 +6,8 @@ import type { FolioErrorCode } from "../error.js";
 export const IN_FLIGHT_MIN = 256;
 /** Time is counted in a timer's ticks, so that a program that blocks its event loop doesn't make a node look silent. */
 export const TICK_MS = 250;
-/** A node that completes none of its draws for this long is silent. Replacing a frozen leader takes about as long. */
-const SILENT_TICKS = 6;
+/** A node that completes none of its draws for this long is silent. */
+const SILENT_TICKS = SILENT_MS / TICK_MS;
 /** A sequence that has tried every address without finding the leader stays where it is for this long. */
 const REST_TICKS = 8;
 /** Each node has its own keys and rate limits, so another one may accept a caller that was denied with these codes. */

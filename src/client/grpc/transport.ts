@@ -26,7 +26,7 @@ import { explainUnreached, folioErrorOf } from "./errors.js";
 import { credentialsOf, type TlsOptions } from "./tls.js";
 
 export interface FolioClientOptions {
-  /** gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all fail over. */
+  /** gRPC addresses of the nodes, host:port. Draws and confirms go to the leader, reads to each in turn; all fail over. */
   readonly addresses: readonly string[];
   readonly apiKey?: string;
   /** An access token, such as a tenant's, or a function that returns a valid one for each call. */
@@ -58,6 +58,9 @@ const NO_BYTES = Buffer.alloc(0);
 
 /** A day. After 24 days, timers overflow: in this process, and in nodes before 0.16.0. */
 const ATTEMPT_MS_MAX = 86_400_000;
+
+/** The frequent writes besides draws. A follower would have to forward them. */
+const PREFER_LEADER: ReadonlySet<RpcName> = new Set(["reserve", "confirm", "confirmBatch", "release", "void"]);
 
 /** Sends calls over gRPC, with failover and the retries that are safe for each. */
 export class GrpcTransport implements Transport {
@@ -159,11 +162,14 @@ export class GrpcTransport implements Transport {
               ),
           ),
         );
-      if (draw === undefined) return send({});
+      if (draw === undefined) return send(PREFER_LEADER.has(name) ? { pickNode: this.#leaderFirst } : {});
       const { prefix } = request as GetNextRequest;
       return this.#window.run({ prefix, deadlineMs: callMs, repeatability, requestId }, send);
     });
   }
+
+  readonly #leaderFirst = (isRetry: boolean) =>
+    (isRetry ? undefined : this.#balancer.servingLeader) ?? this.#balancer.next("others");
 
   /** Opens a server stream at the first node that responds. */
   async open<Name extends RpcName>(

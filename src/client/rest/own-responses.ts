@@ -11,7 +11,7 @@ const OWN_FIELDS: Readonly<Record<string, readonly string[]>> = {
   checkpoints: ["checkpoints"],
   cluster: ["cluster_id", "leader_id", "members", "skipping", "was_skipping", "auto_create", "time"],
   config: ["prefix"],
-  confirm: ["full_number"],
+  confirm: ["full_number", "results"],
   dates: ["full_number"],
   demo: ["steps"],
   events: ["events", "ticket"],

@@ -150,6 +150,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
     toBatch(await ask("drawNumbers", { contiguous: true, expand: request["count"] <= FULL_NUMBERS_MAX, ...request })),
   reserve: same("reserve"),
   confirm: settle("confirm"),
+  confirmBatch: (request, ask) => same("confirmBatch")({ ...request, numbers: request["numbers"].map(toJson) }, ask),
   release: settle("release"),
   void: ({ reservation_id: _, ...request }, ask) => same("void")(request, ask),
   listGaps: page("listGaps"),

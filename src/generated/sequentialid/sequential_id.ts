@@ -274,6 +274,25 @@ export interface SettledResponse {
   note?: string | undefined;
 }
 
+export interface IssuedNumber {
+  prefix: string;
+  fullNumber: string;
+  /** The draw that the number must still belong to. If every number has one, clients retry after an unknown outcome. */
+  messageId: string;
+}
+
+export interface ConfirmBatchRequest {
+  numbers: IssuedNumber[];
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface ConfirmBatchResponse {
+  /** In the order of the request. */
+  results: SettledResponse[];
+}
+
 export interface ListGapsRequest {
   /** A sequence, or a pattern such as *:INV. */
   prefix: string;
@@ -3569,6 +3588,231 @@ export const SettledResponse: MessageFns<SettledResponse> = {
     message.fullNumbers = object.fullNumbers?.map((e) => e) || [];
     message.replayed = object.replayed ?? false;
     message.note = object.note ?? undefined;
+    return message;
+  },
+};
+
+function createBaseIssuedNumber(): IssuedNumber {
+  return { prefix: "", fullNumber: "", messageId: "" };
+}
+
+export const IssuedNumber: MessageFns<IssuedNumber> = {
+  encode(message: IssuedNumber, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.fullNumber !== "") {
+      writer.uint32(18).string(message.fullNumber);
+    }
+    if (message.messageId !== "") {
+      writer.uint32(26).string(message.messageId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): IssuedNumber {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseIssuedNumber();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.fullNumber = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.messageId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<IssuedNumber>): IssuedNumber {
+    return IssuedNumber.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<IssuedNumber>): IssuedNumber {
+    const message = createBaseIssuedNumber();
+    message.prefix = object.prefix ?? "";
+    message.fullNumber = object.fullNumber ?? "";
+    message.messageId = object.messageId ?? "";
+    return message;
+  },
+};
+
+function createBaseConfirmBatchRequest(): ConfirmBatchRequest {
+  return { numbers: [], clientId: "", correlationId: "", generatedBy: "" };
+}
+
+export const ConfirmBatchRequest: MessageFns<ConfirmBatchRequest> = {
+  encode(message: ConfirmBatchRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.numbers) {
+      IssuedNumber.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.clientId !== "") {
+      writer.uint32(18).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(26).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(34).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ConfirmBatchRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseConfirmBatchRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.numbers.push(IssuedNumber.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ConfirmBatchRequest>): ConfirmBatchRequest {
+    return ConfirmBatchRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ConfirmBatchRequest>): ConfirmBatchRequest {
+    const message = createBaseConfirmBatchRequest();
+    message.numbers = object.numbers?.map((e) => IssuedNumber.fromPartial(e)) || [];
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseConfirmBatchResponse(): ConfirmBatchResponse {
+  return { results: [] };
+}
+
+export const ConfirmBatchResponse: MessageFns<ConfirmBatchResponse> = {
+  encode(message: ConfirmBatchResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.results) {
+      SettledResponse.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ConfirmBatchResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseConfirmBatchResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.results.push(SettledResponse.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ConfirmBatchResponse>): ConfirmBatchResponse {
+    return ConfirmBatchResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ConfirmBatchResponse>): ConfirmBatchResponse {
+    const message = createBaseConfirmBatchResponse();
+    message.results = object.results?.map((e) => SettledResponse.fromPartial(e)) || [];
     return message;
   },
 };
@@ -11227,6 +11471,20 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: SettledResponse): Buffer => Buffer.from(SettledResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SettledResponse => SettledResponse.decode(value),
   },
+  /**
+   * Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names it, but the
+   * others are still confirmed.
+   */
+  confirmBatch: {
+    path: "/sequentialid.SequentialIDService/ConfirmBatch" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ConfirmBatchRequest): Buffer => Buffer.from(ConfirmBatchRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ConfirmBatchRequest => ConfirmBatchRequest.decode(value),
+    responseSerialize: (value: ConfirmBatchResponse): Buffer =>
+      Buffer.from(ConfirmBatchResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ConfirmBatchResponse => ConfirmBatchResponse.decode(value),
+  },
   /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   release: {
     path: "/sequentialid.SequentialIDService/Release" as const,
@@ -11544,6 +11802,11 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   reserve: handleUnaryCall<ReserveRequest, ReserveResponse>;
   /** Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number. */
   confirm: handleUnaryCall<ConfirmRequest, SettledResponse>;
+  /**
+   * Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names it, but the
+   * others are still confirmed.
+   */
+  confirmBatch: handleUnaryCall<ConfirmBatchRequest, ConfirmBatchResponse>;
   /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   release: handleUnaryCall<ReleaseRequest, SettledResponse>;
   /** Voids a number, which leaves a permanent gap. */
@@ -11690,6 +11953,25 @@ export interface SequentialIDServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
+  ): ClientUnaryCall;
+  /**
+   * Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names it, but the
+   * others are still confirmed.
+   */
+  confirmBatch(
+    request: ConfirmBatchRequest,
+    callback: (error: ServiceError | null, response: ConfirmBatchResponse) => void,
+  ): ClientUnaryCall;
+  confirmBatch(
+    request: ConfirmBatchRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ConfirmBatchResponse) => void,
+  ): ClientUnaryCall;
+  confirmBatch(
+    request: ConfirmBatchRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ConfirmBatchResponse) => void,
   ): ClientUnaryCall;
   /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   release(

@@ -200,6 +200,12 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 		return client.DeleteSequence(ctx, prefix, rest[folio.DeleteOptions](given))
 	case "explain":
 		return client.Explain(ctx, prefix, rest[folio.ExplainOptions](given))
+	case "confirm_batch":
+		numbers := []folio.IssuedNumber{}
+		for _, one := range take[[]arguments](given, "numbers") {
+			numbers = append(numbers, rest[folio.IssuedNumber](one))
+		}
+		return client.ConfirmBatch(ctx, numbers, rest[folio.ConfirmBatchOptions](given))
 	case "give_up_import":
 		last := take[string](given, "last_full_number")
 		return client.GiveUpImport(ctx, prefix, last, rest[folio.GiveUpImportOptions](given))

@@ -9,6 +9,8 @@ from typing import Callable, Optional, Sequence
 
 #: How long a node that failed is skipped while others are available.
 REST_SECONDS = 1.0
+#: A node that completes none of its draws for this long is silent. Replacing a frozen leader takes about as long.
+SILENT_SECONDS = 1.5
 
 
 class Balancer:
@@ -25,11 +27,15 @@ class Balancer:
         self._positions = dict.fromkeys(("draws", "others"), random.randrange(len(self.addresses)))
         #: The node whose latest response to a draw said that it leads.
         self.leader: Optional[str] = None
+        #: Until then, calls other than draws may go to the leader. Each success there extends it.
+        self._leader_serves_until = 0.0
         self._lock = threading.Lock()
 
-    def take(self) -> str:
+    def take(self, prefers_leader: bool = False) -> str:
         """Picks the node for an attempt of any call but a draw."""
         with self._lock:
+            if prefers_leader and self.leader is not None and time.monotonic() < self._leader_serves_until:
+                return self.leader
             return self._next("others", lambda _: 0.0)
 
     def take_for_draws(self, postponed_seconds: Callable[[str], float]) -> str:
@@ -49,6 +55,12 @@ class Balancer:
     def failed(self, address: str) -> None:
         self._note(address, time.monotonic() + REST_SECONDS, False)
 
+    def unsuccessful(self, address: str) -> None:
+        """Notes any error, because another node may accept a key that the leader has rejected."""
+        with self._lock:
+            if self.leader == address:
+                self._leader_serves_until = 0.0
+
     def succeeded(self, address: str, at_leader: Optional[bool]) -> None:
         """Only responses to draws have `at_leader`."""
         self._note(address, 0.0, at_leader)
@@ -60,3 +72,5 @@ class Balancer:
                 self.leader = address
             elif leads is False and self.leader == address:
                 self.leader = None
+            if self.leader == address:
+                self._leader_serves_until = time.monotonic() + SILENT_SECONDS

@@ -39,8 +39,8 @@ class BaseClient:
     ) -> None:
         """
         Args:
-            addresses: gRPC addresses of the nodes, "host:port". Draws go to the leader, other calls to each in turn;
-                all fail over.
+            addresses: gRPC addresses of the nodes, "host:port". Draws and confirms go to the leader, reads to each in
+                turn; all fail over.
             deadline_ms: how long a call may take with all its attempts
             tls: True enables TLS with gRPC's default certificate authorities. Default: plaintext.
             channel_credentials: credentials that `tls` can't express; they override it, and each draw stays a unary
@@ -112,7 +112,7 @@ class Invocation(Generic[Result]):
         self._lane = self._enter(lanes.take()) if call.needs_lane() else None
         self._may_renew = self._lane is not None
         #: The node to ask now.
-        self.address = balancer.take() if place is None else place.address
+        self.address = balancer.take(call.prefers_leader()) if place is None else place.address
 
     def _enter(self, lane: Lane) -> Lane:
         self._call.request.idempotency_key = lane.new_key()
@@ -152,6 +152,7 @@ class Invocation(Generic[Result]):
             FolioError: if the call ends here
         """
         error = folio_error_of(failure, self.address, self._call.request_id)
+        self._balancer.unsuccessful(self.address)
         if error.is_unreached:
             connection.failed_to_connect()
         if self._may_renew and is_late_turn(self._attempts.outcome(error)):

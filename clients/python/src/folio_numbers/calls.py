@@ -10,7 +10,7 @@ import logging
 import re
 import uuid
 from dataclasses import dataclass
-from typing import Any, Callable, Generic, Mapping, Optional, Sequence, TypeVar
+from typing import Any, Callable, Generic, Iterable, Mapping, Optional, Sequence, TypeVar
 
 from google.protobuf.message import Message
 
@@ -38,6 +38,10 @@ class Call(Generic[Result]):
     def metadata(self, api_key: Optional[str], authorization: Optional[str] = None) -> tuple[tuple[str, str], ...]:
         texts = [("x-request-id", self.request_id), ("x-api-key", api_key), ("authorization", authorization)]
         return tuple((name, _printable(name, text)) for name, text in texts if text is not None)
+
+    def prefers_leader(self) -> bool:
+        """Whether this is one of the frequent writes besides draws, which a follower would forward."""
+        return self.rpc in ("Reserve", "Confirm", "ConfirmBatch", "Release", "Void")
 
     def needs_lane(self) -> bool:
         """Whether the client must generate a key. Nodes trim a document's id, so a blank one doesn't make a retry
@@ -73,6 +77,20 @@ def settle(rpc: str, request: Message, fields: Mapping[str, object], answer: Rea
     """
     is_own = fields.get("reservation_id") or fields.get("message_id")
     return _call(rpc, request, fields, "keyed" if is_own else "once", answer)
+
+
+def settle_all(rpc: str, request: Any, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
+    """A list may be retried if each of its numbers may. It can hold the results of draws."""
+    others = dict(fields)
+    numbers = others.pop("numbers")
+    if isinstance(numbers, Iterable):
+        numbers = [_issued(one) if isinstance(one, records.DrawnNumber) else one for one in numbers]
+    fill(request, {"numbers": numbers})
+    return _call(rpc, request, others, "keyed" if all(one.message_id for one in request.numbers) else "once", answer)
+
+
+def _issued(drawn: records.DrawnNumber) -> options.IssuedNumber:
+    return {"prefix": drawn.prefix, "full_number": drawn.full_number, "message_id": drawn.message_id}
 
 
 def draw(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:

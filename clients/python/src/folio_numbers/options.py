@@ -121,6 +121,22 @@ class ConfirmOptions(CallOptions, total=False):
     message_id: Optional[str]
 
 
+class _IssuedNumber(TypedDict):
+    prefix: str
+    full_number: str
+
+
+class IssuedNumber(_IssuedNumber, total=False):
+    #: The draw that the number must still belong to. If every number has one, clients retry after an unknown outcome.
+    message_id: Optional[str]
+
+
+class ConfirmBatchOptions(CallOptions, total=False):
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
 class ReleaseOptions(CallOptions, total=False):
     #: May be empty with a reservation.
     reason: Optional[str]

@@ -5,13 +5,11 @@ from __future__ import annotations
 import math
 from typing import Optional
 
-from .balancer import Balancer
+from .balancer import SILENT_SECONDS, Balancer
 from .errors import FolioErrorCode
 
 #: This many draws may be in flight however slow the cluster is, so that a stall can't lock the client out.
 IN_FLIGHT_MIN = 256
-#: A node that completes none of its draws for this long is silent. Replacing a frozen leader takes about as long.
-SILENT_SECONDS = 1.5
 #: A sequence that has tried every address without finding the leader stays where it is for this long.
 REST_SECONDS = 2.0
 #: Each node has its own keys and rate limits, so another one may accept a caller that was denied with these codes.

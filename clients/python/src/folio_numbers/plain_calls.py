@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from datetime import date, datetime
-from typing import TYPE_CHECKING, Optional, Union
+from typing import TYPE_CHECKING, Optional, Sequence, Union
 from uuid import UUID
 
 from . import calls, options, records
@@ -39,6 +39,15 @@ class PlainCalls:
     def confirm(self, **given: Unpack[options.ConfirmOptions]) -> records.SettledNumbers:
         """Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number."""
         return self._run(calls.settle("Confirm", wire.ConfirmRequest(), given, records.settled_numbers_of))
+
+    def confirm_batch(
+        self, numbers: Sequence[Union[options.IssuedNumber, records.DrawnNumber]], **given: Unpack[options.ConfirmBatchOptions]
+    ) -> tuple[records.SettledNumbers, ...]:
+        """Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names
+        it, but the others are still confirmed.
+        """
+        fields: dict[str, object] = {"numbers": numbers, **given}
+        return self._run(calls.settle_all("ConfirmBatch", wire.ConfirmBatchRequest(), fields, lambda answer: tuple(map(records.settled_numbers_of, answer.results))))
 
     def release(self, **given: Unpack[options.ReleaseOptions]) -> records.SettledNumbers:
         """Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps."""
@@ -204,6 +213,15 @@ class AsyncPlainCalls:
     async def confirm(self, **given: Unpack[options.ConfirmOptions]) -> records.SettledNumbers:
         """Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number."""
         return await self._run(calls.settle("Confirm", wire.ConfirmRequest(), given, records.settled_numbers_of))
+
+    async def confirm_batch(
+        self, numbers: Sequence[Union[options.IssuedNumber, records.DrawnNumber]], **given: Unpack[options.ConfirmBatchOptions]
+    ) -> tuple[records.SettledNumbers, ...]:
+        """Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names
+        it, but the others are still confirmed.
+        """
+        fields: dict[str, object] = {"numbers": numbers, **given}
+        return await self._run(calls.settle_all("ConfirmBatch", wire.ConfirmBatchRequest(), fields, lambda answer: tuple(map(records.settled_numbers_of, answer.results))))
 
     async def release(self, **given: Unpack[options.ReleaseOptions]) -> records.SettledNumbers:
         """Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps."""

@@ -218,6 +218,24 @@ class ConfigInfo(_message.Message):
     version: int
     def __init__(self, prefix: _Optional[str] = ..., format: _Optional[str] = ..., padding: _Optional[int] = ..., separator: _Optional[str] = ..., initial_value: _Optional[int] = ..., max_value: _Optional[int] = ..., is_active: bool = ..., description: _Optional[str] = ..., reset_rule: _Optional[str] = ..., time_zone: _Optional[str] = ..., version: _Optional[int] = ..., step: _Optional[int] = ..., scope: _Optional[str] = ..., fiscal_year_start: _Optional[int] = ..., any_date: bool = ..., fiscal_year_start_day: _Optional[int] = ..., days_ahead: _Optional[int] = ..., days_back: _Optional[int] = ..., chronological: bool = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ..., profile: _Optional[str] = ..., suppressed_seconds: _Optional[int] = ..., series_code: _Optional[str] = ..., gap_policy: _Optional[str] = ..., document_required: bool = ..., per_tenant: bool = ..., tenant_required: bool = ..., ranges: _Optional[_Union[GrantedRanges, _Mapping]] = ...) -> None: ...
 
+class ConfirmBatchRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "generated_by", "numbers"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    NUMBERS_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    generated_by: str
+    numbers: _containers.RepeatedCompositeFieldContainer[IssuedNumber]
+    def __init__(self, numbers: _Optional[_Iterable[_Union[IssuedNumber, _Mapping]]] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
+class ConfirmBatchResponse(_message.Message):
+    __slots__ = ["results"]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[SettledResponse]
+    def __init__(self, results: _Optional[_Iterable[_Union[SettledResponse, _Mapping]]] = ...) -> None: ...
+
 class ConfirmRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "counter", "document_ref", "document_type", "full_number", "generated_by", "message_id", "partition", "period", "prefix", "reservation_id", "site"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
@@ -800,6 +818,16 @@ class ImportedSeries(_message.Message):
     period: str
     scope_key: str
     def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., count: _Optional[int] = ..., missing: _Optional[int] = ...) -> None: ...
+
+class IssuedNumber(_message.Message):
+    __slots__ = ["full_number", "message_id", "prefix"]
+    FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_ID_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    full_number: str
+    message_id: str
+    prefix: str
+    def __init__(self, prefix: _Optional[str] = ..., full_number: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
 
 class ListCheckpointsRequest(_message.Message):
     __slots__ = ["after", "limit", "prefix"]

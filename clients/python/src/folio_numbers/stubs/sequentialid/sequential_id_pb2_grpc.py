@@ -39,6 +39,11 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.ConfirmRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.SettledResponse.FromString,
                 )
+        self.ConfirmBatch = channel.unary_unary(
+                '/sequentialid.SequentialIDService/ConfirmBatch',
+                request_serializer=sequentialid_dot_sequential__id__pb2.ConfirmBatchRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.ConfirmBatchResponse.FromString,
+                )
         self.Release = channel.unary_unary(
                 '/sequentialid.SequentialIDService/Release',
                 request_serializer=sequentialid_dot_sequential__id__pb2.ReleaseRequest.SerializeToString,
@@ -211,6 +216,14 @@ class SequentialIDServiceServicer(object):
 
     def Confirm(self, request, context):
         """Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ConfirmBatch(self, request, context):
+        """Confirms 1 to 1 000 numbers, and is safe to repeat. If any number is rejected, the call fails and names it, but the
+        others are still confirmed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -437,6 +450,11 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     servicer.Confirm,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ConfirmRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.SettledResponse.SerializeToString,
+            ),
+            'ConfirmBatch': grpc.unary_unary_rpc_method_handler(
+                    servicer.ConfirmBatch,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.ConfirmBatchRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.ConfirmBatchResponse.SerializeToString,
             ),
             'Release': grpc.unary_unary_rpc_method_handler(
                     servicer.Release,
@@ -665,6 +683,23 @@ class SequentialIDService(object):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/Confirm',
             sequentialid_dot_sequential__id__pb2.ConfirmRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.SettledResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ConfirmBatch(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ConfirmBatch',
+            sequentialid_dot_sequential__id__pb2.ConfirmBatchRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.ConfirmBatchResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

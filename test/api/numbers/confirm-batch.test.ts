@@ -1,0 +1,84 @@
+import t, { type Test } from "tap";
+import type { Backend } from "../../../src/api/backend.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
+import { NumberingWorld } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+
+const invoice = (counter: number) => ({ prefix: "INV", full_number: `INV${String(counter).padStart(6, "0")}` });
+const invoices = (length: number) => Array.from({ length }, (_, index) => invoice(index + 1));
+
+/** A server that has drawn 1000 invoices. */
+async function startServer(t: Test, override: (real: Backend) => Partial<Backend> = () => ({})) {
+  const world = new NumberingWorld();
+  const real = await domainBackend(t, world);
+  const { app } = await startTestServer(t, { backend: { ...real, ...override(real) } });
+  const headers = { ...ADMIN, "x-request-id": "run" };
+  const post = (url: string, payload: object) => call(app, { method: "POST", url: `/api/v1${url}`, headers, payload });
+  await post("/batch/INV", { count: 1000 });
+  const records = async () => (await world.found({ kind: "audit", after: "", limit: 100, filter: {} })).records;
+  return { post, records };
+}
+
+t.test("a list gets the results and audit records of single confirms, and is safe to repeat", async (t) => {
+  const [single, batch] = [await startServer(t), await startServer(t)];
+  const numbers = [invoice(3), invoice(1), invoice(3)];
+  const author = { client_id: "erp", generated_by: "ann", correlation_id: "may" };
+  const results = [];
+  for (const number of numbers) results.push((await single.post("/confirm", { ...number, ...author })).body);
+  t.same((await batch.post("/confirm/batch", { numbers, ...author })).body, { results });
+  const again = await batch.post("/confirm/batch", { numbers });
+  t.same(again.body, { results: results.map((result) => ({ ...result, replayed: true })) });
+  t.same(await batch.records(), await single.records());
+});
+
+t.test("a list has 1 to 1000 full numbers, and an invalid one confirms nothing", async (t) => {
+  const { post } = await startServer(t);
+  for (const numbers of [[], invoices(1001), "INV000001", [null], [invoice(1), { prefix: "INV", counter: 2 }]]) {
+    t.match(await post("/confirm/batch", { numbers }), { status: 400, body: { detail: /numbers/ } });
+  }
+  const results = invoices(1000).map((number) => ({ ...number, replayed: false }));
+  t.has((await post("/confirm/batch", { numbers: invoices(1000) })).body, { results });
+});
+
+t.test("if numbers are rejected, the call fails and names each, and the others are confirmed", async (t) => {
+  const { post } = await startServer(t);
+  await post("/void", { ...invoice(2), reason: "spoilt" });
+  const numbers = [...invoices(150), invoice(5000), { ...invoice(200), message_id: "999-0" }, invoice(300)];
+  const { status, body } = await post("/confirm/batch", { numbers });
+  t.equal(status, 409);
+  t.match(body, {
+    detail: /^confirmed 150 of 153 numbers, and rejected numbers\/1: INV000002/,
+    errors: [
+      { field: "numbers/1", message: /void/ },
+      { field: "numbers/150", message: /never drawn/ },
+      { field: "numbers/151", message: /belongs to the draw/ },
+    ],
+  });
+  t.match((await post("/confirm", invoice(300))).body, { replayed: true });
+  t.match((await post("/confirm", invoice(200))).body, { replayed: false });
+});
+
+t.test("a call that the cluster fails is only NOT_EXECUTED if it has confirmed nothing", async (t) => {
+  let confirmsLeft = 0;
+  const { post } = await startServer(t, (real) => ({
+    propose: (command) =>
+      command.kind === "confirm" && confirmsLeft-- <= 0
+        ? Promise.reject(new OperatingFailure("NOT_EXECUTED", "No leader."))
+        : real.propose(command),
+  }));
+  const confirmAll = async () => (await post("/confirm/batch", { numbers: [invoice(5000), ...invoices(249)] })).body;
+  t.match(await confirmAll(), { code: "NOT_EXECUTED" });
+  confirmsLeft = 120;
+  t.match(await confirmAll(), { code: "OUTCOME_UNKNOWN", detail: /Only 120 of 250/ });
+});
+
+t.test("a node that can't catch up doesn't judge a list by its own state", async (t) => {
+  const { post } = await startServer(t, (real) => ({
+    query: (query, consistency) =>
+      consistency === "linearizable"
+        ? Promise.reject(new OperatingFailure("NOT_EXECUTED", "No leader."))
+        : real.query(query, consistency),
+  }));
+  t.match((await post("/confirm/batch", { numbers: [invoice(1001)] })).body, { code: "NOT_EXECUTED" });
+});
