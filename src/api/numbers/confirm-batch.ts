@@ -1,13 +1,14 @@
-import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import { OperatingFailure } from "../../lib/errors.js";
 import { propertiesOf } from "../../lib/properties.js";
-import type { Backend } from "../backend.js";
+import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { fullNumberField, messageIdField, prefixField } from "../schema/fields.js";
 import { Problem, toProblem } from "../schema/problem.js";
+import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
-import { settle, settledExample, settledResponse } from "./settle.js";
+import { type NumberFields, type NumberReader, resolveNumber } from "./resolve-number.js";
+import { settledExample, settledResponse, settleResolved } from "./settle.js";
 
 const NUMBERS_MAX = 1000;
 /** This many numbers are confirmed together. Looking them up holds the node's thread for a few milliseconds. */
@@ -20,7 +21,11 @@ type Outcome = Confirmed | Problem;
 
 // There is no `counter`, because a call that is repeated in the next period would name other numbers with it.
 const issuedNumber = Type.Object(
-  { prefix: prefixField, full_number: fullNumberField, message_id: Type.Optional(messageIdField) },
+  {
+    prefix: withPurpose(prefixField, "The number's sequence"),
+    full_number: withPurpose(fullNumberField, "The number, as its draw returned it"),
+    message_id: optional(messageIdField, "The draw that the number must still belong to"),
+  },
   { additionalProperties: false },
 );
 
@@ -38,11 +43,14 @@ export const CONFIRM_BATCH = defineEndpoint({
   bodyBytesMax: 1_048_576,
   config: { sequencesIn: ({ body }) => prefixesIn(propertiesOf(body)["numbers"]) },
   request: {
-    numbers: Type.Array(issuedNumber, {
-      minItems: 1,
-      maxItems: NUMBERS_MAX,
-      description: `1 to ${NUMBERS_MAX} numbers, of any sequences`,
-    }),
+    numbers: withPurpose(
+      Type.Array(issuedNumber, {
+        minItems: 1,
+        maxItems: NUMBERS_MAX,
+        description: `1 to ${NUMBERS_MAX} numbers`,
+      }),
+      "The numbers to confirm, which may belong to different sequences",
+    ),
     ...authorProperties,
   },
   response: Type.Object({
@@ -56,24 +64,28 @@ export const CONFIRM_BATCH = defineEndpoint({
     const { backend, writeOptions } = context;
     // After one linearizable read, this node's own state has every number that was drawn before the call.
     await backend.query({ kind: "definition", prefix: numbers[0]?.prefix ?? "" }, "linearizable", writeOptions);
-    const caughtUp = { ...context, backend: readingLocally(backend) };
     const outcomes: Outcome[] = [];
     while (outcomes.length < numbers.length) {
       await context.shared(SliceTurns).next();
       const slice = numbers.slice(outcomes.length, outcomes.length + NUMBERS_PER_SLICE);
-      outcomes.push(...(await Promise.all(slice.map((one) => settle("confirm", one, caughtUp).catch(asOutcome)))));
-      requireDecided(outcomes, numbers.length);
+      outcomes.push(...(await confirmSlice(slice, context)));
+      // A failure of the cluster ends the call. `trackCommits` reports it as unknown if part of the list is confirmed.
+      const failure = outcomes.find((outcome) => outcome instanceof Problem && outcome.status >= 500);
+      if (failure !== undefined) throw failure;
     }
     return { results: requireConfirmed(outcomes) };
   },
 });
+
+/** Captured early, because the tests of a program that embeds Folio may install fake timers. */
+const { setImmediate: afterInput } = globalThis;
 
 /** Starts one slice per turn of the event loop, so that any number of concurrent calls can't hold up the node. */
 class SliceTurns {
   #newest = Promise.resolve();
 
   next(): Promise<void> {
-    this.#newest = this.#newest.then(() => setImmediate());
+    this.#newest = this.#newest.then(() => new Promise((resolve) => afterInput(resolve)));
     return this.#newest;
   }
 }
@@ -82,12 +94,14 @@ function prefixesIn(numbers: unknown): readonly unknown[] {
   return Array.isArray(numbers) ? [...new Set(numbers.map((one) => propertiesOf(one)["prefix"]))] : [];
 }
 
-function readingLocally(backend: Backend): Backend {
-  return {
-    query: (query, _consistency, options) => backend.query(query, "local", options),
-    propose: (command, options) => backend.propose(command, options),
-    cluster: () => backend.cluster(),
-  };
+/** Proposes only when all lookups have ended, so that the audit records are in the order of the list. */
+async function confirmSlice(numbers: readonly NumberFields[], context: EndpointContext): Promise<Outcome[]> {
+  const { backend } = context;
+  const local: NumberReader = { query: (query) => backend.query(query, "local"), cluster: () => backend.cluster() };
+  const found = await Promise.all(numbers.map((number) => resolveNumber(number, local, undefined).catch(asOutcome)));
+  return Promise.all(
+    found.map((one) => (one instanceof Problem ? one : settleResolved("confirm", one, {}, context).catch(asOutcome))),
+  );
 }
 
 function asOutcome(error: unknown): Problem {
@@ -97,18 +111,6 @@ function asOutcome(error: unknown): Problem {
 
 function isConfirmed(outcome: Outcome): outcome is Confirmed {
   return !(outcome instanceof Problem);
-}
-
-/** Ends the call if the cluster has failed to confirm or reject a number. */
-function requireDecided(outcomes: readonly Outcome[], total: number): void {
-  const failures = outcomes.filter((one): one is Problem => !isConfirmed(one) && one.status >= 500);
-  const failure = failures.find(({ code }) => code !== "NOT_EXECUTED") ?? failures[0];
-  if (failure === undefined) return;
-  const confirmed = outcomes.filter(isConfirmed).length;
-  if (confirmed === 0 || failure.code === "INTERNAL_ERROR") throw failure;
-  // NOT_EXECUTED would promise that nothing has changed.
-  const progress = `Only ${confirmed} of ${total} numbers are known to be confirmed, so send the whole list again.`;
-  throw new Problem("OUTCOME_UNKNOWN", `${progress} ${failure.message}`);
 }
 
 function requireConfirmed(outcomes: readonly Outcome[]): Confirmed[] {

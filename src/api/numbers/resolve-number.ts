@@ -13,6 +13,8 @@ import { queryExisting } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";
 import { invalidField, Problem } from "../schema/problem.js";
 
+export type NumberReader = Pick<Backend, "query" | "cluster">;
+
 /** The request fields that identify a drawn number or a reservation. */
 export interface NumberFields {
   readonly client_id?: string;
@@ -37,7 +39,7 @@ export interface NumberFields {
  */
 export async function resolveNumber(
   given: NumberFields,
-  backend: Backend,
+  backend: NumberReader,
   releasing: Provenance | undefined,
 ): Promise<NumberRef & { readonly reservation: string }> {
   const { reservation_id: id, counter, full_number: fullNumber = "", message_id: messageId = "" } = given;
@@ -75,7 +77,7 @@ export async function resolveNumber(
  * Rejects a release that would give the number of a plugin's valid document to the next draw. Apply doesn't check this,
  * so a release that races a change of the gap policy can still get through. The document then shows that it is void.
  */
-async function requireReleasable(found: FoundNumber, backend: Backend): Promise<void> {
+async function requireReleasable(found: FoundNumber, backend: NumberReader): Promise<void> {
   const { owner, state, draw } = found;
   if (owner === undefined || state !== "issued") return;
   const { definition } = await queryExisting(backend, { kind: "definition", prefix: draw.prefix }, "local");
@@ -92,7 +94,7 @@ const DRAWS_MAX = 2;
  * `message_id` names a draw of an earlier period, such as one just before midnight, that draw's series is used instead.
  * This can't hit another document's number, because `resolveNumber` checks that the draw still owns it.
  */
-async function findInDrawsSeries(given: NumberFields, backend: Backend): Promise<readonly FoundNumber[]> {
+async function findInDrawsSeries(given: NumberFields, backend: NumberReader): Promise<readonly FoundNumber[]> {
   const { prefix = "", message_id: messageId = "" } = given;
   const current = await findDraws(given, backend);
   if (messageId === "" || !isBareCounter(given) || current.at(-1)?.draw.messageId === messageId) return current;
@@ -115,7 +117,7 @@ function isBareCounter({ full_number: fullNumber, period = "" }: NumberFields): 
 }
 
 /** Finds the number with this counter in the previous period, for the hint in a "never drawn" error. */
-async function findInPreviousPeriod(given: NumberFields, backend: Backend): Promise<FoundNumber | undefined> {
+async function findInPreviousPeriod(given: NumberFields, backend: NumberReader): Promise<FoundNumber | undefined> {
   const { prefix = "", counter = 0 } = given;
   if (!isBareCounter(given)) return undefined;
   const { definition } = await queryExisting(backend, { kind: "definition", prefix }, "local");
@@ -131,7 +133,11 @@ async function findInPreviousPeriod(given: NumberFields, backend: Backend): Prom
  * @param scopeKey selects the series together with `period`. An empty `period` then means the series without a period,
  * not the current one.
  */
-async function findDraws(given: NumberFields, backend: Backend, scopeKey?: string): Promise<readonly FoundNumber[]> {
+async function findDraws(
+  given: NumberFields,
+  backend: NumberReader,
+  scopeKey?: string,
+): Promise<readonly FoundNumber[]> {
   const { prefix = "", counter, full_number: fullNumber, period = "", message_id: messageId = "" } = given;
   if (fullNumber !== undefined) {
     const found = await queryExisting(

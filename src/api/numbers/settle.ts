@@ -222,20 +222,29 @@ function twoRouteRpc<Rpc extends "confirm" | "release">(rpc: Rpc, forNumber: TPr
   });
 }
 
-export async function settle(
+async function settle(
   action: Action,
   request: NumberFields & { readonly document_ref?: string },
   context: EndpointContext,
 ): Promise<Static<typeof settledResponse>> {
-  const { backend, caller, formatter, propose } = context;
+  const { backend, caller } = context;
   const author = requestProvenance(request, caller);
   const find = () => resolveNumber(request, backend, action === "release" ? author : undefined);
-  const { reservation, ...target } = await find().catch(async (error: unknown) => {
+  const found = await find().catch(async (error: unknown) => {
     const mayBeGap = action !== "confirm" && error instanceof Problem && error.code === "NOT_FOUND";
     if (mayBeGap && (await importUnused(request, context, author))) return find();
     throw error;
   });
-  const { reason = "", document_ref: documentRef = "" } = request;
+  return settleResolved(action, found, request, context);
+}
+
+/** Proposes the command for a number or reservation that `resolveNumber` has found. */
+export async function settleResolved(
+  action: Action,
+  { reservation, ...target }: Awaited<ReturnType<typeof resolveNumber>>,
+  { reason = "", document_ref: documentRef = "" }: { readonly reason?: string; readonly document_ref?: string },
+  { formatter, propose }: EndpointContext,
+): Promise<Static<typeof settledResponse>> {
   const commands = {
     confirm: { kind: "confirm", ...target, reservation, documentRef },
     release: { kind: "release", ...target, reservation, reason },
