@@ -22,7 +22,7 @@ function requestFor(prefix: string, { requestDeserialize }: MethodDefinition<unk
     fullNumber: `${localName(prefix)}-4242`,
     reason: "to see it",
     ttlSeconds: 60n,
-    numbers: [{ fullNumber: `${prefix}-4243` }],
+    numbers: [{ prefix, fullNumber: `${prefix}-4243`, messageId: "" }],
     dryRun: true,
     createIfNotExists: true,
     config: { prefix, format: "X-%d" },

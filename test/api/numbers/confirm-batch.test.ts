@@ -4,6 +4,7 @@ import { OperatingFailure } from "../../../src/lib/errors.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const invoice = (counter: number) => ({ prefix: "INV", full_number: `INV${String(counter).padStart(6, "0")}` });
 const invoices = (length: number) => Array.from({ length }, (_, index) => invoice(index + 1));
@@ -81,4 +82,13 @@ t.test("a node that can't catch up doesn't judge a list by its own state", async
         : real.query(query, consistency),
   }));
   t.match((await post("/confirm/batch", { numbers: [invoice(1001)] })).body, { code: "NOT_EXECUTED" });
+});
+
+t.test("a restricted key must cover every sequence of its list", async (t) => {
+  const { callRest, make } = await startServerWithKeys(t);
+  const key = await make("shop", "drawer", { prefixes: ["INV"] });
+  await callRest("POST", "/next", { prefix: "INV" });
+  const confirm = (...numbers: object[]) => callRest("POST", "/confirm/batch", { numbers }, key);
+  t.match(await confirm(invoice(1), { prefix: "CN", full_number: "CN000001" }), { status: 403 });
+  t.has((await confirm(invoice(1))).body, { results: [{ replayed: false }] });
 });
