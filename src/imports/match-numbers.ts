@@ -48,6 +48,8 @@ export interface Placing {
   readonly misfit: (misfit: Misfit) => void;
   /** A row without any number, such as the sum below a list. */
   readonly empty: (line: Line) => void;
+  /** Whether a misfit is counted as a near miss (near-misses.ts). */
+  readonly isNearMiss?: (line: Line) => boolean;
 }
 
 /** Whether a row has a number, unlike a total or a remark. */
@@ -64,13 +66,14 @@ export function placeNumbers(
 ): void {
   const place = createPlacer(definition, list.hasCounters);
   const mayBeNumber = numberTest([definition]);
+  const kindOf = (line: Line, reason: string) => (to.isNearMiss?.(line) ? "near_miss" : misfitKind(reason));
   let count = 0;
   tally.read(list, (listed) => {
     const { line, text, exported } = listed;
     const isVoid = listed.isVoid === true || exported?.kind === "voided";
     const found = hasNumber(listed, mayBeNumber) ? place(listed) : [];
     if (typeof found === "string") {
-      tally.leaveOut("rows", misfitKind(found), line);
+      tally.leaveOut("rows", kindOf(line, found), line);
       return to.misfit({ line, text, reason: found });
     }
     const [first] = found;

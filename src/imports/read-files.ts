@@ -16,6 +16,7 @@ import {
 } from "./number-lists/number-list.js";
 import { type Answer, ListQuestion } from "./number-lists/question.js";
 import type { RowOptions } from "./number-lists/row-filter.js";
+import { EmptyList } from "./number-lists/table.js";
 import { ListError } from "./spreadsheet/errors.js";
 import type { FileOptions } from "./spreadsheet/open-sheets.js";
 import type { Lacking } from "./tally.js";
@@ -23,7 +24,10 @@ import type { Lacking } from "./tally.js";
 type NamedColumns = { readonly [Role in Exclude<ColumnRole, "number" | "tenant"> as `${Role}Column`]?: string };
 
 /** How to read the files. The field names match the command-line options. */
-export interface ReadOptions extends NamedColumns, RowOptions, FileOptions, Answer {}
+export interface ReadOptions extends NamedColumns, RowOptions, FileOptions, Answer {
+  /** false: a row that only looks like a number of the sequence is left out like any other. */
+  readonly nearMissCheck?: boolean;
+}
 
 export interface ListFile {
   readonly name: string;
@@ -88,15 +92,19 @@ async function readFiles(
     search.tenant && tenantColumn ? [...(options.only ?? []), `${tenantColumn}=${search.tenant}`] : options.only;
   const criteria = { ...options, ...sequence, ...search, named, numberParts, sheets, only };
   const files: JoinedList["files"][number][] = [];
+  const emptyNotes: string[] = [];
   for (const { name, bytes } of given) {
-    const list = await readNumberList(bytes, criteria).catch((error: unknown) => {
-      throw error instanceof ListError ? error.reworded(`${name}: ${error.message}`) : error;
-    });
-    files.push({ ...list, name });
+    try {
+      files.push({ ...(await readNumberList(bytes, criteria, files.at(-1)?.pages)), name });
+    } catch (error) {
+      const mayOthersHaveRows = emptyNotes.length < given.length - 1;
+      if (error instanceof EmptyList && mayOthersHaveRows) emptyNotes.push(`${name}: its list is empty`);
+      else throw error instanceof ListError ? error.reworded(`${name}: ${error.message}`) : error;
+    }
   }
   const list = joinFiles(files);
   if ((only ?? options.skip) !== undefined) requireRows(list);
-  return list;
+  return { ...list, notes: [...list.notes, ...emptyNotes] };
 }
 
 function searchCriteria(formats: ListedSequence["formats"]) {

@@ -5,6 +5,7 @@ import { abridge, type Line } from "./spreadsheet/rows.js";
 const REASONS = {
   rows: {
     beyond_maximum: "in the sequence's format, but above its maximum",
+    near_miss: "near misses of the sequence's numbers",
     other_format: "not numbers of this sequence",
     failed: "their tenant failed",
     above_header: "above the header",

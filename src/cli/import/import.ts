@@ -18,11 +18,13 @@ import {
   drawnMeanwhileLines,
   idWarnings,
   lostIdLines,
+  nearMissWarnings,
   planLines,
   skippedLines,
   sourceLines,
 } from "../../imports/importing/preview.js";
 import { type Counts, dryRunImport, type Sender } from "../../imports/importing/send.js";
+import { nearMissesJson, nearMissProblem } from "../../imports/near-misses.js";
 import { fileNames, type JoinedList, type ReadOptions } from "../../imports/read-files.js";
 import type { Finding } from "../../imports/reconciling/findings.js";
 import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
@@ -104,7 +106,12 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     const notes = [...creation, ...list.notes, ...remarks, ...outcomeLines(target, plan, outcome)];
     writeListing(output, { prefix, ...toJson(plan, outcome), ...sourceJson(list), notes }, SERIES);
     const leftOut = output === "csv" ? [...list.notes, ...leftOutLines(plan.tally)] : [];
-    warn([...idWarnings(plan.runs), ...outcomeWarnings(target, outcome), ...leftOut]);
+    warn([
+      ...idWarnings(plan.runs),
+      ...(isWritten ? [] : nearMissWarnings(plan)),
+      ...outcomeWarnings(target, outcome),
+      ...leftOut,
+    ]);
   };
   show(planLines(plan, list, target.today, true));
   // The import stops if the list contradicts itself, if it shows that a restore lost a granted range, or if it has
@@ -200,7 +207,10 @@ async function prepareTenant(client: Api, target: Target, list: JoinedList, opti
   const plan = await withFileName(fileNames(list), () => planList(client, target, list, options));
   note([...creationLines(target.config), ...planLines(plan, list, target.today, false)], toJson(plan, NOT_CHECKED));
   const [misfit] = plan.misfits;
-  const example = misfit === undefined ? "" : ` (line ${misfit.line}: ${misfit.text}: ${misfit.reason})`;
+  const example =
+    misfit === undefined || (options.skipOthers && plan.series.length > 0)
+      ? ""
+      : ` (line ${misfit.line}: ${misfit.text}: ${misfit.reason})`;
   const problem =
     findProblem(plan) ??
     (await findLostRange(client, target.config.prefix, plan.tally)) ??
@@ -291,12 +301,16 @@ async function prepare(
 }
 
 /** The error for a list with numbers that don't belong to the sequence, or with no numbers at all. */
-function findMisfits({ series, misfits }: ImportPlan, { skipOthers }: ImportOptions): string | undefined {
+function findMisfits(
+  { series, misfits, nearMisses }: ImportPlan,
+  { skipOthers, write }: ImportOptions,
+): string | undefined {
   if (misfits.length > 0 && skipOthers !== true) {
     const subject = misfits.length === 1 ? "1 number doesn't" : `${misfits.length} numbers don't`;
     return `${subject} belong to the sequence: correct the list, or ignore them with --skip-others`;
   }
-  return series.length === 0 ? "the list contains no numbers" : undefined;
+  if (series.length === 0) return "the list contains no numbers";
+  return write && nearMissProblem(nearMisses);
 }
 
 /** The part of the report that -o csv prints. `toJson` explains "twice" and "disputed". */
@@ -402,7 +416,7 @@ function outcomeJson({ isWritten, counts, corrections, lostIds, closed, unfinish
  * - `notGranted`: counters between the first and the last that are in no granted range, so they aren't missing.
  */
 function toJson(
-  { series, voids, misfits, scattered, emptyLines, similarScopes, tally, show }: ImportPlan,
+  { series, voids, misfits, nearMisses, scattered, emptyLines, similarScopes, tally, show }: ImportPlan,
   outcome: Outcome,
 ): object {
   return {
@@ -424,6 +438,7 @@ function toJson(
       }),
     ),
     misfits,
+    near_misses: nearMissesJson(nearMisses),
     scattered_documents: scattered.map(({ documentRef, fullNumbers }) => ({
       document_ref: documentRef,
       full_numbers: fullNumbers,

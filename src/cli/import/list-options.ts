@@ -50,6 +50,7 @@ export function addListOptions(command: Command): Command {
     .argument("[files...]", "additional files, combined into one list")
     .option("--no-tenant-column", "all rows are this tenant's, even if a column seems to name others")
     .option("--no-word-check", "every word that fits a counter with letters is a number, even one such as TOTAL")
+    .option("--no-near-miss-check", "with --skip-others, also ignore rows such as n-004 that only look like N-0004")
     .option("--only <column=value>", "only read rows that match a filter, such as Serie=A; repeatable", collect)
     .option("--skip <column=value>", "skip rows that match a filter, such as Type=quote; repeatable", collect)
     .option(

@@ -5,6 +5,7 @@ import { exitCode } from "../../api-calls/exit-code.js";
 import { readFormats } from "../../api-calls/format-history.js";
 import { describeDates, sourceLines } from "../../imports/importing/preview.js";
 import { misfitKind } from "../../imports/match-numbers.js";
+import { nearMissesJson } from "../../imports/near-misses.js";
 import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../imports/read-files.js";
 import { type CompareOptions, compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
 import { describeOmissions, type Omission, sortOmissions } from "../../imports/reconciling/coverage.js";
@@ -59,16 +60,17 @@ async function reconcile(
   const client = connect(given);
   const sequence = { ...(await readFormats(client, prefix)), isComparison: true };
   const { list, options } = await readList([path, ...more], sequence, given);
-  const { findings, omissions, recognised, counts, tally, verdict, isPartial, advice, warnings } = await compare(
-    client,
-    sequence,
-    list,
-    await resolveTimes(prefix, options),
-  );
+  const { findings, nearMisses, omissions, recognised, counts, tally, verdict, isPartial, advice, warnings } =
+    await compare(client, sequence, list, await resolveTimes(prefix, options));
   // `recognised` has the columns that turned out to hold Folio's document ids. The output names them too.
   const source = withDocumentColumns(list, recognised);
   const notes = [...list.notes, ...warnings];
-  const results = { findings: findings.map(toJson), not_compared: omissions.map(omissionJson), ...tally.toJson() };
+  const results = {
+    findings: findings.map(toJson),
+    not_compared: omissions.map(omissionJson),
+    ...tally.toJson(),
+    near_misses: nearMisses,
+  };
   writeListing(options.output, { prefix, ...counts, ...columnsJson(source), notes, ...results }, FINDINGS, () => {
     for (const line of sourceLines(source)) writeLine(line);
     const rows = tabulated(findings).map(toRow);
@@ -156,6 +158,7 @@ function printTenants(
     tenants_not_compared: unlisted,
     documents_not_compared: unmatched,
     ...tally.toJson(),
+    near_misses: all(({ nearMisses }) => nearMisses),
   };
   writeListing(options.output, report, { ...FINDINGS, names: [...(FINDINGS.names ?? []), "prefix"] }, () => {
     for (const line of sourceLines(source)) writeLine(line);
@@ -178,11 +181,15 @@ async function compare(client: Api, sequence: ListedSequence, list: JoinedList, 
   const result = await withFileName(fileNames(list), () => compareList(client, sequence, list, options));
   const { reconciliation, findings, verdict, isPartial } = result;
   const { numbersListed, numbersIssued, omissions, recognised, tally } = reconciliation;
-  const others = tally.countOf("rows", "other_format") + tally.countOf("rows", "beyond_maximum");
+  const others =
+    tally.countOf("rows", "other_format") +
+    tally.countOf("rows", "beyond_maximum") +
+    tally.countOf("rows", "near_miss");
   const counts = { listed: numbersListed, handed_out: numbersIssued, others_left_out: others };
   const warnings = [...result.notes, ...result.warnings];
   const advice = [...result.advice, ...suggestOptions(reconciliation, findings, options), ...warnings];
-  return { findings, omissions, recognised, tally, counts, verdict, isPartial, advice, warnings };
+  const nearMisses = nearMissesJson(result.nearMisses);
+  return { findings, nearMisses, omissions, recognised, tally, counts, verdict, isPartial, advice, warnings };
 }
 
 /** Suggests options that would remove findings caused by the list's shape rather than its numbers. */

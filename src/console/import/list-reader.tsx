@@ -24,6 +24,7 @@ const SWITCHES = [
   ["documents", "No documents"],
   ["tenantColumn", "No tenant column"],
   ["wordCheck", "No word check"],
+  ["nearMissCheck", "No near miss check"],
 ] as const;
 const LABELS = [...FIELDS.map(({ label }) => label), ...SWITCHES.map(([, label]) => label), "Date order"];
 const DATE_ORDERS = [

@@ -18,6 +18,7 @@ import {
   sourceLines,
 } from "../../imports/importing/preview.js";
 import { type Counts, dryRunImport, type Sender } from "../../imports/importing/send.js";
+import { nearMissProblem } from "../../imports/near-misses.js";
 import type { Answer, Question } from "../../imports/number-lists/question.js";
 import {
   type JoinedList,
@@ -155,6 +156,9 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
     leftOut: withLeftOut("", "Left out", plan.tally.describe()),
     write: async (reason) => {
       if (runs.length === 0) throw new Error(`The list has no numbers from ${prefix}.`);
+      if (nearMissProblem(plan.nearMisses) !== undefined) {
+        throw new Error("Nothing was imported. Correct the near misses first, as the preview explains.");
+      }
       // Repeat the dry run: the user may have signed in since the preview, which can't check everything without a key.
       const { corrections, write } = await dryRun();
       return { ...(await write(sender(reason))), corrected: corrections.length };

@@ -3,6 +3,7 @@ import { shownCounter } from "../../sequence/definition/definition-template.js";
 import { isSameScope } from "../../sequence/definition/template/template.js";
 import { foldedDocument } from "../../sequence/state/normalize.js";
 import { type Misfit, type PlacedNumber, type Placing, placeNumbers } from "../match-numbers.js";
+import type { NearMisses } from "../near-misses.js";
 import { plainName } from "../number-lists/column-names.js";
 import { isEnding } from "../number-lists/folio-export.js";
 import type { NumberList } from "../number-lists/number-list.js";
@@ -23,6 +24,8 @@ export interface ImportPlan {
   readonly shared: ScatteredDocument | undefined;
   /** Rows whose number the sequence could not have generated. */
   readonly misfits: readonly Misfit[];
+  /** The misfits that look like numbers of the sequence. */
+  readonly nearMisses: NearMisses;
   /** Documents whose numbers aren't consecutive, which no draw could have produced. */
   readonly scattered: readonly ScatteredDocument[];
   /** Rows without a number: a total, a remark or a forgotten cell. */
@@ -52,6 +55,7 @@ interface PlanOptions {
   /** The document column is known to hold ids, so one document may have several numbers. */
   readonly hasDocumentIds: boolean;
   readonly lacking?: Lacking;
+  readonly nearMisses?: NearMisses;
   /**
    * Used to choose a substitute for a date outside the number's period. Without it, such a number is imported undated.
    */
@@ -62,7 +66,7 @@ interface PlanOptions {
 export function planImport(
   definition: Definition,
   list: Pick<NumberList, "each" | "hasCounters">,
-  { hasDocumentIds, lacking = {}, calendar }: PlanOptions,
+  { hasDocumentIds, lacking = {}, calendar, nearMisses = new Map() }: PlanOptions,
 ): ImportPlan {
   const numbers: PlacedNumber[] = [];
   const misfits: Misfit[] = [];
@@ -72,6 +76,7 @@ export function planImport(
     placed: (number) => numbers.push(number),
     misfit: (misfit) => misfits.push(misfit),
     empty: (line) => emptyLines.push(line),
+    isNearMiss: (line) => nearMisses.has(line),
   };
   placeNumbers(definition, list, placing, tally);
   const shared = hasDocumentIds ? undefined : sharedDocument(numbers);
@@ -90,6 +95,7 @@ export function planImport(
     voids,
     shared,
     misfits,
+    nearMisses,
     scattered: scattered(runs),
     emptyLines,
     similarScopes: similarScopes(series),

@@ -3,6 +3,7 @@ import { countUngranted } from "../../sequence/definition/ranges.js";
 import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/suspicious-ids.js";
 import { isUnusualUuid } from "../id-spellings.js";
 import type { PlacedNumber } from "../match-numbers.js";
+import { type NearMisses, nearMissProblem, nearMissReason } from "../near-misses.js";
 import type { ListRole, NumberList, TableSource } from "../number-lists/number-list.js";
 import { documentColumns, type JoinedList } from "../read-files.js";
 import type { Finding } from "../reconciling/findings.js";
@@ -29,7 +30,7 @@ export function planLines(
   today: string,
   hasSeriesLines: boolean,
 ): readonly string[] {
-  const { series, misfits, emptyLines, similarScopes, show } = plan;
+  const { series, misfits, nearMisses, emptyLines, similarScopes, show } = plan;
   const lines = [...dateLines(plan, today), ...documentLines(plan, list)];
   const remarks = (all: readonly Repeated[], what: string) =>
     firstFew(all, ({ fullNumber, lines: at }) => `  ${fullNumber} ${what} lines ${abridge(at)}`);
@@ -55,8 +56,21 @@ export function planLines(
       `${scopes.join(" and ")} will be numbered separately: check whether they are different spellings of the same name`,
     );
   if (emptyLines.length > 0) lines.push(`without a number: lines ${abridge(emptyLines)}`);
-  lines.push(...firstFew(misfits, ({ line, text, reason }) => `line ${line}: ${text}: ${reason}`));
-  return lines;
+  const others = misfits.filter(({ line }) => !nearMisses.has(line));
+  lines.push(...firstFew(others, ({ line, text, reason }) => `line ${line}: ${text}: ${reason}`));
+  return [...lines, ...nearMissLines(nearMisses), ...nearMissWarnings(plan)];
+}
+
+export function nearMissLines(nearMisses: NearMisses): readonly string[] {
+  return firstFew(
+    [...nearMisses.values()],
+    (one) => `line ${one.line}: ${one.text}: near miss: ${nearMissReason(one)}`,
+  );
+}
+
+export function nearMissWarnings({ nearMisses }: ImportPlan): readonly string[] {
+  const problem = nearMissProblem(nearMisses);
+  return problem === undefined ? [] : [`Warning: this list can't be imported yet. ${problem}.`];
 }
 
 /** "347 numbers of 2025, 2 twice, 1 missing: INV2025-0001 to INV2025-0348" */

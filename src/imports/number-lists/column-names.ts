@@ -168,6 +168,12 @@ export function isNumberLabel(text: string): boolean {
   return ONLY_NUMBER.test(plainName(text)) || namesPaperNumber(text);
 }
 
+/** 2 for a name such as invoice_no, 1 for number, and 0 for id or any other. */
+export function plainness(name: string): number {
+  if (namesPaperNumber(name) || numberName(name) === "invoice") return 2;
+  return isNumberLabel(name) ? 1 : 0;
+}
+
 const ONLY_NUMBER = oneOf(NUMBER);
 
 /** Whether a name identifies the document's own date: "Invoice date", or "Receipt date" beside the number column "Receipt no.". */

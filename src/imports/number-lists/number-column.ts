@@ -8,12 +8,15 @@ import {
   namesOnlyFigure,
   namesOtherFigure,
   numberName,
+  plainness,
   roleOfName,
 } from "./column-names.js";
+import { dashRepairer } from "./look-alikes.js";
+import { rejectJoinedPages, rejectNestedRows } from "./nested-rows.js";
 import { mayLookScientific, numberJoiner, numberRepairer } from "./number-text.js";
 import { readWrittenDate } from "./parse-date.js";
 import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
-import { type ColumnCriteria, describeColumns, findColumn, NoNumbers, type Table } from "./table.js";
+import { type ColumnCriteria, describeColumns, EmptyList, findColumn, NoNumbers, type Table } from "./table.js";
 
 /** A table whose numbers have been found. */
 export interface NumberTable extends Table {
@@ -67,19 +70,20 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
   const numbers =
     name === undefined ? chooseNumbers(table, unclaimed, criteria) : choose(columns[findColumn(table, name)], []);
   const main = columns[numbers.chosen?.index ?? -1];
-  if (main === undefined) {
-    const columnList = describeColumns(table.names);
-    throw new NoNumbers(
-      `no column contains numbers like ${criteria.example}; ${columnList}. Choose one with --number-column`,
-    );
+  if (main === undefined) rejectWithoutNumbers(table, columns, criteria);
+  if (name === undefined && roleOfName(main.name) === undefined) {
+    // With plain digits, a line item's "number" fits too.
+    const needed = isDigitsOnly(criteria) ? 2 : 1;
+    rejectJoinedPages(table.sheet, (field) => criteria.fits(field.text) && plainness(field.name) >= needed);
   }
   const hasCounters =
     name === undefined ? !main.hasNumbers && roleOfName(main.name) === "counter" : named.number === undefined;
   const fits = hasCounters ? () => false : criteria.fits;
   const restoresDigits = hasCounters || !criteria.formats?.some(mayLookScientific);
-  const repair = numberRepairer(fits, main.sample, restoresDigits);
+  const repair = numberRepairer(fits, main.sample, restoresDigits, hasCounters ? [] : criteria.formats);
   const parts = [main.index, ...numberParts.map((part) => findColumn(table, part))] as const;
-  const join = numberJoiner(fits, parts.length, restoresDigits);
+  const withDashes = dashRepairer(fits, criteria.formats);
+  const join = numberJoiner((text) => fits(withDashes(text)), parts.length, restoresDigits);
   return {
     ...table,
     hasCounters,
@@ -90,8 +94,17 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
     repair,
     mayBeNumber: numberTest(criteria.formats),
     numberIn: (cells) =>
-      parts.length === 1 ? repair(cells[main.index] ?? "") : join(parts.map((index) => withoutNull(cells[index]))),
+      parts.length === 1
+        ? repair(cells[main.index] ?? "")
+        : withDashes(join(parts.map((index) => withoutNull(cells[index])))),
   };
+}
+
+function rejectWithoutNumbers(table: Table, columns: readonly Column[], { fits, example }: ColumnCriteria): never {
+  rejectNestedRows(table.sheet, ({ text }) => fits(text));
+  const isEmpty = columns.every(({ sample }) => sample.length === 0) && columns.some(({ kind }) => kind);
+  const problem = `no column contains numbers like ${example}; ${describeColumns(table.names)}. Choose one with --number-column`;
+  throw isEmpty ? new EmptyList(problem) : new NoNumbers(problem);
 }
 
 /** Reads every row, since a column may be empty, or hold other documents' numbers, for thousands of them. */
@@ -100,7 +113,7 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   const mayBeNumber = numberTest(criteria.formats);
   // The repair only reads 1.000 as a thousand if the column also has a short whole number. Pretend that it has "1",
   // because it is better to keep a column as a candidate than to overlook it.
-  const repair = numberRepairer(fits, ["1"]);
+  const repair = numberRepairer(fits, ["1"], true, criteria.formats);
   const mayBeFigure = isDigitsOnly(criteria);
   const mayHaveLetters = criteria.formats?.some(lettersOf);
   // Tenants and dates repeat in many rows, and rejecting a text is slow.

@@ -14,6 +14,7 @@ import {
   type ScopeColumns,
 } from "./detail-columns.js";
 import { type ExportedRow, exportedRowReader, findCountColumn } from "./folio-export.js";
+import { dashRepairer } from "./look-alikes.js";
 import type { NumberTable } from "./number-column.js";
 import { DATE_ORDERS, type DateOrder, readWrittenTime } from "./parse-date.js";
 import { firstExamples, ListQuestion } from "./question.js";
@@ -24,7 +25,7 @@ import { checkWords } from "./stray-words.js";
 import { columnName } from "./table.js";
 import type { TenantCriteria } from "./tenant-column.js";
 import { checkCells } from "./used-cells.js";
-import { WrappedList } from "./wrapped-list.js";
+import { type PagesRead, WrappedList } from "./wrapped-list.js";
 
 export interface ListOptions
   extends FileOptions,
@@ -119,6 +120,8 @@ export interface NumberList extends TableSource {
   readonly assumedEncoding: string | undefined;
   /** Rows that are left out, and anything else that the user should check. */
   readonly notes: readonly string[];
+  /** Set if the file is a JSON object. */
+  readonly pages?: PagesRead | undefined;
 }
 
 /** A table with all its columns found. */
@@ -130,16 +133,18 @@ interface MappedTable extends NumberTable, RowFilter, Details {
  * Reads another system's list of numbers from CSV, xlsx or NDJSON.
  * @throws ListError for the first problem, with its line and what to do; ListQuestion for the first ambiguity
  */
-export async function readNumberList(file: Buffer, options: ListOptions): Promise<NumberList> {
+export async function readNumberList(file: Buffer, options: ListOptions, earlier?: PagesRead): Promise<NumberList> {
   const { sheets: opened, assumedEncoding } = await openSheets(file, options);
-  const wrapped = opened[0]?.jsonObject && new WrappedList(opened[0], options);
+  const wrapped = opened[0]?.jsonObject && new WrappedList(opened[0], options, earlier);
+  // An empty page is skipped, which must not hide the numbers in its other arrays.
+  if (wrapped?.isEmpty) wrapped.accountForRest([]);
   const sheets = wrapped?.sheets ?? opened;
   const chosen = wrapped?.sheets.map(({ name }) => name) ?? options.sheets;
   const tables = mapTables(sheets, { ...options, sheets: chosen }, assumedEncoding).map((table) => ({
     ...table,
     source: describeTable(table, options),
   }));
-  const wrapperNotes = wrapped?.accountForRest(tables) ?? [];
+  const { notes: wrapperNotes = [], pages } = wrapped?.accountForRest(tables) ?? {};
   const sources = tables.map(({ source }) => source);
   const dates = readDays(tables, options);
   const zones = [...new Set(options.tenantZones?.values())];
@@ -168,6 +173,7 @@ export async function readNumberList(file: Buffer, options: ListOptions): Promis
     sheets: sheets.length === 1 ? [] : sheets.map(({ name, isHidden }) => ({ name, isHidden, isRead: isRead(name) })),
     assumedEncoding,
     notes: [...wrapperNotes, ...tableNotes, ...dates.notes],
+    pages,
   };
 }
 
@@ -245,8 +251,11 @@ function renamings(table: MappedTable): readonly string[] {
   });
 }
 
-function numbersAboveHeader({ rowsAboveHeader, hasCounters, parts }: MappedTable, { fits }: ListOptions) {
-  return rowsAboveHeader.filter(({ cells }) => !hasCounters && fits(cells[parts[0]] ?? "")).map(({ line }) => line);
+function numbersAboveHeader({ rowsAboveHeader, hasCounters, parts }: MappedTable, { fits, formats }: ListOptions) {
+  const withDashes = dashRepairer(fits, formats);
+  return rowsAboveHeader
+    .filter(({ cells }) => !hasCounters && fits(withDashes(cells[parts[0]] ?? "")))
+    .map(({ line }) => line);
 }
 
 interface Days {

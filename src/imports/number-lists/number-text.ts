@@ -1,5 +1,7 @@
+import type { Definition } from "../../sequence/definition/definition.js";
 import { lettersOf, type NumberFormat } from "../../sequence/definition/definition-template.js";
 import { isNumberLabel } from "./column-names.js";
+import { dashRepairer, lookAlikeReader } from "./look-alikes.js";
 import { readWrittenDate } from "./parse-date.js";
 
 /** Invisible characters that spreadsheets, emails and web pages leave in text. */
@@ -26,21 +28,28 @@ export function mayLookScientific(format: NumberFormat): boolean {
  * @param fits whether a text is a full number of the sequence; always false for a column of counters
  * @param sample other cells of the column, which show whether 1.000 means a thousand
  * @param restoresDigits whether to remove thousands separators and restore leading zeros
+ * @param formats those behind `fits`, whose dashes replace any others
  */
 export function numberRepairer(
   fits: (text: string) => boolean,
   sample: readonly string[],
   restoresDigits = true,
+  formats: readonly Definition[] = [],
 ): (text: string) => string {
+  const withDashes = dashRepairer(fits, formats);
+  const lookAlikes = formats.map(lookAlikeReader);
   const hasGroups = sample.some((text) => /^\d{1,3}$/.test(text) || (GROUPED.test(text) && !isAmbiguous(text)));
   return (text) => {
     if (fits(text)) return text;
-    const unmarked = text.replace(INVISIBLE, "").trim().replace(TEXT_MARK, "").trim();
+    const unmarked = withDashes(text.replace(INVISIBLE, "").trim().replace(TEXT_MARK, "").trim());
     if (fits(unmarked)) return unmarked;
-    const plain = withoutLabel(unmarked);
+    const plain = withDashes(withoutLabel(unmarked));
     if (plain !== unmarked && fits(plain)) return plain;
     const digits = restoresDigits ? wholeNumber(plain, hasGroups) : undefined;
-    return digits === undefined ? plain : (withZeros(digits, fits) ?? digits);
+    const repaired = digits === undefined ? plain : (withZeros(digits, fits) ?? digits);
+    // In "N 0002", what seems to be a label may be the start of N-0002.
+    const isLookAlike = plain !== unmarked && !fits(repaired) && lookAlikes.some((read) => read(unmarked));
+    return isLookAlike ? unmarked : repaired;
   };
 }
 

@@ -3,6 +3,7 @@ import { ListError } from "../spreadsheet/errors.js";
 import { isDecoration, statedRowCount } from "../spreadsheet/printed-table.js";
 import { COLUMNS_MAX, type Row, type Sheet, type VisitRow } from "../spreadsheet/rows.js";
 import { type ColumnRole, namesOtherFigure, namesPaperNumber, plainName, roleOfName } from "./column-names.js";
+import { dashRepairer, lookAlikeReader } from "./look-alikes.js";
 
 /** How many rows are searched for the header. A title, an address or a period may precede it. */
 const TITLE_ROWS_MAX = 30;
@@ -14,7 +15,7 @@ const CACHED_CELLS_MAX = 2_000_000;
 export interface ColumnCriteria {
   /** Whether a text is a full number of the sequence. */
   readonly fits: (text: string) => boolean;
-  /** The formats behind `fits`. They only matter if a counter has letters. */
+  /** The formats behind `fits`. */
   readonly formats?: readonly Definition[];
   /** A number of the sequence, for messages. */
   readonly example: string;
@@ -42,6 +43,9 @@ export interface Table {
 /** The sheet has no list of numbers, but another one may. */
 export class NoNumbers extends ListError {}
 
+/** A well-formed list without rows, such as an API's last page. A file without any content may be a failed download. */
+export class EmptyList extends NoNumbers {}
+
 /**
  * Finds a sheet's header, and lines up the sections of a list that was pasted together.
  * @param previousNames the header of the previous sheet, for one that continues it without its own
@@ -52,9 +56,12 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
     sheet.each((cells, line, flaws) => isDecoration(cells) || visit(cells, line, flaws), limit);
   const sample: Row[] = [];
   eachRow((cells, line) => sample.push({ cells, line }), SAMPLE_ROWS);
-  if (sample.length === 0) throw new NoNumbers("no rows found");
-  const header = sheet.columnNames === undefined ? findHeader(sample, criteria) : undefined;
-  const hasNumbers = sample.some(({ cells }) => cells.some(criteria.fits));
+  const isJsonArray = sheet.columnNames !== undefined && sheet.jsonObject === undefined;
+  if (sample.length === 0) throw new (isJsonArray ? EmptyList : NoNumbers)("no rows found");
+  const respell = rowRespeller(sample, criteria);
+  const respelt = sample.map(({ cells, line }) => ({ cells: respell(cells), line }));
+  const header = sheet.columnNames === undefined ? findHeader(respelt, criteria) : undefined;
+  const hasNumbers = respelt.some(({ cells }) => cells.some(criteria.fits));
   const names = [...(sheet.columnNames ?? header?.cells ?? (hasNumbers ? previousNames : []))];
   const headerLine = header?.line ?? 0;
   const isLaterHeader = header && laterHeaderTest(header, sample, criteria);
@@ -76,7 +83,7 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
     cellCount += cells.length;
     if (cellCount <= CACHED_CELLS_MAX) cache.push(last);
     else cache.length = 0;
-    if (isLaterHeader?.(cells)) {
+    if (isLaterHeader?.(cells) && isLaterHeader(respell(cells))) {
       hasFirstColumns = cells.join("\n") === header?.cells.join("\n");
       sections.set(line, hasFirstColumns ? undefined : alignSection(names, cells));
       for (const column of renamedColumns(names, cells, sections.get(line))) renamed.push({ ...column, line });
@@ -105,6 +112,22 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
     rowCountLine,
     rowsAboveHeader: sample.filter(({ line }) => line < headerLine),
   };
+}
+
+/** A title such as "RE 2025" or "2024–2025" only happens to look like a number. */
+const TITLE_WITH_YEAR = /(?:\s|^(?:19|20)\d\d\D)(?:19|20)\d\d$/;
+
+/** Returns a function that corrects the misspelt numbers in a row, so that the row isn't dropped as a header. */
+function rowRespeller(sample: readonly Row[], { fits, formats = [] }: ColumnCriteria) {
+  const [withDashes, readers] = [dashRepairer(fits, formats), formats.map(lookAlikeReader)];
+  const columns = new Set(sample.map(({ cells }) => cells.findIndex((text) => fits(withDashes(text)))));
+  return (cells: readonly string[]) =>
+    cells.map((text, index) => {
+      // If the counter has letters, a header such as "Code" looks like one.
+      if (!columns.has(index) || !/\p{N}/u.test(text)) return withDashes(text);
+      if (fits(text) || TITLE_WITH_YEAR.test(text)) return text;
+      return readers.map((read) => read(text)?.fullNumber).find(Boolean) ?? text;
+    });
 }
 
 /**

@@ -1,10 +1,12 @@
 // Finds the list in a JSON object such as {"invoices": […]}, and accounts for the rest of the object.
 
+import { numberReader } from "../../sequence/format/parse.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { arrayRows } from "../spreadsheet/json.js";
 import { flatten, isObject, type JsonField, textsOf } from "../spreadsheet/json-fields.js";
 import { abridge, type Sheet } from "../spreadsheet/rows.js";
-import { isNumberLabel, namesPaperNumber, numberName, plainName, roleOfName } from "./column-names.js";
+import { plainName, plainness, roleOfName } from "./column-names.js";
+import { dashRepairer } from "./look-alikes.js";
 import { isDigitsOnly, type NumberTable } from "./number-column.js";
 import { numberRepairer } from "./number-text.js";
 import { answerFlags, ListQuestion } from "./question.js";
@@ -15,6 +17,18 @@ const WHOLE = ".";
 const FIELDS_SHOWN_MAX = 50;
 const VALUE_LENGTH_MAX = 80;
 const CHOICES_MAX = 10;
+/** With plain digits, a bare value this close to the list's numbers is probably one of them. */
+const NEAR_STEPS = 100;
+
+/** What the files so far have shown, for reading an API's next page. */
+export interface PagesRead {
+  readonly arrays: readonly string[];
+  /** The lowest and the highest counter. They are only kept for plain digits. */
+  readonly least: number;
+  readonly most: number;
+}
+
+const NO_PAGES: PagesRead = { arrays: [], least: Infinity, most: -Infinity };
 
 interface Field extends JsonField {
   /** Such as data.invoices. */
@@ -33,9 +47,11 @@ export class WrappedList {
   readonly #own: readonly { readonly name: string; readonly text: string }[];
   readonly #named: readonly Field[];
   readonly #read: readonly Field[];
+  readonly #earlier: PagesRead;
 
   /** @throws ListQuestion if it is unclear which array is the list */
-  constructor(sheet: Sheet, criteria: SheetCriteria) {
+  constructor(sheet: Sheet, criteria: SheetCriteria, earlier = NO_PAGES) {
+    this.#earlier = earlier;
     this.#criteria = criteria;
     this.#wholeSheet = sheet;
     this.#whole = { name: WHOLE, path: [], value: sheet.jsonObject };
@@ -46,16 +62,20 @@ export class WrappedList {
     this.#own = findCells(sheet, isOwn);
     this.#named = [...new Set(criteria.sheets)].flatMap((name) => this.#find(name));
     // One of several files may have nothing in an array that the user named.
-    const filled = this.#named.filter(({ value }) => !Array.isArray(value) || value.length > 0);
+    const filled = this.#named.filter((field) => !isEmptyArray(field));
     this.#read = filled.length > 0 ? filled : [this.#named[0] ?? this.#choose()];
     this.sheets = this.#read.map((field) => ({ ...this.#open(field), name: this.#read.length > 1 ? field.name : "" }));
+  }
+
+  get isEmpty(): boolean {
+    return this.#read.every(isEmptyArray);
   }
 
   /**
    * Returns notes on everything that wasn't read.
    * @throws ListQuestion if another array has numbers that the list lacks, unless the user has chosen the arrays
    */
-  accountForRest(tables: readonly NumberTable[]): readonly string[] {
+  accountForRest(tables: readonly NumberTable[]): { readonly notes: readonly string[]; readonly pages: PagesRead } {
     const listed = new Set<string>();
     for (const { each, numberIn, last = -1 } of tables)
       each((cells) => listed.add(numberIn(cells)).add(cells[last] ?? ""));
@@ -68,15 +88,55 @@ export class WrappedList {
       .filter(({ numbers }) => numbers.length > 0);
     const describe = (some: typeof lacking) =>
       abridge(some.map(({ field, numbers }) => `${shorten(field.name)} (${abridge(numbers)})`));
-    const others = lacking.filter(({ field }) => Array.isArray(field.value) && !this.#read.includes(field));
+    const pages = this.#withPage(listed);
+    const columns = tables.map(({ names, parts }) => names[parts[0]] ?? "");
+    const needsEvidence = isDigitsOnly(this.#criteria) && !isOneRow;
+    const others = lacking
+      .filter(({ field }) => Array.isArray(field.value) && !this.#read.includes(field))
+      .filter(({ field, numbers }) => !needsEvidence || this.#continuesList(field, new Set(numbers), columns, pages));
     if (others.length > 0 && this.#named.length === 0) {
       const problem = `the JSON object has more numbers in ${describe(others)}`;
       throw askForArrays(problem, [...this.#read, ...others.map(({ field }) => field)]);
     }
-    return [
+    const notes = [
       ...(unread.length > 0 ? [`ignored fields: ${describeFields(unread)}`] : []),
       ...(lacking.length > 0 ? [`ignored numbers: ${describe(lacking)}`] : []),
     ];
+    return { notes, pages };
+  }
+
+  #withPage(listed: ReadonlySet<string>): PagesRead {
+    let { least, most } = this.#earlier;
+    const counters = isDigitsOnly(this.#criteria) ? [...listed].map(this.#counterReader()) : [];
+    for (const counter of counters) {
+      if (counter < least) least = counter;
+      if (counter > most) most = counter;
+    }
+    return { arrays: this.#read.map(({ name }) => name), least, most };
+  }
+
+  /** Reads a full number or a bare counter. Any other text gives NaN. */
+  #counterReader(): (text: string) => number {
+    const [read] = (this.#criteria.formats ?? []).map((format) => numberReader(format));
+    return (text) => read?.(text)?.slot.counter ?? Number(text || Number.NaN);
+  }
+
+  /**
+   * With plain digits, page links and years fit too. So an array's values only count if their field is named as a
+   * number, or if they are bare values or ids near the list's numbers.
+   * @param columns the fields that the list's own numbers are in
+   */
+  #continuesList(array: Field, lacking: ReadonlySet<string>, columns: readonly string[], pages: PagesRead): boolean {
+    const { fits, formats } = this.#criteria;
+    const [repair, counterOf] = [numberRepairer(fits, [], false), this.#counterReader()];
+    const reach = NEAR_STEPS * (formats?.[0]?.step ?? 1);
+    return [...textsOf(array)].some(({ name, text }) => {
+      if (!lacking.has(repair(text))) return false;
+      if (plainness(name) > 0 || this.#isKnown(name) || columns.includes(name)) return true;
+      const counter = counterOf(repair(text));
+      const isBare = name === "" || name === array.path.at(-1) || roleOfName(name) === "number";
+      return isBare && counter >= pages.least - reach && counter <= pages.most + reach;
+    });
   }
 
   #find(name: string): readonly Field[] {
@@ -88,14 +148,21 @@ export class WrappedList {
   }
 
   #choose(): Field {
-    const { fits } = this.#criteria;
+    const { fits, formats } = this.#criteria;
+    const withDashes = dashRepairer(fits, formats);
     const hasOwn = this.#own.length > 0;
-    const isWanted = (name: string, text: string) => this.#isKnown(name) || fits(text);
+    const isWanted = (name: string, text: string) => this.#isKnown(name) || fits(withDashes(text));
     const lists = this.#arrays.filter((array) =>
       hasOwn ? this.#replacesOwn(array) : findCells(this.#open(array, "value"), isWanted).length > 0,
     );
     const isUsual = ({ path, value }: Field) => path.length === 1 && Array.isArray(value) && value.every(isObject);
-    const best = lists.some(isUsual) ? lists.filter(isUsual) : lists;
+    const isCertain = (array: Field) =>
+      !isDigitsOnly(this.#criteria) ||
+      findCells(this.#open(array, "value"), (name) => plainness(name) === 2 || this.#isKnown(name)).length > 0;
+    const emptied = this.#arrays.find((array) => isEmptyArray(array) && this.#earlier.arrays.includes(array.name));
+    if (emptied !== undefined && !hasOwn && !lists.some(isCertain)) return emptied;
+    const usual = lists.some(isUsual) ? lists.filter(isUsual) : lists;
+    const best = usual.some(isCertain) ? usual.filter(isCertain) : usual;
     const [list, other] = best;
     if (list === undefined) return (this.#fields.length === 1 && this.#arrays.find(isUsual)) || this.#whole;
     const names = abridge(lists.map(({ name }) => name));
@@ -119,8 +186,8 @@ export class WrappedList {
    * says more plainly that it is a number than the name of the object's own number does.
    */
   #numbersIn(field: Field, mayBeLineItems: boolean): readonly string[] {
-    const { fits } = this.#criteria;
-    const repair = numberRepairer(fits, [], false);
+    const { fits, formats } = this.#criteria;
+    const repair = numberRepairer(fits, [], false, formats);
     const needsName = mayBeLineItems && isDigitsOnly(this.#criteria);
     const needed = this.#own.some(({ name }) => plainness(name) > 0) ? 2 : 1;
     const texts = new Set<string>();
@@ -142,10 +209,8 @@ export class WrappedList {
   }
 }
 
-/** 2 for a name such as invoice_no, 1 for number, and 0 for id or any other. */
-function plainness(name: string): number {
-  if (namesPaperNumber(name) || numberName(name) === "invoice") return 2;
-  return isNumberLabel(name) ? 1 : 0;
+function isEmptyArray({ value }: Field): boolean {
+  return Array.isArray(value) && value.length === 0;
 }
 
 /** The wanted cells of the first row that has any. */

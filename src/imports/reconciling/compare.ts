@@ -5,7 +5,8 @@ import { type Days, daysOfPeriod } from "../../sequence/definition/closed-period
 import type { Definition } from "../../sequence/definition/definition.js";
 import { findLostRange } from "../after-restore.js";
 import type { Respelling } from "../id-spellings.js";
-import { documentNotes, secondNumberAdvice } from "../importing/preview.js";
+import { documentNotes, nearMissLines, secondNumberAdvice } from "../importing/preview.js";
+import { findNearMisses, type NearMisses } from "../near-misses.js";
 import {
   documentColumns,
   hasDocumentIds,
@@ -44,11 +45,14 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
   };
   let reconciliation = new Reconciliation(formats, list, settings);
   const lostRange = await findLostRange(client, formats[0].prefix, reconciliation.tally);
-  if (lostRange !== undefined) reconciliation = new Reconciliation(formats, list, { ...settings, mayLackRange: true });
+  const isChecked = reconciliation.tally.countOf("rows", "other_format") > 0 && options.nearMissCheck !== false;
+  const nearMisses: NearMisses = isChecked ? await findNearMisses(client, formats, list) : new Map();
+  const informed = { ...settings, nearMisses, mayLackRange: lostRange !== undefined };
+  if (informed.mayLackRange || nearMisses.size > 0) reconciliation = new Reconciliation(formats, list, informed);
   await addIssuedNumbers(client, sequence, reconciliation, asOf);
   let findings = reconciliation.findings();
   if (asOf !== undefined && findings.some(({ kind }) => kind === "unknown")) {
-    const current = new Reconciliation(formats, list, { ...settings, mayLackRange: lostRange !== undefined });
+    const current = new Reconciliation(formats, list, informed);
     await addIssuedNumbers(client, sequence, current);
     findings = markIssuedLater(findings, current.findings());
   }
@@ -61,6 +65,7 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
   return {
     reconciliation,
     findings,
+    nearMisses,
     verdict: withLeftOut(`${counts}: ${summarize(findings)}.`, "Not compared", leftOut),
     isPartial: leftOut.length > 0,
     advice: await dateAdvice(client, sequence, findings, reconciliation),
@@ -68,6 +73,7 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
     notes: documentNotes(reconciliation, list),
     warnings: [
       ...(lostRange === undefined ? [] : [`Warning: ${lostRange}.`]),
+      ...nearMissLines(nearMisses),
       ...respellingLines(reconciliation),
       ...guessedColumnLines(reconciliation, list),
       ...secondNumberAdvice(findings, reconciliation),

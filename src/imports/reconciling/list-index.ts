@@ -1,5 +1,6 @@
 import type { Definition } from "../../sequence/definition/definition.js";
 import { createPlacer, hasNumber, misfitKind } from "../match-numbers.js";
+import { type NearMisses, nearMissReason } from "../near-misses.js";
 import { numberTest } from "../number-lists/cell-text.js";
 import type { DateReading } from "../number-lists/date-column.js";
 import { isEnding } from "../number-lists/folio-export.js";
@@ -16,6 +17,8 @@ export interface IndexOptions {
   readonly skipsOthers?: boolean;
   /** A restore may have lost a granted range, so numbers above the maximum are reported even with `skipsOthers`. */
   readonly mayLackRange?: boolean;
+  /** Those that would be issued again are reported even with `skipsOthers`. */
+  readonly nearMisses?: NearMisses;
   readonly lacking?: Lacking;
 }
 
@@ -169,7 +172,10 @@ export class ListIndex {
   }
 
   #addMisfit(row: ListedNumber, reason: string): readonly Listed[] {
-    const { skipsOthers, mayLackRange } = this.#options;
+    const { skipsOthers, mayLackRange, nearMisses } = this.#options;
+    const nearMiss = nearMisses?.get(row.line);
+    if (nearMiss?.wouldRepeat) return [this.#addListed(row, nearMissReason(nearMiss), [nearMiss.text])];
+    if (nearMiss !== undefined) return this.#leaveOut(row, "near_miss");
     const kind = misfitKind(reason);
     if (!skipsOthers || (mayLackRange && kind === "beyond_maximum")) return [this.#addListed(row, reason, [row.text])];
     return this.#leaveOut(row, kind);

@@ -10,6 +10,10 @@ interface Item {
   readonly line: number;
 }
 
+export const FLATTEN_HINT = "convert the file to one flat object per document, for example with jq";
+export const ROWS_ARE_ARRAYS = `the rows are arrays without field names: ${FLATTEN_HINT}`;
+export const JOINED_PAGES = `the file seems to hold several pages: pass each as its own file, or ${FLATTEN_HINT}`;
+
 /** Reads NDJSON, an array of objects, or a single object. @param bytes in UTF-8 */
 export function jsonRows(bytes: Buffer): Rows {
   const [first, second] = textLines(bytes);
@@ -58,7 +62,8 @@ function namesIn(items: Iterable<Item>): readonly string[] {
 
 function fieldsOf({ value, line }: Item): Readonly<Record<string, unknown>> {
   if (isObject(value)) return { ...value };
-  throw new ListError('expected an object such as {"full_number": "INV2025-0001"}', line);
+  const cause = Array.isArray(value) ? `, but ${ROWS_ARE_ARRAYS}` : "";
+  throw new ListError(`expected an object such as {"full_number": "INV2025-0001"}${cause}`, line);
 }
 
 const WRAPPER = /^\$(?:oid|uuid|date|number(?:Int|Long|Double|Decimal))$/;
@@ -82,6 +87,8 @@ function parseJson(json: string, line: number | undefined): unknown {
   try {
     return parseJsonExactly(json);
   } catch {
-    throw new ListError(line === undefined ? "the file is not valid JSON" : "expected one JSON object per line", line);
+    const problem = line === undefined ? "the file is not valid JSON" : "expected one JSON object per line";
+    const isJoined = /[}\]]\r?\n?[{[]/.test(json);
+    throw new ListError(isJoined ? `${problem}. Unless a comma is missing, ${JOINED_PAGES}` : problem, line);
   }
 }

@@ -40,6 +40,36 @@ t.test("with plain digits, an invoice with line items stays one row", async (t) 
   await t.rejects(read({ invoices: [], page_sizes: [10, 20] }, DIGITS), /cannot tell whether/);
 });
 
+t.test("with plain digits, another array needs a number's name or nearby values to stop the reading", async (t) => {
+  const [data, links] = [[{ invoice_number: "1001" }], [{ label: "1" }, { label: "1002" }]];
+  for (const rest of [{ meta: { links } }, { links }, { years: [2026, 2027] }, { sizes: [900, 1102] }]) {
+    const list = await placed(DIGITS, JSON.stringify({ data, ...rest }));
+    t.same(summary(list), ["1001"]);
+    t.match(list.notes.join(), /ignored numbers/);
+  }
+  for (const cancelled of [["1002"], [1101], [{ id: 1002 }], [{ number: 7 }], [{ invoice_no: 7 }]]) {
+    await t.rejects(read({ data, cancelled }, DIGITS), /--sheet cancelled/);
+  }
+  await t.rejects(read({ data, cancelled: [2001] }, { ...DIGITS, step: 10 }), /--sheet cancelled/);
+});
+
+t.test("nested rows and joined pages get an error that names the cause", async (t) => {
+  const page = { data: invoices, next: "N-0003" };
+  for (const [file, message] of [
+    [JSON.stringify({ data: { edges: invoices.map((node) => ({ node })) } }), /nested in data.edges, in an object.*jq/],
+    [JSON.stringify(invoices.map((node) => ({ node }))), /nested in node.number.*jq/],
+    ['[["N-0001"]]', /rows are arrays.*jq/],
+    ['{"values":[["N-0001"]]}', /rows are arrays.*jq/],
+    [`${JSON.stringify({ invoices })}\n`.repeat(2), /several pages.*jq/],
+    [`${JSON.stringify(page)}\n`.repeat(2), /several pages.*jq/],
+    [JSON.stringify(page).repeat(2), /several pages.*jq/],
+    [`${JSON.stringify(page, null, 2)}\n`.repeat(2), /several pages.*jq/],
+  ] as const) {
+    t.match(await errorMessage(N, file), message);
+  }
+  t.match(await errorMessage(DIGITS, '{"page":1,"data":[{"invoice_no":7}]}\n'.repeat(2)), /several pages/);
+});
+
 // A note names at most ten numbers and ten fields, so the wrappers stay below that.
 const number = fc.integer({ min: 1, max: 9 }).map((counter) => `N-000${counter}`);
 const scalar = fc.oneof(number, fc.constantFrom(2, true, null, "text", '"}{": ['));

@@ -1,0 +1,127 @@
+// A near miss is a row such as n-0004 or N-004 in a list for N-{SEQ:4}. It doesn't fit the format, but probably means
+// N-0004. If it were left out like a credit note, Folio could give that number to a second document.
+
+import { orShared } from "../api-calls/audit-reader.js";
+import type { Api } from "../api-calls/calls.js";
+import { FORBIDDEN, unless } from "../api-calls/errors.js";
+import { parseDefinition, readFormats } from "../api-calls/format-history.js";
+import { collect, items } from "../api-calls/pages.js";
+import type { Definition } from "../sequence/definition/definition.js";
+import { numberHead } from "../sequence/definition/definition-template.js";
+import { givenScope } from "../sequence/definition/template/template.js";
+import { type NumberPlace, placeReader } from "../sequence/draws/locate-number.js";
+import { ANY, localName, tenantOf, withTenant } from "../sequence/tenants.js";
+import { createPlacer, hasNumber } from "./match-numbers.js";
+import { dashRepairer, lookAlikeReader, type MeantNumber } from "./number-lists/look-alikes.js";
+import type { NumberList } from "./number-lists/number-list.js";
+import { abridge, type Line } from "./spreadsheet/rows.js";
+
+export interface NearMiss {
+  readonly line: Line;
+  readonly text: string;
+  /** The number that the text probably means. */
+  readonly fullNumber: string;
+  /** The counter hasn't passed that number, so a draw would issue it again. */
+  readonly wouldRepeat: boolean;
+}
+
+export type NearMisses = ReadonlyMap<Line, NearMiss>;
+
+type Candidate = MeantNumber & Pick<NearMiss, "line" | "text">;
+
+/** Beyond these limits, a row counts as a near miss that would repeat. */
+const SERIES_READ_MAX = 100;
+const SEQUENCES_READ_MAX = 10_000;
+
+/**
+ * @param formats the formats that the list is read in, the current one first
+ * @param imported the last number of each series that is about to be imported
+ */
+export async function findNearMisses(
+  client: Api,
+  formats: readonly [Definition, ...Definition[]],
+  list: NumberList,
+  imported: readonly MeantNumber[] = [],
+): Promise<NearMisses> {
+  const [definition] = formats;
+  const found = new Map<Line, NearMiss>();
+  const candidates = list.hasCounters ? [] : findCandidates(formats, list);
+  if (candidates.length === 0) return found;
+  const isForeign = await foreignNumberTest(client, definition);
+  const seriesOf = ({ period, scopeKey }: NumberPlace) => `${period}/${scopeKey}`;
+  const ends = new Map(imported.map(({ place, counter }) => [seriesOf(place), counter]));
+  const passed = new Map<string, number>();
+  for (const { line, text, fullNumber, counter, place } of candidates.filter(({ text }) => !isForeign(text))) {
+    const series = seriesOf(place);
+    const isAhead = counter > (ends.get(series) ?? -1);
+    if (isAhead && !passed.has(series) && passed.size < SERIES_READ_MAX) {
+      passed.set(series, await readPassedCounter(client, definition, place));
+    }
+    found.set(line, { line, text, fullNumber, wouldRepeat: isAhead && counter > (passed.get(series) ?? -1) });
+  }
+  return found;
+}
+
+function findCandidates(formats: readonly [Definition, ...Definition[]], list: NumberList): readonly Candidate[] {
+  const [definition] = formats;
+  const [read, placers] = [lookAlikeReader(definition), formats.map((format) => createPlacer(format, false))];
+  const candidates: Candidate[] = [];
+  list.each((row) => {
+    if (!hasNumber(row, list.mayBeNumber) || placers.some((place) => typeof place(row) !== "string")) return;
+    // In a row with a range, the last number is the one that the counter must pass.
+    const text = read(row.last) === undefined ? row.text : row.last;
+    const meant = read(text);
+    if (meant !== undefined && meant.counter <= definition.maximum) candidates.push({ ...meant, line: row.line, text });
+  });
+  return candidates;
+}
+
+/** Returns a test for the numbers of other sequences, and of this one's earlier formats once it is in use. */
+async function foreignNumberTest(client: Api, { prefix, version }: Definition): Promise<(text: string) => boolean> {
+  const formats: Definition[] = [];
+  for (const tenant of new Set(["", tenantOf(prefix)])) {
+    const listed = collect(items(client, "listSequences", { prefix: withTenant(tenant, ANY) }), SEQUENCES_READ_MAX);
+    for (const other of (await unless(FORBIDDEN, listed))?.entries ?? []) {
+      if (localName(other.prefix) !== localName(prefix)) formats.push(parseDefinition(other.prefix, other));
+    }
+  }
+  if (version > 1 && (await client.call("getStatus", { prefix })).total_generated > 0) {
+    formats.push(...((await unless(FORBIDDEN, readFormats(client, prefix)))?.formats.slice(1) ?? []));
+  }
+  const readers = formats.map((format) => ({ head: numberHead(format), read: placeReader(format) }));
+  const fits = (text: string) => readers.some(({ head, read }) => text.startsWith(head) && read(text) !== undefined);
+  const withDashes = dashRepairer(fits, formats);
+  return (text) => fits(withDashes(text));
+}
+
+/** The counter up to which a series issues no new numbers; -1 if the cluster can't tell. */
+async function readPassedCounter(client: Api, definition: Definition, place: NumberPlace): Promise<number> {
+  const { prefix } = definition;
+  const { site, partition, documentType } = givenScope(place.scope);
+  const scope = { site, partition, document_type: documentType };
+  const rejections = [...FORBIDDEN, "VALIDATION_ERROR", "NOT_FOUND", "CONFLICT", "EXHAUSTED"];
+  const status = await unless(rejections, client.call("getStatus", { ...orShared(prefix), ...scope }));
+  if (status?.period === place.period) return status.current_counter;
+  // A status only shows the current period. A rejected preview proves nothing, since a period can be reopened.
+  const request = { prefix, ...scope, count: 1, document_date: place.date || undefined };
+  const [next = ""] = (await unless(rejections, client.call("previewNumbers", request)))?.full_numbers ?? [];
+  return (placeReader(definition)(next)?.counter ?? 0) - 1;
+}
+
+export function nearMissReason({ fullNumber, wouldRepeat }: NearMiss): string {
+  return `looks like ${fullNumber}${wouldRepeat ? ", which Folio would issue again" : ""}`;
+}
+
+/** Says why the list must not be imported, and how to go on; undefined if no near miss would be issued again. */
+export function nearMissProblem(nearMisses: NearMisses): string | undefined {
+  const rows = [...nearMisses.values()].filter(({ wouldRepeat }) => wouldRepeat);
+  if (rows.length === 0) return undefined;
+  const shown = abridge(rows.map(({ line, text, fullNumber }) => `${fullNumber} (line ${line}: ${text})`));
+  return `Folio would issue numbers again that the list seems to have: ${shown}. Correct these rows, or pass --no-near-miss-check if they belong to other documents`;
+}
+
+export function nearMissesJson(nearMisses: NearMisses): readonly object[] {
+  return [...nearMisses.values()].map(({ line, text, fullNumber, wouldRepeat }) => {
+    return { line, text, full_number: fullNumber, would_repeat: wouldRepeat };
+  });
+}

@@ -1,0 +1,64 @@
+import t from "tap";
+import { importFixture, WRITE } from "../../cli/harness/import-fixture.js";
+
+const SKIP = "--skip-others";
+
+t.test("a near miss that would be issued again stops an import, and is a difference", async (t) => {
+  const { define, file, run, runPlain, imported } = await importFixture(t);
+  await define("N", "N-{SEQ:4}");
+  const list = file("Number\nN-0001\nCN-0001\nN\u20100002\nN–0003\nn-0004\nN-005\nn 2\n");
+  const preview = await runPlain("import", "N", list, SKIP, "-o", "json");
+  t.match(preview, { code: 0, stderr: /can't be imported yet/ });
+  t.has(JSON.parse(preview.stdout).near_misses, [
+    { line: 6, full_number: "N-0004", would_repeat: true },
+    { line: 7, full_number: "N-0005", would_repeat: true },
+    { line: 8, full_number: "N-0002", would_repeat: false },
+  ]);
+  t.match(await run("import", "N", list, SKIP, ...WRITE), { code: 2, stderr: /N-0004 \(line 6.*--no-near-miss-check/ });
+  t.same(await imported("N"), []);
+  t.match(await run("import", "N", list, SKIP, "--no-near-miss-check", ...WRITE), {
+    code: 0,
+    stdout: /3 numbers were/,
+  });
+  t.match(await run("reconcile", "N", list, SKIP), { code: 4, stdout: /looks like N-0005.*2 never issued/s });
+  t.has(await run("reconcile", "N", list, SKIP, "--no-near-miss-check"), { code: 0 });
+  await run("reset", "N", "5", "--reason", "old");
+  t.match(await run("import", "N", list, SKIP, ...WRITE), { code: 0, stdout: /3 rows \(near misses/ });
+  t.match(await run("reconcile", "N", list, SKIP), { code: 0, stdout: /3 rows \(near misses/ });
+});
+
+t.test("each series is judged by its own counter, and other sequences' numbers don't count", async (t) => {
+  const { define, file, run } = await importFixture(t);
+  const write = (prefix: string, text: string, ...more: string[]) =>
+    run("import", prefix, file(text), SKIP, ...WRITE, ...more);
+  const stopped = { code: 2, stderr: /would issue numbers again/ };
+  await define("Y", "Y-{SITE}-{YYYY}-{SEQ:4}", { reset_rule: "yearly", scope: "site", any_date: true });
+  t.has(await write("Y", "Y-A-2020-0009"), { code: 0 });
+  t.has(await write("Y", "Y-A-2021-0050\ny-A-2020-9"), { code: 0 });
+  for (const miss of ["y-A-2020-10", "Y/B/2021/1"]) t.match(await write("Y", `Y-A-2021-0050\n${miss}`), stopped);
+
+  await define("N", "N-{SEQ:4}", { per_tenant: true });
+  for (const text of ["n-0009\nN-0001", "From,To\nN-0001,N-0002\nN-0002,n-0009"])
+    t.match(await write("N", text), stopped);
+  t.match(await write("*:N", "Co,No\nacme,N-0001\nacme,N/0002", "--tenant-column", "Co"), stopped);
+  await define("OTHER", "N/{SEQ:4}");
+  const other = await write("N", "N-0001\nN/0002");
+  t.equal(other.code, 0);
+  t.notMatch(other.stdout, /near miss/);
+});
+
+t.test("an empty page among several files only gets a note", async (t) => {
+  const { define, file, run } = await importFixture(t);
+  await define("D", "{SEQ}");
+  const page = (data: object[], more = {}) =>
+    JSON.stringify({ data, page: 2, years: [2026], links: [{ label: "1" }], ...more });
+  const first = file(page([{ invoice_number: "1001" }]), "first");
+  for (const empty of [page([]), '{"data":[]}', "[]", "Invoice no.,Date\n"]) {
+    const last = file(empty, "last");
+    t.match(await run("import", "D", first, last), { code: 0, stdout: /last: its list is empty.*imports 1 numbers/s });
+  }
+  for (const broken of ["", '{"error":"expired"}', page([], { cancelled: ["1002"] })]) {
+    t.has(await run("import", "D", first, file(broken, "last")), { code: 2 });
+  }
+  t.match(await run("import", "D", file("[]"), file("[]")), { code: 2, stderr: /no rows found/ });
+});
