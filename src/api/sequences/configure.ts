@@ -7,7 +7,6 @@ import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequen
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import {
   definitionWarning,
-  droppedRangeWarning,
   expiredRangeWarning,
   floorWarning,
   passedRangeWarning,
@@ -40,6 +39,7 @@ import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties 
 import { PUBLIC_NAMES, restName, toRanges, toSettingChange } from "../schema/setting-names.js";
 import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
 import { overlapField, proposeUnlessOverlap } from "./overlap-check.js";
+import { droppedRanges, otherMessages, outsideOverlaps, protectionsField, removedProtections } from "./protections.js";
 import { ZoneCache } from "./zone-transitions.js";
 
 // Reading, creating and changing a sequence's definition. Over REST, its version is its ETag.
@@ -108,6 +108,7 @@ const write = {
     notice: Type.Optional(
       Type.String({ description: "Set if the new format has a likely typo, or the sequence was deleted by force" }),
     ),
+    removed_protections: Type.Optional(protectionsField),
   }),
   example: { request: settingsExample, response: { ...definitionExample, message: "LEX was created" } },
   handler: async (request: Fields<typeof writeRequest>, context: RestContext) => {
@@ -119,8 +120,16 @@ const write = {
     const expectedVersion = await resolveExpectedVersion(condition, currentVersion);
     const command = configureCommand({ prefix, change: toSettingChange(request), expectedVersion }, shared(ZoneCache));
     const fieldName = (field: string) => (field === "expectedVersion" ? condition.header : restName(field));
-    const { definition, message, warning, notice } = await configure(command, context, { allowsOverlap, fieldName });
-    return { ...withEtag(definition, reply, warning), message, ...(notice && { notice }) };
+    const { definition, message, warning, notice, removed } = await configure(command, context, {
+      allowsOverlap,
+      fieldName,
+    });
+    return {
+      ...withEtag(definition, reply, warning),
+      message,
+      ...(notice && { notice }),
+      ...(removed.length > 0 && { removed_protections: removed }),
+    };
   },
 } as const;
 
@@ -203,6 +212,9 @@ export function configureCommand(
  * Changing one of these settings may need a warning that depends on the previous state, so a dry run reads that first.
  */
 const WARNED_SETTINGS = [
+  "start",
+  "maximum",
+  "isActive",
   "ranges",
   "resetRule",
   "scope",
@@ -220,12 +232,13 @@ async function configure(
   const level = await currentLevel(context.backend, context.writeOptions);
   // Callers often send back a whole definition. Drop the settings at their default that this level doesn't have yet.
   const change = changeForOlderMembers(command.change, rulesAt(level));
-  const mayWarn = WARNED_SETTINGS.some((name) => change[name] !== undefined);
+  const mayWarn = allowsOverlap || WARNED_SETTINGS.some((name) => change[name] !== undefined);
   const commands = [{ ...command, change, provenance: requestProvenance({}, context.caller) }];
   const [planned] = mayWarn
     ? (await context.backend.query({ kind: "dryRun", commands, level }, "linearizable", context.writeOptions)).answer
         .outcomes
     : [];
+  const removed = planned ? await readProtections(planned, allowsOverlap, context) : [];
   const configured = await proposeUnlessOverlap(
     { ...command, change, ...(allowsOverlap && { allowsOverlap }) },
     context,
@@ -234,8 +247,20 @@ async function configure(
   const hint = await noticeOr("", startHint(context.backend, command, configured));
   const warning = planned ? await noticeOr("", changeWarning(context.backend, configured, planned)) : "";
   const notice = await noticeOr("", changeNotice(context.backend, configured, planned));
-  const message = joinWarnings([describeConfigured(configured, warning), notice, hint]);
-  return { definition: configured.definition, message, warning, notice };
+  const message = joinWarnings([
+    describeConfigured(configured, warning),
+    notice,
+    ...otherMessages(removed, warning),
+    hint,
+  ]);
+  return { definition: configured.definition, message, warning, notice, removed };
+}
+
+async function readProtections(planned: ConfigureDryRun, allowsOverlap: boolean, { backend, caller }: EndpointContext) {
+  const { prefix, result } = planned;
+  const mayOverlap = allowsOverlap && result.kind !== "refused";
+  const overlaps = mayOverlap ? await outsideOverlaps(backend, [result.definition], caller) : undefined;
+  return removedProtections(backend, planned, overlaps?.get(prefix));
 }
 
 export function joinWarnings(warnings: readonly string[]): string {
@@ -267,14 +292,7 @@ export async function changeWarning(
     passedRangeWarning(definition, unused?.ranges ?? []),
     expiredRangeWarning(definition, before),
   ];
-  // Read the counter only if the change removes granted numbers at all. The counter -1 treats them all as unused.
-  if (before !== undefined && droppedRangeWarning(definition, before, -1) !== "") {
-    const { answer } = await backend.query({ kind: "status", prefix: definition.prefix, scope: EMPTY_SCOPE }, "local");
-    // Before the first draw, the status reports the counter as just below the new first range. That would make removed
-    // lower ranges look used up, so use -1.
-    const counter = answer.kind === "status" && answer.totalGenerated > 0 ? answer.currentCounter : -1;
-    warnings.push(droppedRangeWarning(definition, before, counter));
-  }
+  if (before !== undefined) warnings.push(await droppedRanges(backend, before, definition));
   return joinWarnings(warnings);
 }
 

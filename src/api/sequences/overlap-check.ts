@@ -67,25 +67,31 @@ export async function proposeUnlessOverlap(
 /**
  * Checks many definitions for overlaps, in order. This is a local read, so make a linearizable one first.
  * @param caller learns about the other sequence only if it may read it
- * @returns for each definition, a message if another sequence could produce its numbers
+ * @param isOutsideOnly ignore the overlaps among these definitions
+ * @returns for each definition, the overlap and its error message if another sequence could produce its numbers
  */
 export async function sharedNumbers(
   backend: Backend,
   definitions: readonly Definition[],
   caller: Caller,
-): Promise<{ readonly messages: readonly (string | undefined)[]; readonly formatChanges: number }> {
-  const { shared, formatChanges } = (await backend.query({ kind: "sharedNumbers", definitions }, "local")).answer;
-  const messages = definitions.map(({ prefix }, index) => {
-    const number = shared[index];
-    const other = number && mayRead(caller, number.prefix) ? number.prefix : "another sequence";
-    return number && overlapMessage(prefix, { ...number, prefix: other });
-  });
-  return { messages, formatChanges };
+  isOutsideOnly?: true,
+) {
+  const query = { kind: "sharedNumbers", definitions, ...(isOutsideOnly && { isOutsideOnly }) } as const;
+  const { shared, formatChanges } = (await backend.query(query, "local")).answer;
+  const overlaps = shared.map(
+    (one) => one && (mayRead(caller, one.prefix) ? one : { ...one, prefix: "another sequence" }),
+  );
+  const messages = definitions.map(({ prefix }, index) => overlaps[index] && overlapMessage(prefix, overlaps[index]));
+  return { overlaps, messages, formatChanges };
+}
+
+export function describeOverlap(prefix: string, shared: SharedNumber): string {
+  const other = shared.isEarlierFormat === true ? `an earlier format of ${shared.prefix}` : shared.prefix;
+  return `${prefix} and ${other} could both produce numbers such as ${shared.fullNumber}`;
 }
 
 export function overlapMessage(prefix: string, shared: SharedNumber): string {
-  const other = shared.isEarlierFormat === true ? `an earlier format of ${shared.prefix}` : shared.prefix;
-  return `${prefix} and ${other} could both produce numbers such as ${shared.fullNumber}: choose a distinct template, or send allow_overlap if this is intended`;
+  return `${describeOverlap(prefix, shared)}: choose a distinct template, or send allow_overlap if this is intended`;
 }
 
 const OVERLAPS_MAX = 100;

@@ -33,6 +33,7 @@ import {
 } from "./configure.js";
 import { definitionJson, settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
+import { otherMessages, outsideOverlaps, protectionsField, removedProtections } from "./protections.js";
 import { ZoneCache } from "./zone-transitions.js";
 
 /** A plan has the same limits as a sequences file. */
@@ -62,6 +63,7 @@ const planned = Type.Object({
     Type.Boolean({ description: "True if the change would create a sequence again that was deleted by force" }),
   ),
   note: Type.Optional(Type.String({ description: "What start would do, if it doesn't just set the next number" })),
+  removed_protections: Type.Optional(protectionsField),
 });
 
 const sequence = Type.Object(
@@ -133,11 +135,16 @@ export const PLAN_SEQUENCES = defineEndpoint({
         ? describeOutcome(outcome)
         : rejectedOutcome(outcome, "CONFLICT", conflict);
     });
+    const mayOverlap = request.sequences.some((one) => one.allow_overlap);
+    const overlaps = mayOverlap ? await outsideOverlaps(backend, definitions, caller) : undefined;
     for (const [index, outcome] of outcomes.entries()) {
       const { result } = outcome;
       const one = sequences[index];
       if (one === undefined || one.outcome === "refused" || result.kind === "refused") continue;
       const warnings = [await changeNotice(backend, result, outcome), await changeWarning(backend, result, outcome)];
+      // An empty list tells the caller that this node has checked, unlike an older one.
+      one.removed_protections = await removedProtections(backend, outcome, overlaps?.get(one.prefix));
+      warnings.push(...otherMessages(one.removed_protections, joinWarnings(warnings)));
       const { warning } = definitionJson(result.definition, joinWarnings(warnings));
       if (warning) one.warning = warning;
       // `unused`: the change grants numbers that the counter has already passed, so they become gaps.

@@ -6,7 +6,7 @@ import { property } from "../../api-calls/json.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
-import { type FileEntry, resolveEntries } from "../../node/bootstrap/sequences-file.js";
+import { type FileEntry, leftOutProblem, resolveEntries } from "../../node/bootstrap/sequences-file.js";
 import { DEFINITION_SETTINGS, isSameValue, SETTING_NAMES } from "../../sequence/definition/definition.js";
 import { plainCounter, typedCounters } from "../../sequence/format/typed-counter.js";
 import { localName, tenantOf } from "../../sequence/tenants.js";
@@ -14,6 +14,8 @@ import { connect } from "../base/connection.js";
 import { planInOrder, planSteps, type Step } from "./apply-order.js";
 import type { Change, ChangeOptions } from "./changes.js";
 import { type Copies, describeLeftAlone, readCopies } from "./copies.js";
+import { isExported } from "./portable.js";
+import { readDefinitions, SINGLE_READS_MAX, UNREADABLE } from "./stored-definitions.js";
 
 /** What `folio apply` would do with a file. */
 export interface FilePlan {
@@ -43,7 +45,8 @@ export async function planFile(entries: readonly FileEntry[], options: ChangeOpt
   const sequences = resolveEntries([...shared, ...ofTenants], formats).sort(
     (a, b) => (places.get(a.prefix) ?? 0) - (places.get(b.prefix) ?? 0),
   );
-  const { listed, orderWarnings } = await planListed(client, sequences, [...followers.keys()]);
+  const { listed: planned, orderWarnings } = await planListed(client, sequences, [...followers.keys()]);
+  const listed = planned.map((step) => forEntry(step, entries[places.get(step.prefix) ?? 0] as FileEntry));
   const others = [...followers].flatMap(([prefix, settings]) => (places.has(prefix) ? [] : [{ prefix, settings }]));
   const changing = new Set(listed.filter(({ planned }) => planned.outcome !== "unchanged").map(({ prefix }) => prefix));
   return {
@@ -57,6 +60,20 @@ export async function planFile(entries: readonly FileEntry[], options: ChangeOpt
     ],
     isAmbiguous: sequences.some(({ prefix, warnings }) => warnings.length > 0 && changing.has(prefix)),
   };
+}
+
+/** Adjusts the cluster's plan to what only the file shows. */
+function forEntry(step: Step, { leftOut, settings }: FileEntry): Step {
+  const { prefix, version, outcome, changes } = step.planned;
+  if (leftOut !== undefined && version === 0) {
+    const rejection = { outcome: "refused", code: "CONFLICT", detail: leftOutProblem(leftOut) } as const;
+    return { ...step, planned: { prefix, version, changes: [], next_full_numbers: [], ...rejection } };
+  }
+  if (outcome !== "changed" || changes.length > 0) return step;
+  // Such a change only records that the defaults were chosen, which ends the warnings about a mistyped prefix or a
+  // missing time zone. An export lists the defaults without anyone having chosen them.
+  if (isExported(settings)) return { ...step, planned: { ...step.planned, outcome: "unchanged" } };
+  return step;
 }
 
 /**
@@ -79,21 +96,28 @@ async function planListed(client: Api, sequences: readonly Change[], followers: 
   return { listed, orderWarnings };
 }
 
-/** A key that is limited to some sequences may be unable to read a shared definition, or its copies. */
-const UNREADABLE = ["NOT_FOUND", "FORBIDDEN"];
-
 /** Reads the definitions that the entries' counters and nulls depend on. */
 async function readStored(client: Api, entries: readonly FileEntry[]): Promise<ReadonlyMap<string, Definition>> {
   const needed = entries.filter(({ settings, nulls }) => {
     const needsFormat = (text: string) => settings["format_template"] === undefined || plainCounter(text) === undefined;
     return nulls.length > 0 || typedCounters(settings).some(needsFormat);
   });
-  const stored = new Map<string, Definition>();
-  for (const prefix of new Set(needed.flatMap(({ prefix }) => [localName(prefix), prefix]))) {
-    // If the shared definition is unreadable, ask for the copy that the tenant would get.
-    const asCopy = tenantOf(prefix) !== "" && !stored.has(localName(prefix));
-    const config = await unless(UNREADABLE, client.call("getDefinition", { prefix, or_shared: asCopy || undefined }));
-    if (config !== undefined) stored.set(prefix, config);
+  const stored = await readDefinitions(
+    client,
+    needed.flatMap(({ prefix }) => [localName(prefix), prefix]),
+  );
+  // If the shared definition is unreadable, ask for the copy that a tenant would get. It is the same for all of them.
+  const copies = new Map<string, Definition | undefined>();
+  for (const { prefix, settings } of needed) {
+    const name = localName(prefix);
+    if (name === prefix || stored.has(prefix) || stored.has(name)) continue;
+    // Plain digits only need the format for a warning, which isn't worth the key's whole rate limit.
+    const hasTexts = typedCounters(settings).some((text) => plainCounter(text) === undefined);
+    if (!copies.has(name) && (hasTexts || copies.size < SINGLE_READS_MAX)) {
+      copies.set(name, await unless(UNREADABLE, client.call("getDefinition", { prefix, or_shared: true })));
+    }
+    const copy = copies.get(name);
+    if (copy !== undefined) stored.set(prefix, { ...copy, prefix });
   }
   return stored;
 }
@@ -101,10 +125,14 @@ async function readStored(client: Api, entries: readonly FileEntry[]): Promise<R
 /** Reads the copies of the shared definitions that change. They inherit only the settings that change. */
 async function readChangedCopies(steps: readonly Step[], options: ChangeOptions): Promise<Map<string, Copies>> {
   const copies = new Map<string, Copies>();
-  for (const { prefix, settings, planned } of steps) {
-    if (tenantOf(prefix) !== "" || planned.outcome !== "changed") continue;
-    const shared = await connect(options).call("getDefinition", { prefix });
-    if (!shared.per_tenant) continue;
+  const changing = steps.filter(({ prefix, planned }) => tenantOf(prefix) === "" && planned.outcome === "changed");
+  const stored = await readDefinitions(
+    connect(options),
+    changing.map(({ prefix }) => prefix),
+  );
+  for (const { prefix, settings, planned } of changing) {
+    const shared = stored.get(prefix);
+    if (!shared?.per_tenant) continue;
     const names = planned.changes.map(({ setting }) => setting);
     if (names.some((name) => FORMAT_SETTINGS.includes(name))) names.push("allow_overlap");
     const changed = Object.fromEntries(names.map((name) => [name, property(settings, name)]));
@@ -128,6 +156,10 @@ function findFollowers(all: ReadonlyMap<string, Copies>, entries: readonly FileE
       const isOpen = (name: string) => !(name in entry) && !(name === "padding_length" && entry["format_template"]);
       const own = ownSettings(copy).filter(isOpen);
       const settings = Object.entries(inherited).filter(([name]) => isOpen(name));
+      const pinned = Object.keys(inherited).filter((name) => isPinned(copy, name, entry[name], inherited[name]));
+      if (pinned.length > 0) {
+        leftAlone.push(`${copy.prefix} keeps its ${pinned.join(", ")}, because its own entry in the file says so`);
+      }
       if (own.length > 0) {
         leftAlone.push(`${copy.prefix} is ${describeLeftAlone(copy, own)}`);
         continue;
@@ -138,6 +170,14 @@ function findFollowers(all: ReadonlyMap<string, Copies>, entries: readonly FileE
     }
   }
   return { followers, outdated, leftAlone };
+}
+
+/** Whether a copy's entry repeats its stored value, as in an export, and so overrides the shared definition's new one. */
+function isPinned(copy: Definition, name: string, listed: unknown, inherited: unknown): boolean {
+  const stored = property(copy, name);
+  // A file's counters are still texts here.
+  const isRepeated = isSameValue(listed, stored) || listed === String(stored);
+  return listed !== undefined && isRepeated && !isSameValue(stored, inherited);
 }
 
 async function staleCopyWarnings(steps: readonly Step[], entries: readonly FileEntry[], options: ChangeOptions) {

@@ -14,7 +14,14 @@ import { confirmReading, mayAsk, writeWarnings } from "../base/typed-counters.js
 import { writeCsv, writeJson, writeLine } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 import { type FilePlan, planFile } from "./apply-plan.js";
-import { type ChangeOptions, confirmPlan, makeChange, planWarnings } from "./changes.js";
+import {
+  type ChangeOptions,
+  checkProtections,
+  confirmPlan,
+  keepProtectionsOption,
+  makeChange,
+  planWarnings,
+} from "./changes.js";
 
 interface ApplyOptions extends ChangeOptions {
   readonly check?: true;
@@ -24,26 +31,35 @@ interface ApplyOptions extends ChangeOptions {
 export function applyCommand(): Command {
   const command = new Command("apply")
     .description("update a cluster's sequences from a file (operators); sequences not in the file are unchanged")
-    .argument("<file>", "a YAML or JSON file in the format of SEQUENCES_FILE, as from folio config export")
+    .argument(
+      "<file>",
+      "a YAML or JSON file in the format of SEQUENCES_FILE, as from folio config export; - for standard input",
+    )
     .option("--dry-run", "only show what would change")
     .addOption(new Option("--check", "like --dry-run, but exit with 4 if a setting differs").implies({ dryRun: true }))
     .option("--update-copies", "pass a shared definition's changes on to the copies that still have its old values")
+    .addOption(keepProtectionsOption())
     .option("-y, --yes", "skip the confirmation prompts; scripts only get the warnings")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml --dry-run",
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml",
-  ]).action((path: string, options: ApplyOptions) =>
-    apply(path, options).catch((error: unknown) => {
+  ]).action(async (path: string, options: ApplyOptions) => {
+    const isInput = path === "-";
+    const name = isInput ? "standard input" : path;
+    try {
+      const entries = parseEntries(await readTextFile(isInput ? process.stdin : path));
+      // Once standard input has ended, it can't answer a question.
+      await apply(name, entries, isInput ? { ...options, yes: true } : options);
+    } catch (error) {
       throw error instanceof SequencesFileError
-        ? new CommandFailure(exitCode.usage, `${path}: ${error.message}`)
+        ? new CommandFailure(exitCode.usage, `${name}: ${error.message}`)
         : error;
-    }),
-  );
+    }
+  });
 }
 
-async function apply(path: string, options: ApplyOptions): Promise<void> {
-  const entries = parseEntries(await readTextFile(path));
+async function apply(path: string, entries: readonly FileEntry[], options: ApplyOptions): Promise<void> {
   const filePlan = await planFile(entries, options).catch((error: unknown) => {
     throw zoneError(error, entries) ?? error;
   });
@@ -56,6 +72,7 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
   const client = connect(options);
   writeWarnings(filePlan.warnings);
   for (const planned of plan) writeWarnings(await planWarnings(client, planned));
+  if (isApplied) checkProtections(plan, options);
   if (isApplied && mayAsk(options)) await confirm(filePlan, plan, options);
   if (isApplied) await applyChanges(filePlan, options);
   if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
@@ -73,6 +90,8 @@ async function apply(path: string, options: ApplyOptions): Promise<void> {
       `nothing was changed: ${path}, line ${line}: ${prefix}: ${detail}${inheritanceHint(rejected, entries)}`,
     );
   }
+  // A dry run shows its plan before it fails.
+  if (!isApplied) checkProtections(plan, options);
   const different = differing(plan);
   if (options.check && different.length > 0)
     throw new CommandFailure(exitCode.conflict, `the cluster differs from ${path}: ${abridge(different)}`);

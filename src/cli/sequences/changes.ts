@@ -1,6 +1,10 @@
+import { Option } from "commander";
 import type { Api } from "../../api-calls/calls.js";
+import { CommandFailure } from "../../api-calls/errors.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import type { Planned } from "../../api-calls/responses.js";
 import { continuationAdvice } from "../../imports/deleted.js";
+import { abridge } from "../../imports/spreadsheet/rows.js";
 import { connect } from "../base/connection.js";
 import type { ManyOptions } from "../base/many-sequences.js";
 import { requireYes } from "../base/prompt.js";
@@ -9,6 +13,7 @@ import { requireYes } from "../base/prompt.js";
 
 export interface ChangeOptions extends ManyOptions {
   readonly updateCopies?: true;
+  readonly keepProtections?: true;
   readonly clientId?: string;
 }
 
@@ -32,10 +37,30 @@ export async function planWarnings(client: Api, planned: Planned): Promise<reado
   return [...(warning ? [warning + advice] : []), ...(note ? [`${prefix}: ${note}`] : [])];
 }
 
-/** The question to ask before a change that can't be undone; undefined for any other. */
+/** The question to ask before a change that can repeat numbers or leave gaps; undefined for any other. */
 export function questionFor(planned: Planned): string | undefined {
   if (planned.repeats_numbers) return "Start over, and repeat numbers?";
-  return planned.creates_gaps ? "Add it anyway?" : undefined;
+  if (planned.creates_gaps) return "Add it anyway?";
+  return planned.removed_protections?.length ? "Remove this protection?" : undefined;
+}
+
+export function keepProtectionsOption(): Option {
+  const description =
+    "change nothing and exit with 4 if a protection would be removed: a start, ranges, an inactive or deleted sequence, or the overlap check";
+  return new Option("--keep-protections", description);
+}
+
+/** Enforces --keep-protections for a whole plan, before its first change. @throws CommandFailure */
+export function checkProtections(plan: readonly Planned[], { keepProtections }: ChangeOptions): void {
+  if (!keepProtections) return;
+  const changing = plan.filter(({ outcome }) => outcome === "created" || outcome === "changed");
+  const problems = changing.flatMap(({ prefix, repeats_numbers: isRestart, removed_protections: removed }) => {
+    if (removed === undefined) return "the node is too old to check protections";
+    return isRestart ? `${prefix} was deleted by force` : removed.map(({ message }) => message);
+  });
+  if (problems.length === 0) return;
+  const message = `nothing was changed, because of --keep-protections: ${abridge([...new Set(problems)])}`;
+  throw new CommandFailure(exitCode.conflict, message);
 }
 
 /** Follows the plan's warnings. @throws CommandFailure if declined */

@@ -25,7 +25,16 @@ import { COUNTER_HELP, counterOrText, mayAsk, withTypedSettings, writeWarnings }
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
-import { type ChangeOptions, confirmPlan, makeChange, planFor, planWarnings, questionFor } from "./changes.js";
+import {
+  type ChangeOptions,
+  checkProtections,
+  confirmPlan,
+  keepProtectionsOption,
+  makeChange,
+  planFor,
+  planWarnings,
+  questionFor,
+} from "./changes.js";
 import { describeLeftAlone, readCopies } from "./copies.js";
 import { exportDefinitionsCommand } from "./export-definitions.js";
 import { readNextNumber } from "./next-number.js";
@@ -103,8 +112,9 @@ function setCommand(): Command {
     .option("--update-copies", "also change the tenants' copies that still have this definition's old values")
     .option(
       "-y, --yes",
-      "skip the confirmation prompts: for a pattern, --update-copies, a range below the counter, a deleted sequence, or digits with two readings",
+      "skip the confirmation prompts: for a pattern, --update-copies, a range below the counter, a deleted sequence, a removed protection, or digits with two readings",
     )
+    .addOption(keepProtectionsOption())
     .option("--allow-overlap", "allow a format whose numbers could collide with another sequence's")
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
     .option("--client-id <text>", "the client id to record in the audit trail");
@@ -130,17 +140,26 @@ function setCommand(): Command {
 
 async function setOne(prefix: string, settings: Settings, options: SetOptions): Promise<void> {
   const client = connect(options);
+  let { ifVersion } = options;
+  if (options.keepProtections) {
+    const { planned } = await previewChange(prefix, settings, options);
+    checkProtections([planned], options);
+    requireVersion(prefix, planned.version, options);
+    ifVersion = planned.version;
+  }
   if (mayAsk(options)) {
     // Ignore invalid values here. The real request will report them, with a clearer field name.
     const plan = (await unless(["VALIDATION_ERROR", "FORBIDDEN"], planFor(client, [{ prefix, settings }]))) ?? [];
     for (const planned of plan.filter(questionFor)) writeWarnings(await planWarnings(client, planned));
     await confirmPlan(plan);
   }
-  const body = await makeChange({ prefix, settings }, options.ifVersion, options);
+  const { removed_protections: removed, ...body } = await makeChange({ prefix, settings }, ifVersion, options);
   const mayMove = MOVING_SETTINGS.some((name) => settings[name] !== undefined);
   const next = mayMove && { next_full_number: await readNextNumber(client, prefix, {}) };
-  writeRecord(options.output, { ...withCounterTexts(body), ...next }, CSV_COLUMNS.definition);
+  const protections = options.output === "json" && { removed_protections: removed };
+  writeRecord(options.output, { ...withCounterTexts(body), ...next, ...protections }, CSV_COLUMNS.definition);
   if (body.notice) writeWarnings([body.notice]);
+  if (removed && !mayAsk(options)) writeWarnings(removed.map(({ message }) => message));
 }
 
 /** The settings that can change which counter comes next. */
@@ -158,9 +177,10 @@ function withValidity(prefix: string, options: SetOptions): Promise<SetOptions> 
 
 function previewSet(prefix: string, settings: object, options: SetOptions): Promise<void> {
   return previewOne(prefix, options, async (_sequence, note) => {
-    const planned = await previewChange(prefix, settings, options, note);
-    requireVersion(prefix, planned.version, options);
-    return planned;
+    const preview = await previewChange(prefix, settings, options, note);
+    requireVersion(prefix, preview.planned.version, options);
+    checkProtections([preview.planned], options);
+    return preview;
   });
 }
 
@@ -181,11 +201,24 @@ function setMany(pattern: string, settings: Settings, options: SetOptions): Prom
     note(warnings);
     return value;
   };
+  const { preview, onPreviewed } = checkedPreviews(options);
   return forEachSequence(pattern, options, {
+    onPreviewed,
     question: (count) => `Change ${count} sequences?`,
-    preview: async (sequence, note) => previewChange(sequence.prefix, await settingsFor(sequence, note), options, note),
+    preview: async (sequence, note) => preview(sequence.prefix, await settingsFor(sequence, note), note),
     run: async (sequence, note) => setListed(sequence, await settingsFor(sequence, note), options, note),
   });
+}
+
+/** Collects the previews of many sequences, so that one removed protection can stop all changes. */
+function checkedPreviews(options: SetOptions) {
+  const plan: Planned[] = [];
+  const preview = async (prefix: string, settings: object, note: Note) => {
+    const previewed = await previewChange(prefix, settings, options, note);
+    plan.push(previewed.planned);
+    return previewed;
+  };
+  return { preview, onPreviewed: () => checkProtections(plan, options) };
 }
 
 /** Points to the command that the user more likely wants. */
@@ -203,7 +236,6 @@ async function previewChange(prefix: string, settings: object, options: SetOptio
   const [planned] = (await planFor(client, [{ prefix, settings }])) as [Planned];
   const {
     outcome,
-    version,
     changes,
     code,
     detail,
@@ -214,7 +246,7 @@ async function previewChange(prefix: string, settings: object, options: SetOptio
   if (next !== undefined && changes.some(({ setting }) => MOVING_SETTINGS.includes(setting)))
     note?.([`the next number will be ${next}`]);
   const steps = changes.map(({ setting, from, to }) => `${setting}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`);
-  return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", version, changes };
+  return { detail: steps.join(", ") || "unchanged", isDone: outcome === "unchanged", planned };
 }
 
 /**
@@ -243,7 +275,7 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
     );
   }
   requireVersion(prefix, shared.version, options);
-  const { changes } = await previewChange(prefix, settings, options);
+  const { changes } = (await previewChange(prefix, settings, options)).planned;
   const { copies, inherited, ownSettings, beforeSharedChange, afterSharedChange } = await readCopies(
     shared,
     settings,
@@ -252,7 +284,9 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
   );
   const leftAlone = copies.filter((copy) => ownSettings(copy).length > 0).map((copy) => tenantOf(copy.prefix));
   let isChanged = false;
+  const { preview, onPreviewed } = checkedPreviews(options);
   await forEach([...copies, shared], options, {
+    onPreviewed,
     question: (count) => `Change ${count} sequences?`,
     last: prefix,
     rerunProblem: (rows) =>
@@ -263,7 +297,7 @@ async function setWithCopies(prefix: string, settings: object, options: SetOptio
     preview: async (sequence, note) => {
       const own = ownSettings(sequence);
       if (own.length > 0) return { detail: describeLeftAlone(sequence, own), isDone: true };
-      return previewChange(sequence.prefix, sequence === shared ? settings : inherited, options, note);
+      return preview(sequence.prefix, sequence === shared ? settings : inherited, note);
     },
     run: async (sequence, note) => {
       if (sequence !== shared) return setListed(sequence, inherited, options, note);

@@ -5,6 +5,8 @@ import { exitCode } from "../../api-calls/exit-code.js";
 import { parseDefinition } from "../../api-calls/format-history.js";
 import { collect, items } from "../../api-calls/pages.js";
 import type { Definition } from "../../api-calls/responses.js";
+import { abridge } from "../../imports/spreadsheet/rows.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { systemPause } from "../../lib/system-clock.js";
 import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
 import { SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
@@ -15,35 +17,77 @@ import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { listSequences, PATTERN_HELP, requireMatch } from "../base/many-sequences.js";
 import { writeLine } from "../output/output.js";
+import { portableSettings } from "./portable.js";
 
 type Entry = readonly [prefix: string, settings: object];
+
+interface ExportOptions extends ConnectionOptions {
+  readonly portable?: true;
+}
 
 /** `folio config export`: prints a cluster's definitions as a sequences file. */
 export function exportDefinitionsCommand(): Command {
   const command = new Command("export")
     .description("print definitions as a file for folio apply, without their current counters")
-    .argument("[pattern]", `${PATTERN_HELP}; default: all sequences`);
-  addServerOptions(command, ["folio config export", "folio config export 'acme:*' -o json"]);
+    .argument("[pattern]", `${PATTERN_HELP}; default: all sequences`)
+    .option(
+      "--portable",
+      "for another cluster: leave out tenants, sequences that a draw created, start, ranges and other local values",
+    );
+  addServerOptions(command, [
+    "folio config export",
+    "folio config export --portable",
+    "folio config export 'acme:*' -o json",
+  ]);
   // A sequences file has other formats than a response.
   const output = command.options.find(({ long }) => long === "--output") as Option;
   output.choices(["yaml", "json"]).default("yaml").description = "the file's format";
-  return command
-    .setOptionValueWithSource("output", "yaml", "default")
-    .action(async (pattern: string | undefined, options: ConnectionOptions) => {
-      const listed = await collect(items(connect(options), "listSequences", { prefix: pattern }), SEQUENCES_MAX);
-      if (!listed.isComplete) throw tooLarge(`${SEQUENCES_MAX} sequences`);
-      const configs = requireMatch(pattern ?? ANY, listed.entries);
-      const overlapping = await findOverlapping(configs, pattern ? await readNeighbours(configs, options) : configs);
-      const entries = configs.map((config): Entry => {
-        return [config.prefix, { ...settingsOf(config), ...(overlapping.has(config) && { allow_overlap: true }) }];
-      });
-      const text =
-        options.output === "json"
-          ? JSON.stringify({ sequences: Object.fromEntries(entries) }, undefined, 2)
-          : toYaml(entries);
-      if (Buffer.byteLength(`${text}\n`) > FILE_BYTES_MAX) throw tooLarge(`${FILE_BYTES_MAX} bytes`);
-      writeLine(text);
-    });
+  return command.setOptionValueWithSource("output", "yaml", "default").action(exportDefinitions);
+}
+
+async function exportDefinitions(pattern: string | undefined, options: ExportOptions): Promise<void> {
+  const { portable } = options;
+  if (portable && tenantOf(pattern ?? "") !== "") {
+    throw new CommandFailure(exitCode.usage, `--portable leaves out tenants, so it can't export ${pattern}`);
+  }
+  const selected = pattern ?? (portable && ANY);
+  const listed = await collect(items(connect(options), "listSequences", { prefix: selected }), SEQUENCES_MAX);
+  if (!listed.isComplete) throw tooLarge(`${SEQUENCES_MAX} sequences`);
+  const all = requireMatch(pattern ?? ANY, listed.entries);
+  const configs = portable ? definedOnly(all) : all;
+  if (portable && pattern === undefined) await noteTenants(options);
+  const overlapping = await findOverlapping(configs, pattern ? await readNeighbours(configs, options) : all);
+  const entries = configs.map((config): Entry => {
+    const settings = { ...settingsOf(config), ...(overlapping.has(config) && { allow_overlap: true }) };
+    if (!portable) return [config.prefix, settings];
+    const kept = portableSettings(config, settings);
+    if (kept.left_out !== undefined) noteLeftOut(`${config.prefix}: ${kept.left_out}`);
+    return [config.prefix, kept];
+  });
+  const text =
+    options.output === "json"
+      ? JSON.stringify({ sequences: Object.fromEntries(entries) }, undefined, 2)
+      : toYaml(entries);
+  if (Buffer.byteLength(`${text}\n`) > FILE_BYTES_MAX) throw tooLarge(`${FILE_BYTES_MAX} bytes`);
+  writeLine(text);
+}
+
+/** A sequence that a test draw created has the default format, which would replace the other cluster's. */
+function definedOnly(configs: readonly Definition[]): readonly Definition[] {
+  for (const { prefix, explicit } of configs) if (!explicit) noteLeftOut(`${prefix}, which a draw created`);
+  const defined = configs.filter(({ explicit }) => explicit);
+  if (defined.length > 0) return defined;
+  throw new CommandFailure(exitCode.notFound, "nothing to export: draws created all of these sequences");
+}
+
+async function noteTenants(options: ConnectionOptions): Promise<void> {
+  const page = await unless(["FORBIDDEN"], connect(options).call("listSequences", { prefix: withTenant(ANY, ANY) }));
+  const prefixes = page?.sequences.map(({ prefix }) => prefix) ?? [];
+  if (prefixes.length > 0) noteLeftOut(`the tenants' sequences (${abridge(prefixes)})`);
+}
+
+function noteLeftOut(what: string): void {
+  process.stderr.write(`Left out: ${escapeInvisible(what)}\n`);
 }
 
 function tooLarge(limit: string): CommandFailure {

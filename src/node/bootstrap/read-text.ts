@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
+import type { Readable } from "node:stream";
 
 export const FILE_BYTES_MAX = 1_048_576;
 export const SEQUENCES_MAX = 1000;
@@ -25,8 +26,8 @@ export class SequencesFileError extends Error {
  * Reads a text file that people edit, without its byte-order mark.
  * @throws SequencesFileError if it is unreadable, too large, or not text
  */
-export async function readTextFile(path: string): Promise<string> {
-  const bytes = await readBytes(path);
+export async function readTextFile(source: string | Readable): Promise<string> {
+  const bytes = await readBytes(source);
   const utf16 = UTF16_MARKS.find(({ mark }) => mark.every((byte, index) => bytes[index] === byte));
   if (utf16 === undefined && !isUtf8(bytes)) {
     throw new SequencesFileError("it is not valid UTF-8: save it with UTF-8 encoding", brokenLine(bytes));
@@ -37,14 +38,15 @@ export async function readTextFile(path: string): Promise<string> {
   return text.replace(/\r\n?/g, "\n");
 }
 
-/** Reads at most the size limit, whatever the path points to. */
-async function readBytes(path: string): Promise<Uint8Array> {
+/** Stops at the size limit, since the source may be endless. */
+async function readBytes(source: string | Readable): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let length = 0;
   try {
-    for await (const chunk of createReadStream(path, { end: FILE_BYTES_MAX })) {
+    for await (const chunk of typeof source === "string" ? createReadStream(source) : source) {
       chunks.push(chunk as Buffer);
       length += (chunk as Buffer).length;
+      if (length > FILE_BYTES_MAX) break;
     }
   } catch (error) {
     throw new SequencesFileError(describeReadError(error as NodeJS.ErrnoException));

@@ -112,6 +112,8 @@ export interface FileEntry {
   readonly settings: Readonly<Record<string, unknown>>;
   /** The settings that are `null`, which is the same as leaving them out. */
   readonly nulls: readonly string[];
+  /** The values that a portable export left out. The entry can then change a sequence, but not create it. */
+  readonly leftOut: string | undefined;
   readonly line: number;
   /** The line of the setting that holds this field, such as ranges.0.start. */
   lineOf(field: string): number;
@@ -135,12 +137,13 @@ const HASH_LENGTH = 12;
 
 type Kind = (typeof DEFINITION_SETTINGS)[SettingName]["kind"];
 
-/** The settings allowed under a prefix: those of POST /sequences/:prefix. */
+/** The settings allowed under a prefix: those of POST /sequences/:prefix, and `left_out`. */
 const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
   ...SETTING_NAMES.map((name) => [PUBLIC_NAMES[name].rest, DEFINITION_SETTINGS[name].kind] as const),
   ["allow_overlap", "flag"],
+  ["left_out", "text"],
 ]);
-const checkSettings = fieldCheck(Type.Object({ ...settingProperties, allow_overlap: Type.Optional(flagField) }));
+const checkSettings = fieldCheck(Type.Object({ ...settingProperties, allow_overlap: Type.Optional(flagField), left_out: Type.Optional(Type.String({ description: "a string" })) }));
 const WHOLE_NUMBER = /^-?\d{1,16}$/;
 const NEGATIVE = /^-\d+$/;
 /** YAML's spellings of booleans. */
@@ -157,7 +160,16 @@ export async function readSequencesFile(path: string): Promise<SequencesFile> {
  */
 export function parseSequences(text: string): SequencesFile {
   const sequences = resolveEntries(parseEntries(text), []);
+  for (const { prefix, leftOut, lineOf } of sequences) {
+    if (leftOut !== undefined)
+      throw new SequencesFileError(`${prefix}: ${leftOutProblem(leftOut)}`, lineOf("left_out"));
+  }
   return { sequences, hash: computeHash(sequences) };
+}
+
+/** Why a sequence isn't created from an entry with `left_out`. */
+export function leftOutProblem(leftOut: string): string {
+  return `a new sequence would lack what the export left out (${leftOut}). Replace left_out with this cluster's own values, or remove it to use the defaults`;
 }
 
 /** The first step of `parseSequences`, which needs no cluster. @throws SequencesFileError */
@@ -258,9 +270,11 @@ function parseEntry(prefix: unknown, given: unknown, { lineOf }: YamlText): File
     if (value === null) nulls.push(name);
     else settings[name] = typed(name, value);
   }
+  const { left_out: leftOut, ...kept } = settings;
   const entry = {
     prefix,
-    settings,
+    settings: kept,
+    leftOut: leftOut?.toString(),
     nulls,
     line,
     lineOf: (field: string) => lineOf("sequences", prefix, field.replace(/[./].*/, "")),

@@ -41,7 +41,11 @@ export interface DryRunQueries {
    * before it in the list.
    */
   sharedNumbers: Kind<
-    { definitions: readonly Definition[] },
+    {
+      definitions: readonly Definition[];
+      /** Only compare them with the sequences that aren't in the list. */
+      isOutsideOnly?: true;
+    },
     {
       /** One per definition; undefined if it has no overlap or its format is unchanged. */
       shared: readonly (SharedNumber | undefined)[];

@@ -63,7 +63,7 @@ async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed:
 /** Fakes a terminal. @returns functions that restore the process's streams */
 function openTerminal(typed: string): readonly (() => void)[] {
   const replaced = [
-    [process, "stdin", Object.assign(Readable.from([typed]), { isTTY: true })],
+    [process, "stdin", Object.assign(Readable.from([Buffer.from(typed)]), { isTTY: true })],
     [process.stdout, "isTTY", true],
     [process.stdout, "columns", 120],
   ] as const;

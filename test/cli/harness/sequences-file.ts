@@ -7,13 +7,15 @@ import { commandEnvironment, runHere, wordsOf } from "./in-process.js";
 
 /** An empty node in memory, and an administrator who keeps its sequences in a file. With an answer, they use a terminal. */
 export async function fileKeeper(t: Test) {
-  const { app, world } = await startServerWithKeys(t);
+  const { app, world, make } = await startServerWithKeys(t);
   const server = await app.listen({ host: "127.0.0.1", port: 0 });
   const env = commandEnvironment({ FOLIO_SERVER: server, FOLIO_API_KEY: "admin-key", NO_COLOR: "1" });
   const file = join(temporaryFolder(t), "sequences.yaml");
   const run = (line: string | readonly string[], answer?: string) => runHere(wordsOf(line), env, answer);
   return {
     world,
+    app,
+    make,
     run,
     next: async (prefix: string) => (await run(`next ${prefix} --plain`)).stdout.trim(),
     definition: async (prefix: string) => JSON.parse((await run(`config get ${prefix}`)).stdout),

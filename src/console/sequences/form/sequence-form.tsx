@@ -1,13 +1,14 @@
 import { useRef, useState } from "preact/hooks";
+import { unless } from "../../../api-calls/errors.js";
 import type { Definition, Status } from "../../../api-calls/responses.js";
 import { localName } from "../../../sequence/tenants.js";
-import { CallFailure } from "../../api/connection.js";
+import { CallFailure, type Connection } from "../../api/connection.js";
 import { ChoiceField, Field } from "../../components/field.js";
 import { FormDialog } from "../../components/form-dialog.js";
 import { settingIn, withLabels } from "../../components/form-labels.js";
-import { fieldLabel } from "../../format.js";
+import { capitalised, fieldLabel } from "../../format.js";
 import { useDebounced, useLoaded, useShared } from "../../state.js";
-import { useTwoReadings } from "../risk.js";
+import { useRemovedProtections, useTwoReadings } from "../risk.js";
 import {
   changedFields,
   type Fields,
@@ -90,21 +91,37 @@ function useFields(definition: Definition | undefined) {
   return { fields, set, merge, changedMeanwhile };
 }
 
+/** The checkboxes that accept a warning. */
+type Answers = { readonly digits?: string; readonly unprotected?: string };
+
+async function removedProtections(connection: Connection, fields: Fields): Promise<readonly string[]> {
+  const plan = connection.call(
+    "planSequences",
+    { sequences: [toSettings(fields)], preview: true },
+    { repeatability: "read" },
+  );
+  // Saving reports an invalid value, with a clearer field name.
+  const [planned] = (await unless(["VALIDATION_ERROR"], plan))?.sequences ?? [];
+  return planned?.removed_protections?.map(({ message }) => capitalised(message)) ?? [];
+}
+
 /** Creates or changes a sequence, with a live preview of its next numbers. */
 export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
   const { connection, showToast } = useShared();
   const { fields, set, merge, changedMeanwhile } = useFields(definition);
   const { save: send, reload, created } = useSaving(definition, merge);
   const readings = useTwoReadings();
+  const protections = useRemovedProtections();
   const [isOnce, setOnce] = useState(true);
   const write = ({ currentTarget: { name, value } }: { readonly currentTarget: HTMLInputElement }) =>
     set({ [name]: value });
 
   // `isOnce` is the checkbox that limits the first number to the current period (see FirstNumber).
   const isNew = definition === undefined;
-  const save = async ({ digits }: { digits?: string }, _attempt: unknown, form: HTMLFormElement): Promise<void> => {
+  const save = async ({ digits, unprotected }: Answers, _attempt: unknown, form: HTMLFormElement): Promise<void> => {
     const { fields: read, warnings } = await withIntegers(connection, definition, fields);
     readings.confirm(warnings, digits);
+    if (!isNew) protections.confirm(await removedProtections(connection, read), unprotected);
     await send(read, isNew && isOnce && canStartOnce(read)).catch((failure: unknown) => {
       const isRejected = failure instanceof CallFailure && [400, 409].includes(failure.status);
       throw isRejected ? new Error(explain(failure.message, read, form)) : failure;
@@ -153,6 +170,7 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
         </div>
       </details>
       {readings.question}
+      {protections.question}
       <CurrentState created={created} changed={changedMeanwhile} />
     </FormDialog>
   );

@@ -25,6 +25,8 @@ export class OverlapSearch {
   readonly #machine: SequenceMachine;
   readonly #pause: Pause;
   #work = 0;
+  /** The sequences that `check` doesn't compare with. */
+  #ignored: ReadonlySet<string> = new Set();
 
   constructor(machine: SequenceMachine, pause: Pause) {
     this.#machine = machine;
@@ -32,8 +34,9 @@ export class OverlapSearch {
   }
 
   /** Checks new definitions against the existing sequences, and each against those before it. */
-  async check({ definitions }: Query<"sharedNumbers">): Promise<Found<"sharedNumbers">> {
+  async check({ definitions, isOutsideOnly }: Query<"sharedNumbers">): Promise<Found<"sharedNumbers">> {
     const { knownNumbers, tables } = this.#machine;
+    this.#ignored = new Set(definitions.flatMap(({ prefix }) => (isOutsideOnly ? prefix : [])));
     // Read first: apply compares the definition with every format after this count.
     const formatChanges = tables.formatChanges();
     const byTenant = new Map<string, { readonly known: KnownNumbers; readonly numbers: NumbersInUse }>();
@@ -47,7 +50,7 @@ export class OverlapSearch {
       byTenant.set(tenant, { known, numbers });
       const before = numbers.formatOf(definition.prefix);
       const isNew = before === undefined || !isSameFormat(before, definition);
-      let found = await numbers.sharedBy(definition, this.#pause);
+      let found = await numbers.sharedBy(definition, this.#pause, (other) => !this.#ignored.has(other));
       if (isNew) found ??= await this.#issuedElsewhere(definition, known, numbers);
       if (isNew && tenant !== "") {
         const originals = byTenant.get("")?.numbers ?? (await knownNumbers.read(this.#pause));
@@ -79,6 +82,7 @@ export class OverlapSearch {
     const { tables } = this.#machine;
     const copyOf = (name: string) => withTenant(tenantOf(format.prefix), name);
     const isUncopied = (name: string) =>
+      !this.#ignored.has(name) &&
       existing.formatOf(copyOf(name)) === undefined &&
       (planned.get(name) ?? tables.sequence(name)?.definition)?.perTenant === true;
     const found = await originals.sharedBy({ ...format, prefix: localName(format.prefix) }, this.#pause, isUncopied);
@@ -93,7 +97,9 @@ export class OverlapSearch {
     for (const prefix of numbers.prefixes()) {
       const heads = [numbers.headOf(prefix) ?? "", ...(known.formerHeads.get(prefix) ?? [])];
       const mayShare =
-        !numbers.has(withTenant(tenantOf(prefix), format.prefix)) && heads.some((head) => mayBegin(ours, head));
+        !this.#ignored.has(prefix) &&
+        !numbers.has(withTenant(tenantOf(prefix), format.prefix)) &&
+        heads.some((head) => mayBegin(ours, head));
       const shared = mayShare ? firstShared(ours, this.#patterns(known, numbers, prefix), numbers) : undefined;
       if (shared !== undefined) return shared;
       if (this.#isSliceOver(mayShare ? HEADS_PER_PATTERN : heads.length)) await this.#pause();
@@ -109,7 +115,8 @@ export class OverlapSearch {
     for (const [tenant, { numbers }] of byTenant) {
       const prefix = withTenant(tenant, format.prefix);
       if (tenant === "" || numbers.formatOf(prefix) !== undefined) continue;
-      const shared = await numbers.sharedBy({ ...format, prefix }, this.#pause, (other) => numbers.has(other));
+      const isCompared = (other: string) => numbers.has(other) && !this.#ignored.has(other);
+      const shared = await numbers.sharedBy({ ...format, prefix }, this.#pause, isCompared);
       if (shared !== undefined) return shared;
       if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
     }
@@ -134,6 +141,7 @@ export class OverlapSearch {
     }
     candidates.delete(format.prefix);
     for (const prefix of candidates) {
+      if (this.#ignored.has(prefix)) continue;
       const shared = firstShared(ours, this.#issuedPatterns(prefix), numbers);
       if (shared !== undefined) return shared;
       if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
