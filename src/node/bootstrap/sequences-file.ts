@@ -143,7 +143,13 @@ const kinds: ReadonlyMap<string, Kind> = new Map<string, Kind>([
   ["allow_overlap", "flag"],
   ["left_out", "text"],
 ]);
-const checkSettings = fieldCheck(Type.Object({ ...settingProperties, allow_overlap: Type.Optional(flagField), left_out: Type.Optional(Type.String({ description: "a string" })) }));
+const checkSettings = fieldCheck(
+  Type.Object({
+    ...settingProperties,
+    allow_overlap: Type.Optional(flagField),
+    left_out: Type.Optional(Type.String({ description: "a string" })),
+  }),
+);
 const WHOLE_NUMBER = /^-?\d{1,16}$/;
 const NEGATIVE = /^-\d+$/;
 /** YAML's spellings of booleans. */

@@ -47,6 +47,7 @@ t.test("apply previews its changes, updates the cluster, and does nothing the se
       next_full_numbers: ["INV2026-0001", "INV2026-0002", "INV2026-0003"],
       code: null,
       detail: null,
+      removed_protections: [],
     },
     {
       prefix: "SG",
@@ -56,6 +57,7 @@ t.test("apply previews its changes, updates the cluster, and does nothing the se
       next_full_numbers: ["SG000002", "SG000003", "SG000004"],
       code: null,
       detail: null,
+      removed_protections: [],
     },
   ];
   t.same(JSON.parse(preview.stdout), { applied: false, sequences });

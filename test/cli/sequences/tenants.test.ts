@@ -133,7 +133,10 @@ t.test(
   async (t) => {
     const { script } = await nodeWithTenants(t, "acme");
     t.match(await script("config set acme:* --no-active --yes"), { code: 0, stderr: /folio tenants suspend acme/ });
-    t.match(await script("config set acme:* --active --time-zone UTC --yes"), { code: 0, stderr: /^$/ });
+    t.match(await script("config set acme:* --active --time-zone UTC --yes"), {
+      code: 0,
+      stderr: /^acme:INV: this change makes acme:INV active again\n$/,
+    });
     t.match(await script("config set *:INV --maximum 99 --yes"), { code: 0, stderr: /config set INV --update-copies/ });
     t.match(await script("keys create a --prefixes acme"), { code: 0, stderr: /use --prefixes 'acme:\*'/ });
     t.notMatch((await script("keys change a --prefixes INV,acme:*")).stderr, /--prefixes/);
