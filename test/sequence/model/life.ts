@@ -49,19 +49,27 @@ export class LifeRun {
   #entry: Command[] = [];
   #usesRest = false;
   #predictedCalls = 0;
+  #inspect: (() => Promise<void>) | undefined;
   #backup: { readonly world: NumberingWorld; readonly callCount: number } | undefined;
 
   constructor(rest: RestDriver) {
     this.#rest = rest;
   }
 
-  /** @returns a transcript of the calls and the error, if Folio throws or disagrees with the reference */
-  async play({ level, usesRest, definition, skipped, steps }: RestoreLife): Promise<string | undefined> {
+  /**
+   * @param inspect called before each restore, and at the end
+   * @returns a transcript of the calls and the error, if Folio throws or disagrees with the reference
+   */
+  async play(
+    { level, usesRest, definition, skipped, steps }: RestoreLife,
+    inspect?: () => Promise<void>,
+  ): Promise<string | undefined> {
     const { world } = this;
     world.time = Date.UTC(YEAR, 11, 31, 8);
     world.level = level;
     this.books.level = level;
     this.#usesRest = usesRest;
+    this.#inspect = inspect;
     this.#transcript.push(() => `level ${level}`);
     try {
       this.#send(configure("A", definition));
@@ -69,6 +77,7 @@ export class LifeRun {
       await this.#take({ does: "raiseLevel" });
       for (const kind of QUERY_KINDS) await this.#read(kind);
       await judgeReconciliation(this.books, this.#folio());
+      await inspect?.();
       return undefined;
     } catch (cause) {
       this.isAbandoned = this.world.level < MANUAL_LEVEL;
@@ -174,6 +183,7 @@ export class LifeRun {
     const { world } = this;
     const backup = this.#backup;
     if (backup === undefined) return;
+    await this.#inspect?.();
     const { time } = world;
     const holdings = [...this.books.sequences.keys()].flatMap((prefix) => this.books.holdings(prefix));
     const distance = chosenDistance ?? archiveDistance ?? Math.max(1, ...holdings.map(({ counter }) => counter + 1));
