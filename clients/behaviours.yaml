@@ -840,6 +840,17 @@
     - audit: { from_time: yesterday }
       fails: { code: VALIDATION_ERROR, field: from_time }
 
+- name: with their draw, a document's events include its void
+  not_in: fetch
+  steps:
+    - client: {}
+    - next: { prefix: "${prefix}", document_ref: order 4711 }
+      gives: { counter: 1 }
+    - void: { prefix: "${prefix}", counter: 1, reason: spoilt }
+      gives: { state: void }
+    - events: { take: 2, prefix: "${prefix}", document_ref: order 4711, with_draw: true }
+      gives: [{ kind: drawn }, { kind: voided, first_full_number: "${prefix}000001", document_ref: order 4711 }]
+
 - name: events resume after a broken stream, without gaps or duplicates
   not_in: fetch
   steps:

@@ -160,7 +160,7 @@ options:
   AuditOptions:
     of: AuditRequest
     fields: after limit newest_first prefix kind site document_ref who from_time to_time
-  EventsOptions: { of: WatchRequest, fields: after prefix kind site document_ref who expand }
+  EventsOptions: { of: WatchRequest, fields: after prefix kind site document_ref who expand with_draw }
   ConfigChange:
     of: ConfigInfo
     fields: >-

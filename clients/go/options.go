@@ -302,6 +302,9 @@ type EventsOptions struct {
 	GeneratedBy   string
 	// List every number of each event.
 	Expand bool
+	// Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let
+	// them match the filters that it matches. Nodes before 0.17.0 ignore this.
+	WithDraw bool
 }
 
 // ConfigChange are all optional. See Ptr.

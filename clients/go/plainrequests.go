@@ -372,6 +372,7 @@ func eventsRequest(options EventsOptions) *sequentialid.WatchRequest {
 		GeneratedBy:   options.GeneratedBy,
 		CorrelationId: options.CorrelationID,
 		Expand:        options.Expand,
+		WithDraw:      options.WithDraw,
 	}
 }
 

@@ -1,7 +1,8 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Consistency } from "../../lib/administration.js";
-import { LATEST } from "../../sequence/queries/audit.js";
+import { instantText } from "../../lib/time.js";
+import type { ForeignCursor } from "../../sequence/queries/audit.js";
 import type { Found, Query } from "../../sequence/query.js";
 import { CallerLimit } from "../auth/caller-limit.js";
 import type { Backend, ProposeOptions } from "../backend.js";
@@ -9,12 +10,19 @@ import { invalidField } from "../schema/problem.js";
 
 /** How often the journal is checked while a client waits. Events of one interval are read together. */
 const POLL_INTERVAL_MS = 25;
+/** How often a stream reports its position while it scans records that don't match. */
+const PROGRESS_INTERVAL_MS = 1000;
 /** Limited because each reader holds a connection, and on a busy cluster makes the node read every draw's record. */
 const READERS_PER_CALLER_MAX = 250;
 
 export interface FollowOptions {
   /** After this long without events, an empty page is sent. */
   readonly quietMs: number;
+  /**
+   * Also sends empty pages during a long scan, so that the reader sees a live node and can resume from there. Without
+   * this, an empty page means that the reader has caught up.
+   */
+  readonly sendsProgress?: boolean;
   /** Aborted when the reader disconnects. */
   readonly signal: AbortSignal;
   /** Identifies the caller, for the per-caller limits on streams and slow reads. */
@@ -38,7 +46,7 @@ export class EventFeed {
   }
 
   /**
-   * Yields the first page at once, even if it is empty. Ends when the node stops or the reader disconnects.
+   * Yields the first page without waiting for new events. Ends when the node stops or the reader disconnects.
    * @param write converts a page for the reader
    * @throws Problem VALIDATION_ERROR
    * @throws OperatingFailure if the caller has too many readers, or this node is cut off and would get no more events
@@ -68,7 +76,7 @@ export class EventFeed {
    */
   #reader<Written>(
     query: Query<"events">,
-    { quietMs, signal, callerKey }: FollowOptions,
+    { quietMs, sendsProgress = false, signal, callerKey }: FollowOptions,
     write: (page: Found<"events">) => Written,
   ): () => Promise<Written | undefined> {
     const options = { isAborted: () => signal.aborted, callerKey };
@@ -78,15 +86,22 @@ export class EventFeed {
     // Whether a page is due even without events: at the start, and after `quietMs`. That read is linearizable, so it
     // fails on a node that is cut off from the leader, and the client moves to another node instead of waiting forever.
     let isDue = true;
+    let opensStream = sendsProgress;
+    const isWorthSending = (page: Found<"events">, progressAt: number) => {
+      if (page.records.length > 0) return true;
+      return page.isMore ? sendsProgress && (isDue || performance.now() >= progressAt) : isDue;
+    };
     return async () => {
       const quietAt = performance.now() + quietMs;
+      const progressAt = performance.now() + PROGRESS_INTERVAL_MS;
       for (;;) {
         if (!isMore) isDue = await this.#isQuiet(appliedIndex, { quietAt, signal });
         if (this.#isStopped || signal.aborted) return undefined;
-        const page = await this.#read({ ...query, after }, isDue ? "linearizable" : "local", options);
+        const page = await this.#read({ ...query, after, opensStream }, isDue ? "linearizable" : "local", options);
         ({ next: after, isMore, appliedIndex } = page);
-        if (page.records.length > 0 || (isDue && !isMore)) {
+        if (isWorthSending(page, progressAt)) {
           isDue = false;
+          opensStream = false;
           return write(page);
         }
       }
@@ -94,12 +109,9 @@ export class EventFeed {
   }
 
   async #read(query: Query<"events">, consistency: Consistency, options: ProposeOptions): Promise<Found<"events">> {
-    const { answer } = await this.#backend.query(query, consistency, options);
-    if (answer.kind === "foreignCursor") throw invalidField("after", CURSOR_EXPECTED);
-    const isInFuture = query.after !== LATEST && Number.parseInt(query.after, 10) > answer.appliedIndex;
-    // After a linearizable read, this node has every committed event, so a cursor beyond them is invalid. Waiting for
-    // the log to reach it would silently skip the events in between.
-    if (isInFuture && consistency === "linearizable") throw invalidField("after", CURSOR_EXPECTED);
+    const checked: Query<"events"> = { ...query, isUpToDate: consistency === "linearizable" };
+    const { answer } = await this.#backend.query(checked, consistency, options);
+    if (answer.kind === "foreignCursor") throw invalidField("after", expectedCursor(answer));
     return answer;
   }
 
@@ -127,3 +139,8 @@ export class EventFeed {
 
 const CURSOR_EXPECTED =
   "a cursor from this cluster: the given one is from another cluster, or its event was lost in a restore. Resume from the cursor that folio restore printed, or omit after to start from the first event";
+
+function expectedCursor({ restorePoints }: ForeignCursor): string {
+  const points = restorePoints.map(({ cursor, time }) => `${cursor} (restored at ${instantText(time)})`);
+  return `${CURSOR_EXPECTED}. Known restore points: ${points.join(", ") || "none"}`;
+}

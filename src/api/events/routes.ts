@@ -9,6 +9,7 @@ import { callerKey } from "../auth/caller-key.js";
 import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
+import { acceptsFrames, isSlow, sendFrames, stayOpenWhileWorking } from "../rest/long-read.js";
 import { primeStream } from "../rest/primed-stream.js";
 import { untilClosed } from "../rest/request-context.js";
 import type { RestApp } from "../rest/types.js";
@@ -43,6 +44,10 @@ export const eventsRequest = Type.Object(
     wait_seconds: optional(waitSecondsField, "How long a long poll waits for the first event; defaults to 0"),
     prefix: optional(patternField, "Limit the results to this sequence or pattern"),
     expand: optional(flagField, "List every number in each event"),
+    with_draw: optional(
+      flagField,
+      "Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let them match the filters that it matches",
+    ),
     ticket: optional(
       ticketField,
       "A short-lived ticket to use instead of an API key, for browsers that can't send one",
@@ -97,29 +102,20 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
       const reader = { signal: untilClosed(reply), callerKey: callerKey(request) };
       reply.header("cache-control", "no-store");
       if (!acceptsEventStream(request.headers.accept)) {
-        const quietMs = waitSeconds * SECOND_MS;
-        // Extend the socket's idle timeout by the wait.
-        reply.raw.setTimeout(app.server.timeout + quietMs, () => reply.raw.destroy());
-        const { records, next } = await firstEvents(
-          feed.follow(query, { ...reader, quietMs }, (page) => page),
-          waitSeconds > 0,
-          query,
-        );
-        return { events: records.map(eventJson), next };
+        const polled = feed.follow(query, { ...reader, quietMs: waitSeconds * SECOND_MS }, (page) => page);
+        return respondWithPage(reply, polled, waitSeconds > 0, backend);
       }
       const pages = await primeStream(
-        feed.follow(query, { ...reader, quietMs: STREAM_QUIET_MS }, streamedPage),
+        feed.follow(query, { ...reader, quietMs: STREAM_QUIET_MS, sendsProgress: true }, streamedPage),
         (error) => {
           if (toProblem(error).code === "INTERNAL_ERROR") {
             logger.error({ request_id: request.id, err: error }, "an event stream failed");
           }
         },
       );
-      if (pages === undefined) throw new Problem("NOT_EXECUTED", "The node is shutting down.");
+      if (pages === undefined) throw shuttingDown();
       reply.header("content-type", EVENT_STREAM).header("x-accel-buffering", "no");
-      return reply.send(
-        Readable.from(eventStream(whileAuthorized(pages, () => request.isStillAuthorized())), { objectMode: false }),
-      );
+      return reply.send(Readable.from(eventStream(whileAuthorized(pages, request)), { objectMode: false }));
     },
   );
 }
@@ -161,36 +157,52 @@ export function ticketEndpoint(tickets: EventTickets) {
 }
 
 function eventsQuery(query: Static<typeof eventsRequest>, lastEventId: string | undefined): Query<"events"> {
-  const { limit = PAGE_LIMIT_DEFAULT, expand = false, prefix } = query;
+  const { limit = PAGE_LIMIT_DEFAULT, expand = false, with_draw: withDraw = false, prefix } = query;
   const after = lastEventId ?? query.after ?? "";
-  const all = { kind: "events", after, limit, filter: auditFilter(query), expand } as const;
+  const all = { kind: "events", after, limit, filter: auditFilter(query), expand, withDraw } as const;
   return prefix === undefined ? all : { ...all, prefix };
 }
 
-/** The first page with events, or an empty page when the wait is over. */
-async function firstEvents(
-  pages: AsyncIterable<Found<"events">>,
+/** Responds with the first page that has events, or with an empty one when the wait is over. */
+async function respondWithPage(
+  reply: FastifyReply,
+  pages: AsyncGenerator<Found<"events">, void, undefined>,
   mayWait: boolean,
-  { after }: Query<"events">,
-): Promise<Pick<Found<"events">, "records" | "next">> {
-  let last: Pick<Found<"events">, "records" | "next"> = { records: [], next: after };
-  let count = 0;
-  for await (const page of pages) {
-    last = page;
-    count++;
-    // The feed yields its first page at once, even if it is empty. A second empty page means that the wait is over.
-    if (page.records.length > 0 || !mayWait || count > 1) break;
-  }
-  return last;
+  backend: Backend,
+) {
+  stayOpenWhileWorking(reply);
+  const scan = pages.next();
+  const read = async () => {
+    try {
+      const { value: first } = await scan;
+      // An empty page would tell the client that it has caught up.
+      if (first === undefined) throw shuttingDown();
+      const { records, next } = (mayWait && first.records.length === 0 && (await pages.next()).value) || first;
+      await reply.request.reauthorize();
+      return { events: records.map(eventJson), next };
+    } finally {
+      await pages.return();
+    }
+  };
+  // Only a long scan needs heartbeats. The client knows how long it asked to wait.
+  if (!acceptsFrames(reply) || !(await isSlow(scan, backend))) return read();
+  return sendFrames(
+    reply,
+    read().then((page) => Readable.from([JSON.stringify(page)])),
+  );
+}
+
+function shuttingDown(): Problem {
+  return new Problem("NOT_EXECUTED", "The node is shutting down.");
 }
 
 /** Ends a stream as soon as the key or token that it started with is no longer valid. */
 async function* whileAuthorized<Page>(
   pages: AsyncIterable<Page>,
-  isStillAuthorized: () => Promise<boolean>,
+  request: FastifyRequest,
 ): AsyncGenerator<Page, void, undefined> {
   for await (const page of pages) {
-    if (!(await isStillAuthorized())) return;
+    await request.reauthorize();
     yield page;
   }
 }

@@ -16,6 +16,7 @@ const readRequest = requestReader({
   after: Type.Optional(eventsAfterField),
   prefix: Type.Optional(patternField),
   expand: flagField,
+  with_draw: flagField,
   ...messageFilterProperties,
 });
 
@@ -23,7 +24,7 @@ export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
   return {
     access: "reader",
     stream: async function* (request, signal, callerKey): AsyncGenerator<WatchResponse, void, undefined> {
-      const following = { quietMs: QUIET_MS, signal, callerKey };
+      const following = { quietMs: QUIET_MS, sendsProgress: true, signal, callerKey };
       yield* feed.follow(eventsQuery(request), following, ({ records, next }) => ({
         events: records.map(toEventMessage),
         next,
@@ -36,7 +37,14 @@ export function watchRpc(feed: EventFeed): StreamingRpcNamed<"watch"> {
 
 /** @throws Problem VALIDATION_ERROR */
 function eventsQuery(request: WatchRequest): Query<"events"> {
-  const { after = "", prefix, expand, ...filter } = readRequest(request);
-  const query = { kind: "events", after, limit: PAGE_LIMIT_DEFAULT, filter: auditFilter(filter), expand } as const;
+  const { after = "", prefix, expand, with_draw: withDraw, ...filter } = readRequest(request);
+  const query = {
+    kind: "events",
+    after,
+    limit: PAGE_LIMIT_DEFAULT,
+    filter: auditFilter(filter),
+    expand,
+    withDraw,
+  } as const;
   return prefix === undefined ? query : { ...query, prefix };
 }

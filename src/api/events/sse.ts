@@ -20,7 +20,7 @@ export async function* eventStream(pages: AsyncIterable<string>): AsyncGenerator
   try {
     yield* pages;
   } catch {
-    // The source of the pages has already logged the error.
+    // The source of the pages has already logged any unexpected error.
   }
 }
 

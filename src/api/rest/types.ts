@@ -159,8 +159,8 @@ declare module "fastify" {
     readablePrefixes: readonly string[] | undefined;
     /** The verified bearer token; undefined if there was none. */
     bearer: Bearer | undefined;
-    /** Whether the caller's credentials are still valid for this route. */
-    isStillAuthorized(): Promise<boolean>;
+    /** Checks the caller's credentials again after a wait, without counting another request. @throws Problem */
+    reauthorize(): Promise<void>;
     /** The caller's highest role and its restrictions; undefined if its credentials are no longer valid. */
     permissions(): { readonly role: Role; readonly prefixes: string[]; readonly sites: string[] } | undefined;
     /** Why the request failed; undefined if it didn't. */

@@ -1,8 +1,9 @@
+import { once } from "node:events";
 import { Command } from "commander";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import { property } from "../../api-calls/json.js";
 import type { AuditChoice } from "../../sequence/audit-trail.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, byName, type ConnectionOptions, connect, connectRest } from "../base/connection.js";
 import { writeCsv, writeLine } from "../output/output.js";
 import { writeCells } from "../output/tables.js";
 import { kindOption } from "./kind-option.js";
@@ -13,6 +14,7 @@ interface EventsOptions extends ConnectionOptions {
   readonly kind?: AuditChoice;
   readonly site?: string;
   readonly documentRef?: string;
+  readonly withDraw?: true;
 }
 
 /** How long each request waits for a new event. */
@@ -38,22 +40,26 @@ export function eventsCommand(): Command {
     .option("-f, --follow", "wait for new events")
     .addOption(kindOption())
     .option("--site <text>", "filter by site")
-    .option("--document-ref <text>", "filter by document");
+    .option("--document-ref <text>", "filter by document")
+    .option("--with-draw", "show and filter confirms, releases and voids with the number and document of their draw");
   return addServerOptions(command, [
     "folio events --follow --after latest",
     "folio events INV -o json > invoices.ndjson",
+    "folio events INV --document-ref order-4711 --with-draw",
     "folio events --after 12-0 --follow -o json | your-program",
   ]).action(async (prefix: string | undefined, options: EventsOptions) => {
     const { deadline = FOLLOW_DEADLINE_MS } = options;
-    const client = connect(options.follow ? { ...options, deadline } : options);
-    const { kind, site, documentRef: document_ref } = options;
-    const filters = { prefix, kind, site, document_ref, limit: 1000 };
+    // With --follow, the deadline limits the search for a node, but not a node's scan for the next match.
+    const client = options.follow ? byName(connectRest({ ...options, deadline })) : connect(options);
+    const { kind, site, documentRef: document_ref, withDraw: with_draw } = options;
+    const filters = { prefix, kind, site, document_ref, with_draw, limit: 1000 };
     const wait_seconds = options.follow ? WAIT_SECONDS : 0;
     if (options.output === "csv") writeCsv([], AUDIT_COLUMNS);
     for (let after = options.after; ; ) {
       const page = await client.call("listEvents", { ...filters, after, wait_seconds });
       const { events } = page;
       for (const event of events) writeEvent(event, options);
+      if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
       // An empty page means that there are no more events yet.
       if (events.length === 0 && !options.follow) return;
       after = page.next;

@@ -325,6 +325,11 @@ export interface EventsOptions extends CallOptions {
   readonly generatedBy?: string;
   /** List every number of each event. */
   readonly expand?: boolean;
+  /**
+   * Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let them match
+   * the filters that it matches. Nodes before 0.17.0 ignore this.
+   */
+  readonly withDraw?: boolean;
 }
 
 export interface ConfigChange {

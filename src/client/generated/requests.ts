@@ -16,6 +16,7 @@ export function eventsRequest(options: EventsOptions): wire.WatchRequest {
     generatedBy: options.generatedBy ?? "",
     correlationId: options.correlationId ?? "",
     expand: options.expand ?? false,
+    withDraw: options.withDraw ?? false,
   };
 }
 

@@ -1004,10 +1004,15 @@ export interface WatchRequest {
   correlationId: string;
   /** List every number of each event. */
   expand: boolean;
+  /**
+   * Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let
+   * them match the filters that it matches. Nodes before 0.17.0 ignore this.
+   */
+  withDraw: boolean;
 }
 
 export interface WatchResponse {
-  /** Oldest first. A response without events is a heartbeat. */
+  /** Oldest first. A response without events is a heartbeat, or reports progress past records that don't match. */
   events: Event[];
   /** Pass as `after` to resume. */
   next: string;
@@ -10410,6 +10415,7 @@ function createBaseWatchRequest(): WatchRequest {
     generatedBy: "",
     correlationId: "",
     expand: false,
+    withDraw: false,
   };
 }
 
@@ -10441,6 +10447,9 @@ export const WatchRequest: MessageFns<WatchRequest> = {
     }
     if (message.expand !== false) {
       writer.uint32(72).bool(message.expand);
+    }
+    if (message.withDraw !== false) {
+      writer.uint32(80).bool(message.withDraw);
     }
     return writer;
   },
@@ -10530,6 +10539,14 @@ export const WatchRequest: MessageFns<WatchRequest> = {
             message.expand = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.withDraw = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -10556,6 +10573,7 @@ export const WatchRequest: MessageFns<WatchRequest> = {
     message.generatedBy = object.generatedBy ?? "";
     message.correlationId = object.correlationId ?? "";
     message.expand = object.expand ?? false;
+    message.withDraw = object.withDraw ?? false;
     return message;
   },
 };

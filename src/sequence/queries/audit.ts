@@ -78,6 +78,15 @@ export interface AuditQueries {
       filter: AuditFilter;
       /** Include every issued number in its event. */
       expand?: boolean;
+      /** Complete each change of a number from its draw, and let it match the filters that the draw matches. */
+      withDraw?: boolean;
+      /** The client is waiting for its stream to open, so the page must not take long. */
+      opensStream?: boolean;
+      /**
+       * The node has every committed event, so a cursor beyond them is foreign. Waiting for the log to reach it would
+       * silently skip the events in between.
+       */
+      isUpToDate?: boolean;
     },
     {
       records: readonly EventRecord[];
@@ -115,6 +124,15 @@ export const LATEST = "latest";
 /** The cursor is not in this cluster's journal: it comes from another cluster, or from entries that were lost. */
 export interface ForeignCursor {
   readonly kind: "foreignCursor";
+  /** The latest restores and recoveries, newest first. */
+  readonly restorePoints: readonly RestorePoint[];
+}
+
+export interface RestorePoint {
+  /** The last event that the restore kept. */
+  readonly cursor: string;
+  /** When the restore ran, in ms since the epoch. */
+  readonly time: number;
 }
 
 export interface EventRecord extends AuditRecord {

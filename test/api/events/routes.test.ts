@@ -2,6 +2,7 @@ import type { AddressInfo } from "node:net";
 import t, { type Test } from "tap";
 import { EventTickets } from "../../../src/api/auth/event-tickets.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
+import { until } from "../../cluster/harness/wait.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
@@ -241,4 +242,20 @@ t.test("a browser can subscribe to events with a ticket in the URL as long as it
   t.match(await new EventTickets("a secret of all nodes").open(ticket), { key });
   now.ms += 61_000;
   t.equal(await tickets.open(ticket), undefined, "the ticket expires after a minute");
+});
+
+t.test("a long poll whose key is revoked while it waits gets a 401", async (t) => {
+  const { backend, callRest: request, make } = await startServerWithKeys(t);
+  const key = await make("shop", "reader");
+  const { query } = backend;
+  let isWaiting = false;
+  backend.query = (...parameters) => {
+    isWaiting = true;
+    return query(...parameters);
+  };
+  const waiting = request("GET", "/events?wait_seconds=50", undefined, key);
+  await until(() => isWaiting);
+  await request("DELETE", "/keys/shop");
+  await request("POST", "/next", { prefix: "A" });
+  t.match(await waiting, { status: 401, body: { code: "UNAUTHENTICATED" } });
 });

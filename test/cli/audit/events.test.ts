@@ -5,6 +5,7 @@ import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
+import { until } from "../../cluster/harness/wait.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { folio } from "../harness/command-line.js";
 
@@ -29,6 +30,23 @@ t.test("folio events prints one event per line, as text or JSON", async (t) => {
   const shown = await folio("events --after 1-0 -o table", env);
   t.match(shown.stdout, /^2026\S+ {2}2-0 {2}B {2}drawn {2}B000001 {2}B000001\n2026\S+ {2}3-0 {2}A/, shown.stderr);
   t.match(await folio("events --after 7-0", env), { code: 2, stderr: /VALIDATION_ERROR: after/ });
+});
+
+t.test("folio events reads no further page while its reader is stalled", async (t) => {
+  const { app, world, url } = await journalNode(t);
+  world.number("A");
+  let requests = 0;
+  app.server.on("request", () => requests++);
+  const { stdout } = process;
+  const listeners = stdout.listenerCount("drain");
+  Object.defineProperty(stdout, "writableNeedDrain", { value: true, configurable: true });
+  const printed = folio("events -o json", { FOLIO_SERVER: url });
+  await until(() => requests > 1 || stdout.listenerCount("drain") > listeners).finally(() =>
+    Reflect.deleteProperty(stdout, "writableNeedDrain"),
+  );
+  t.equal(requests, 1);
+  stdout.emit("drain");
+  t.match(await printed, { code: 0, stdout: /A000001/ });
 });
 
 t.test("events --follow resumes on another node when one stops", async (t) => {

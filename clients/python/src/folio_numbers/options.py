@@ -329,6 +329,9 @@ class EventsOptions(CallOptions, total=False):
     generated_by: Optional[str]
     #: List every number of each event.
     expand: Optional[bool]
+    #: Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and
+    #: let them match the filters that it matches. Nodes before 0.17.0 ignore this.
+    with_draw: Optional[bool]
 
 
 class ConfigChange(TypedDict, total=False):

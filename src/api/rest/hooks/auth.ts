@@ -30,11 +30,12 @@ export async function controlAccess(
     const token = tokens && bearerToken(request.headers.authorization, request.headers["x-api-key"]);
     if (token !== undefined) request.bearer = await tokens?.bearer(token);
   };
-  app.decorateRequest("isStillAuthorized", async function (this: FastifyRequest) {
+  app.decorateRequest("reauthorize", async function (this: FastifyRequest) {
     await readToken(this);
     const { config } = this.routeOptions;
     const authorisation = authorise(access, config, this);
-    return authorisation.ok && restrictionProblem(config, this, authorisation) === undefined;
+    const problem = authorisation.ok ? restrictionProblem(config, this, authorisation) : authProblem(authorisation);
+    if (problem !== undefined) throw problem;
   });
   app.decorateRequest("permissions", function (this: FastifyRequest) {
     for (const role of ROLES.toReversed()) {

@@ -21,12 +21,14 @@ export class ClusterCallers {
   }
 
   /**
+   * @param isCounted false if the request has already counted against the key's rate limit
    * @returns undefined if the request has neither a token nor a cluster key
    * @throws Problem UNAUTHENTICATED, FORBIDDEN or RATE_LIMIT_EXCEEDED
    */
   async find(
     { authorization, key }: Credentials,
     needed: Role,
+    isCounted = true,
   ): Promise<(Authorisation & { readonly ok: true }) | undefined> {
     const access = this.#access;
     const token = access.tokens && bearerToken(authorization, key);
@@ -42,7 +44,7 @@ export class ClusterCallers {
       const why = `the API key ${found.principal} is restricted to specific sequences or sites, and can't make changes on this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });
     }
-    const waitsMs = access.rateLimitDelay(found);
+    const waitsMs = isCounted ? access.rateLimitDelay(found) : undefined;
     if (waitsMs !== undefined) throw keyLimitProblem(found, waitsMs);
     return found;
   }

@@ -15,7 +15,7 @@ import type { Query } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { foldedDocument, isUuid, normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
-import { ANY, isPattern, selects, tenantOf } from "../../tenants.js";
+import { ANY, isOneSequence, isPattern, selects, tenantOf } from "../../tenants.js";
 import { CLUSTER } from "../../text.js";
 import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
 import type { SequenceMachine } from "../sequence-machine.js";
@@ -34,6 +34,10 @@ const MESSAGE_ID = /^(\d{1,16})-(\d{1,9})(-\d{1,9})?$/;
 const COMMANDS_PER_SLICE = 64;
 /** A page ends after this many blocks even if no record matched. Its `next` continues the search. */
 const BLOCKS_PER_PAGE = 512;
+/** A busy cluster has large blocks, so a page of events also ends after the block that reaches this many commands. */
+const COMMANDS_PER_PAGE = 8192;
+/** The same if each command may need a lookup of its draw. */
+const LOOKUPS_PER_PAGE = 512;
 /** This many small blocks that needn't be decoded count as one. */
 const SKIP_SPEEDUP = 16;
 const SMALL_BLOCK_BYTES = 1024;
@@ -73,6 +77,11 @@ export interface JournalPage {
   readonly appliedIndex: number;
 }
 
+/** Finds the records that drew an event's numbers, and completes it from them; undefined if it needs nothing. */
+export type DrawLookup = (
+  event: AuditRecord,
+) => Promise<{ readonly completed: AuditRecord; readonly draws: readonly AuditRecord[] } | undefined>;
+
 /** The command that a page begins after, in the page's order. */
 interface Start {
   readonly index: number;
@@ -100,7 +109,7 @@ export class AuditReader {
   }
 
   /** @throws StorageFailure when the state cannot be read */
-  async page(query: Query<"audit"> | Query<"events">, pause: Pause): Promise<JournalPage> {
+  async page(query: Query<"audit"> | Query<"events">, pause: Pause, lookUp?: DrawLookup): Promise<JournalPage> {
     const { filter, limit } = query;
     const walk = await this.#walkOf(query, pause);
     const { appliedIndex, start } = walk;
@@ -109,6 +118,7 @@ export class AuditReader {
     if (start === undefined) return { records, next: undefined, reached, appliedIndex };
     const passes = recordTest(filter);
     let blocks = 0;
+    let commandsLeft = commandsPerPage(query, walk);
     // Events need the last message id of each entry for their cursor, so they decode them all.
     const fragment = query.kind === "audit" ? fragmentOf(filter) : undefined;
     const pace = pacing(pause, COMMANDS_PER_SLICE);
@@ -124,13 +134,15 @@ export class AuditReader {
       if (entry === undefined) continue;
       // One more than asked for proves that there is a next page.
       const room = limit + 1 - records.length;
-      records.push(...take(this.#recordsOf(entry, start, walk, filter.kinds), passes, room));
+      const found = this.#recordsOf(entry, start, walk, filter.kinds);
+      records.push(...(lookUp ? await takeWithDraws(found, passes, room, lookUp) : take(found, passes, room)));
       if (records.length > limit) {
         const next = records[limit - 1]?.messageId ?? reached;
         return { records: records.slice(0, limit), next, reached: next, appliedIndex };
       }
       reached = lastIdOf(entry, walk);
-      if (++blocks >= BLOCKS_PER_PAGE) return { records, next: reached, reached, appliedIndex };
+      commandsLeft -= commandsAfter(start, entry, walk.newestFirst).length;
+      if (++blocks >= BLOCKS_PER_PAGE || commandsLeft <= 0) return { records, next: reached, reached, appliedIndex };
       await pace(entry.commands.length);
     }
     return { records, next: undefined, reached, appliedIndex };
@@ -154,7 +166,8 @@ export class AuditReader {
     const start = startOf(after, newestFirst, appliedIndex);
     // Near the end, reading the remaining entries is faster than looking the document up.
     const isNearEnd = !newestFirst && start !== undefined && appliedIndex - start.index < BLOCKS_PER_PAGE;
-    const among = isNearEnd ? undefined : await this.#documents.find(prefix, filter, pause);
+    const among =
+      isNearEnd || !mayLookUpDocument(query) ? undefined : await this.#documents.find(prefix, filter, pause);
     const clockSetBackAt = this.#machine.tables.clockSetBackAt();
     const inTime = spansOf(this.#state, filter, { newest: appliedIndex, clockSetBackAt });
     const undated = await this.#undatedEntries(query, pause);
@@ -229,6 +242,20 @@ export class AuditReader {
   }
 }
 
+function mayLookUpDocument(query: Query<"audit"> | Query<"events">): boolean {
+  if (query.kind === "audit") return true;
+  // A document's row leads to its draw, but not to later changes.
+  if (query.withDraw === true) return false;
+  // A lookup in every sequence can take seconds.
+  return query.opensStream !== true || isOneSequence(query.prefix);
+}
+
+function commandsPerPage(query: Query<"audit"> | Query<"events">, { among, prefix }: Walk): number {
+  // Shorter pages would repeat the lookup in every sequence more often.
+  if (query.kind === "audit" || (among !== undefined && !isOneSequence(prefix))) return Number.POSITIVE_INFINITY;
+  return query.withDraw === true ? LOOKUPS_PER_PAGE : COMMANDS_PER_PAGE;
+}
+
 function commandsAfter({ index, ordinal }: Start, entry: JournalEntry, newestFirst: boolean) {
   const commands = newestFirst ? entry.commands.toReversed() : entry.commands;
   if (entry.index !== index || ordinal === undefined) return commands;
@@ -243,6 +270,24 @@ function take<Item>(items: Iterable<Item>, passes: (item: Item) => boolean, max:
   const taken: Item[] = [];
   for (const item of items) {
     if (passes(item)) taken.push(item);
+    if (taken.length === max) break;
+  }
+  return taken;
+}
+
+/** Like `take`, but completes each event first. It also passes if it would with the caller of its draw. */
+async function takeWithDraws(
+  events: Iterable<AuditRecord>,
+  passes: (record: AuditRecord) => boolean,
+  max: number,
+  lookUp: DrawLookup,
+): Promise<AuditRecord[]> {
+  const taken: AuditRecord[] = [];
+  for (const event of events) {
+    const { completed = event, draws = [] } = (await lookUp(event)) ?? {};
+    const passesAs = ({ clientId, generatedBy, correlationId }: AuditRecord) =>
+      passes({ ...completed, clientId, generatedBy, correlationId });
+    if (passes(completed) || draws.some(passesAs)) taken.push(completed);
     if (taken.length === max) break;
   }
   return taken;

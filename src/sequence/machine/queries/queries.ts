@@ -25,8 +25,6 @@ import { scopeKeyOf } from "../../state/series-identity.js";
 import { DEFAULT_SETTINGS } from "../../state/settings.js";
 import { isPattern, localName, selects } from "../../tenants.js";
 import { chainHead } from "../audit/chain.js";
-import { EventCursors } from "../audit/event-cursors.js";
-import { EventNumbers } from "../audit/event-numbers.js";
 import { AuditExport } from "../audit/export.js";
 import { MonthIndex } from "../audit/month-index.js";
 import { AuditReader, type Pause, type ReadingNode } from "../audit/reader.js";
@@ -35,6 +33,7 @@ import { decodeDefinition } from "../codec/rows.js";
 import { dryRun, dryRunCorrection, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { SequenceTables } from "../tables/tables.js";
+import { EventPages } from "./events.js";
 import { findFutureDate } from "./future-date.js";
 import { GapPage } from "./gap-page.js";
 import { GapScan } from "./gap-scan.js";
@@ -74,8 +73,7 @@ export class SequenceQueries {
   readonly #audit: AuditReader;
   readonly #export: AuditExport;
   readonly #numbers: NumberSearch;
-  readonly #eventNumbers: EventNumbers;
-  readonly #cursors: EventCursors;
+  readonly #events: EventPages;
   readonly #periods: PeriodQueries;
   readonly #periodEntries: PeriodEntries;
   readonly #stops: StopScan;
@@ -89,11 +87,10 @@ export class SequenceQueries {
     const months = new MonthIndex(state, machine, node);
     this.#audit = new AuditReader(state, machine, node, months);
     this.#export = new AuditExport(state, machine, node);
-    this.#eventNumbers = new EventNumbers(state, machine);
+    this.#events = new EventPages(state, machine, node, this.#audit);
     this.#periods = new PeriodQueries(state, machine, months);
     this.#periodEntries = new PeriodEntries(state, machine, node, months);
     this.#stops = new StopScan(state, machine.tables, node.pause);
-    this.#cursors = new EventCursors(state);
     this.#numbers = new NumberSearch(state, machine, node);
     this.#machine = machine;
   }
@@ -178,7 +175,7 @@ export class SequenceQueries {
     export: (query, { now, pause }) =>
       this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : this.#absent(query.prefix, now),
     checkpoints: (query, { now, rules }) => this.#checkpoints(query, now, rules),
-    events: (query, { rules, pause }) => this.#newEvents(query, rules, pause),
+    events: (query, { rules, pause }) => this.#events.page(query, rules, pause),
     dryRun: (query, { now }) => this.#dryRun(query, now),
     importDryRun: this.#ofSequence((_, query, { now }) => this.#importDryRun(query, now)),
     otherText: this.#ofSequence(async (sequence, query, { now, pause }) => ({
@@ -353,25 +350,6 @@ export class SequenceQueries {
     const { index = 0 } = (await lastJournalEntry(this.#state)) ?? {};
     const link = journalLink(this.#state, index);
     return link === undefined ? undefined : { prefix: "", record: index, link };
-  }
-
-  async #newEvents(asked: Query<"events">, rules: Rules, pause: Pause): Promise<QueryAnswer<"events">> {
-    const after = this.#cursors.messageIdOf(asked.after, this.#node.appliedIndex());
-    if (after === undefined) return { kind: "foreignCursor" };
-    const query = { ...asked, after };
-    const read = (part: Query<"events">) => this.#audit.page(part, pause);
-    const page = query.expand === true ? this.#eventNumbers.page(query, read) : read(query);
-    const { records, next, reached, appliedIndex } = await page;
-    // With the rule `markedCursors`, a cursor also has a fingerprint of the journal. Until all members support that,
-    // return the plain message id, because the client may pass it to an older member.
-    const cursorOf = (messageId: string) => (rules.markedCursors ? this.#cursors.write(messageId) : messageId);
-    return {
-      kind: "events",
-      records: records.map((record) => ({ ...record, cursor: cursorOf(record.messageId) })),
-      next: cursorOf(reached),
-      isMore: next !== undefined,
-      appliedIndex,
-    };
   }
 
   #dryRun({ commands, level }: Query<"dryRun">, time: number): Found<"dryRun"> {

@@ -119,6 +119,36 @@ export class SlotHistory {
     return uses.slice(-most);
   }
 
+  /** The use of a number that a record belongs to, with its changes up to that record. */
+  async useUpTo(record: AuditRecord, counter: number): Promise<SlotUse | undefined> {
+    await this.#pace();
+    const events: SlotEvent[] = [];
+    for (let event = await this.#entries.at(positionOf(record.messageId)); event !== undefined; ) {
+      events.push(event);
+      if (event.taking !== undefined) break;
+      const place = rangeWith(event.earlier, counter) ?? BEFORE_ALL;
+      event = await (place.index > 0 ? this.#entries.at(place) : this.#firstDrawInEpoch(record, counter));
+    }
+    return groupByUse(events.reverse(), 0)[0];
+  }
+
+  async recordOf(messageId: string): Promise<AuditRecord | undefined> {
+    return (await this.#entries.at(positionOf(messageId)))?.record;
+  }
+
+  async #firstDrawInEpoch({ prefix, period = "", scopeKey = "", epoch = 0 }: AuditRecord, counter: number) {
+    const slot = { period, scopeKey, counter };
+    const among = async (entries: readonly number[]) => {
+      for (const index of entries) {
+        const draw = (await this.#firstDraws(index, prefix, slot)).find(({ taking }) => taking.epoch === epoch);
+        if (draw !== undefined) return draw;
+      }
+      return undefined;
+    };
+    const nearest = await this.#nearestEntries({ prefix, period, scopeKey }, epoch, counter);
+    return (await among(nearest)) ?? among(await this.#entriesOf(prefix, slot));
+  }
+
   /** Lists the newest explanations of a number and of its document, oldest first. */
   async explanations({ draw, counter }: FoundNumber): Promise<readonly AuditRecord[]> {
     const records: AuditRecord[] = [];

@@ -83,11 +83,15 @@ export interface KnownCallers {
 export async function authenticate(
   request: FastifyRequest,
   { access, callers }: KnownCallers,
-  { needed, defaultKey }: { readonly needed: Role; readonly defaultKey?: string | undefined },
+  {
+    needed,
+    defaultKey,
+    isCounted,
+  }: { readonly needed: Role; readonly defaultKey?: string | undefined; readonly isCounted?: boolean },
 ): Promise<void> {
   const { authorization, "x-api-key": sent } = request.headers;
   const key = typeof sent === "string" ? sent : defaultKey;
-  const known = await callers?.find({ authorization, key }, needed);
+  const known = await callers?.find({ authorization, key }, needed, isCounted);
   request.keyId = known?.keyId;
   request.isAdministrator = known === undefined ? access.isAdministrator(key) : known.isAdministrator === true;
   // Maps the role that the route needs to the method of StockAccess that checks for it.

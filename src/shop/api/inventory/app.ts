@@ -125,6 +125,9 @@ function admit(api: RestApp, options: StockServerOptions): void {
   api.decorateRequest("principal", "");
   api.decorateRequest("keyId", undefined);
   api.decorateRequest("isAdministrator", false);
+  api.decorateRequest("reauthorize", function (this: FastifyRequest) {
+    return authenticate(this, options, { needed: roleOf(this), isCounted: false });
+  });
   api.addHook("onRequest", async (request, reply) => {
     const needed = roleOf(request);
     const call = { address: clientAddress(request, proxies), isAdministration: needed === "operator" };

@@ -1,7 +1,7 @@
 /** The audit trail, the event feed and the export have one record for each call that changed something (docs/audit.md). */
 import { createHash } from "node:crypto";
 import type { Found } from "../../../../src/sequence/query.js";
-import { type Books, type Call, same } from "./books.js";
+import { type Books, type Call, type Holding, same } from "./books.js";
 import { countersBetween, textsOf } from "./numbers.js";
 import { exportLines, type Folio, read } from "./reader.js";
 
@@ -66,6 +66,28 @@ export async function judgeEvents(books: Books, folio: Folio): Promise<void> {
     found,
     expected.map((parts) => parts.join(" ")),
   );
+  await judgeEventsWithDraws(books, folio, holdings);
+}
+
+/** The event that last changed a number names its text, and the document that it was drawn or confirmed for. */
+async function judgeEventsWithDraws(books: Books, folio: Folio, holdings: readonly Holding[]): Promise<void> {
+  const filter = { kinds: ["confirmed", "released", "voided"] } as const;
+  const { records } = await read(folio, { kind: "events", after: "", limit: 1000, filter, withDraw: true });
+  for (const { messageId, ranges = [], firstFullNumber, lastFullNumber, documentRef = "" } of records) {
+    for (const { counter, text, drawId } of holdings.filter(({ changedBy }) => changedBy.id === messageId)) {
+      if (counter === ranges[0]?.first) same(`first number of ${messageId}`, firstFullNumber, text);
+      if (counter === ranges.at(-1)?.last) same(`last number of ${messageId}`, lastFullNumber, text);
+      const givesDocument = ({ id, command, numbers }: Call) =>
+        id === drawId ||
+        (command.kind === "confirm" &&
+          command.reservation === drawId &&
+          numbers.some((one) => one.counter === counter));
+      const giver = books.calls.findLast((call) => givesDocument(call) && hasRecord(call));
+      // An import leaves out a document that already has a number.
+      const expected = Object(giver?.result).drawnNumber ? "" : (Object(giver?.command).documentRef ?? "");
+      same(`document of ${messageId}`, documentRef, expected);
+    }
+  }
 }
 
 /** Recomputes an export's hash chain as the manual's "Verify without Folio" describes, and returns the last hash. */

@@ -7,6 +7,7 @@ import { DenialLog } from "../../../../src/api/observability/denial-log.js";
 import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
 import { ReplicatedKeys } from "../../../../src/node/cluster-keys.js";
 import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
+import { until } from "../../../cluster/harness/wait.js";
 import { startStockServer } from "./stock-edge.js";
 
 /**
@@ -46,7 +47,13 @@ async function start(test: Test) {
     const answer = await edge.app.inject({ method, url, headers, ...(payload === undefined ? {} : { payload }) });
     return { status: answer.statusCode, headers: answer.headers, body: answer.json() as Record<string, unknown> };
   };
-  return { callRest, lines, replica: edge.replica };
+  const revokeErp = () => {
+    ring = new KeyRing(
+      ring.holders.filter(({ name }) => name !== "erp"),
+      true,
+    );
+  };
+  return { callRest, lines, replica: edge.replica, revokeErp };
 }
 
 const UPDATES = "/v1/inventory/updates";
@@ -108,4 +115,22 @@ t.test("a stock change is logged as denied if its API key is revoked while the r
   const refused = await callRest("POST", UPDATES, { "x-api-key": "erp" }, one(1));
   t.match(refused, { status: 409, body: { errorType: "unauthenticated" } });
   t.match(lines, [{ msg: "change refused", principal: "erp", role: "drawer", url: UPDATES, code: "unauthorized" }]);
+});
+
+t.test("a long poll checks its key again after the wait, but counts as one request", async (t) => {
+  for (const url of ["/v1/inventory/events?offset=1&wait=50", "/api/v1/stock/changes?after=0&wait_seconds=50"]) {
+    const { callRest, replica, revokeErp } = await start(t);
+    const operator = { authorization: "Bearer operator" };
+    await callRest("POST", "/v1/admin/products/create", operator, lamp);
+    let reads = 0;
+    replica.read = (_deadlineMs, waiter) => {
+      reads++;
+      waiter.ready();
+    };
+    const polls = ["erp", "slow"].map((key) => callRest("GET", url, { "x-api-key": key }));
+    await until(() => reads >= polls.length);
+    revokeErp();
+    await callRest("POST", UPDATES, operator, one(1));
+    t.match(await Promise.all(polls), [{ status: 401 }, { status: 200 }], url);
+  }
 });

@@ -1328,7 +1328,7 @@ class VoidRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., period: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., message_id: _Optional[str] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
 
 class WatchRequest(_message.Message):
-    __slots__ = ["after", "client_id", "correlation_id", "document_ref", "expand", "generated_by", "kind", "prefix", "site"]
+    __slots__ = ["after", "client_id", "correlation_id", "document_ref", "expand", "generated_by", "kind", "prefix", "site", "with_draw"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
@@ -1338,6 +1338,7 @@ class WatchRequest(_message.Message):
     KIND_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     SITE_FIELD_NUMBER: _ClassVar[int]
+    WITH_DRAW_FIELD_NUMBER: _ClassVar[int]
     after: str
     client_id: str
     correlation_id: str
@@ -1347,7 +1348,8 @@ class WatchRequest(_message.Message):
     kind: str
     prefix: str
     site: str
-    def __init__(self, after: _Optional[str] = ..., prefix: _Optional[str] = ..., kind: _Optional[str] = ..., site: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., correlation_id: _Optional[str] = ..., expand: bool = ...) -> None: ...
+    with_draw: bool
+    def __init__(self, after: _Optional[str] = ..., prefix: _Optional[str] = ..., kind: _Optional[str] = ..., site: _Optional[str] = ..., document_ref: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., correlation_id: _Optional[str] = ..., expand: bool = ..., with_draw: bool = ...) -> None: ...
 
 class WatchResponse(_message.Message):
     __slots__ = ["events", "next"]
