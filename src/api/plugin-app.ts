@@ -76,10 +76,12 @@ interface Description {
   readonly description?: string;
   /** Whether this port takes API keys. */
   readonly hasKeys: boolean;
+  /** The body of any error that a route doesn't list itself. */
+  readonly fault: object;
 }
 
 /** Adds /openapi.json and /swagger, which describe all routes that are added afterwards. */
-export async function describe(app: RestApp, { hasKeys, ...about }: Description): Promise<void> {
+export async function describe(app: RestApp, { hasKeys, fault, ...about }: Description): Promise<void> {
   const key = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
   const keys = { components: { securitySchemes: { key } }, security: [{ key: [] }] };
   await app.register(swagger, {
@@ -87,6 +89,13 @@ export async function describe(app: RestApp, { hasKeys, ...about }: Description)
       openapi: "3.1.0",
       info: { ...about, license: { name: "MIT", identifier: "MIT" } },
       ...(hasKeys ? keys : {}),
+    },
+    transform: ({ schema, url }) => {
+      const listed = schema?.response ?? { 200: { description: "Success", type: "null" } };
+      return {
+        url,
+        schema: { ...schema, response: { default: { ...fault, description: "Any other error" }, ...listed } },
+      };
     },
     transformObject: (document) =>
       "openapiObject" in document ? withFieldPurposes(document.openapiObject) : document.swaggerObject,

@@ -81,12 +81,31 @@ export const postFields = {
 };
 export type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
+/** The errors of site-replies.ts, or a problem document, as for a body that isn't JSON. */
+const failure = {
+  description: "An error, usually in the older service's format. After a 500, the request may have been executed.",
+  content: {
+    "application/json": {
+      schema: Type.Object(
+        { error: Type.String(), message: Type.String(), timestamp: Type.String() },
+        { additionalProperties: true },
+      ),
+    },
+    ...problemResponses["4xx"].content,
+  },
+};
+
 export function described(url: string, method: string, summary: string) {
   const name = url.slice(1).replace("/", "-");
   return {
     tags: ["numbers"],
     operationId: `${method}-sites-${name}`.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
     summary,
-    response: { 200: Type.Unsafe<string>({ examples: [RESPONSE_EXAMPLES[url]] }), ...problemResponses },
+    response: {
+      200: Type.Unsafe<string>({ examples: [RESPONSE_EXAMPLES[url]] }),
+      400: failure,
+      500: failure,
+      ...problemResponses,
+    },
   };
 }

@@ -7,10 +7,25 @@ import { surfaces } from "./surfaces.js";
 // separated by tabs. `takes` is an input's type, `gives` an output's, and `always` marks an output that is never
 // absent.
 
+/** Fields that a release's OpenAPI document called required, although that release could leave them out. */
+const WRONGLY_REQUIRED = [
+  "rest GET:/api/v1/stock/changes 200:application/json.meta",
+  "stock GET:/api/v1/stock/changes 200:application/json.meta",
+];
+
+function corrected(surface: Surface): Surface {
+  return new Map(
+    [...surface].map(([name, traits]) => [
+      name,
+      traits.filter((trait) => trait !== "always" || !WRONGLY_REQUIRED.includes(name)),
+    ]),
+  );
+}
+
 for (const [name, surfaceNow] of Object.entries(surfaces)) {
   t.test(`the public API is backward compatible with the last release: ${name}`, async (t) => {
     const now = await surfaceNow(t);
-    const breaks = breaksOf(releasedSurface(name), now);
+    const breaks = breaksOf(corrected(releasedSurface(name)), now);
     t.same(breaks, []);
     // When a release is being made, record today's surface as the baseline for the next one.
     if (IS_RELEASE && breaks.length === 0) release(name, now);

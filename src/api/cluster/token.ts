@@ -31,10 +31,13 @@ const tokenResponse = Type.Object(
 
 const content = {
   "application/json": {
-    schema: Type.Object({
-      error: Type.String({ examples: ["invalid_client"] }),
-      error_description: Type.String(),
-    }),
+    schema: Type.Object(
+      {
+        error: Type.String({ examples: ["invalid_client"] }),
+        error_description: Type.String(),
+      },
+      { additionalProperties: true, description: "It also has the fields of a Problem" },
+    ),
   },
 };
 

@@ -176,6 +176,7 @@ function portable<Document extends { readonly components?: object }>(document: D
   const rewritten: Document = JSON.parse(JSON.stringify({ ...document, components }), (name, value) => {
     if (name === "pattern" && typeof value === "string" && JAVASCRIPT_ONLY.test(value)) return undefined;
     if (typeof value !== "object" || value === null) return value;
+    if (name === PROBLEM_TYPE) return { ...value, schema };
     const isOperation = value.responses?.["4XX"] !== undefined;
     return isOperation ? { ...value, responses: withExplicitStatuses(name, value.responses) } : withPlainType(value);
   });

@@ -10,6 +10,7 @@ import { buildRestApp } from "../../../src/node/rest-app.js";
 import type { Command } from "../../../src/sequence/command.js";
 import type { Definition } from "../../../src/sequence/definition/definition.js";
 import type { CommandResult, Drawn } from "../../../src/sequence/result.js";
+import { recordResponses } from "./documented-responses.js";
 import { ScriptedAdministration } from "./scripted-administration.js";
 import * as scripted from "./scripted-backend.js";
 import { ownSigner } from "./signer.js";
@@ -72,6 +73,7 @@ export async function startTestServer(t: Test, options: Partial<RestOptions> = {
     crash: (violation) => violations.push(violation),
     ...options,
   });
+  t.teardown(recordResponses(app, "rest"));
   t.teardown(() => app.close());
   return { app, backend, administration, log, violations };
 }

@@ -7,6 +7,7 @@ import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { buildStoreApp, type StoreServerOptions } from "../../../src/shop/api/store/app.js";
 import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";
 import { StoreBackend } from "../../../src/shop/backend/store-backend.js";
+import { recordResponses } from "../../api/harness/documented-responses.js";
 import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 
 /** Longer than a store waits before it considers itself offline. */
@@ -108,7 +109,7 @@ export async function openStore(
     logger: silent,
     storedBytes: () => Promise.resolve(7),
   });
-  const app = await buildStoreApp({
+  const options: Parameters<typeof buildStoreApp>[0] = {
     store: backend,
     access: new StockAccess({ clients: [], admins: [] }),
     version: "1.2.3",
@@ -116,7 +117,12 @@ export async function openStore(
     hasPage: true,
     crash: (violation) => t.fail(violation.message),
     ...more,
-  });
+  };
+  const app = await buildStoreApp(options);
+  // A port with the page serves the same calls, but no document.
+  const documented = await buildStoreApp({ ...options, hasPage: false });
+  await documented.ready();
+  t.teardown(recordResponses(app, "store", documented));
   backend.start();
   const call: Store["call"] = async (method, url, body, key = "demo") => {
     const payload = body === undefined ? {} : { payload: body };

@@ -18,7 +18,7 @@ import { administrationEndpoints, allotmentEndpoints, limitEndpoints } from "./a
 import type { StockPort } from "./backend.js";
 import { plainApp, rejectOtherMethods } from "./base-app.js";
 import type { CallLimit } from "./rate-limit.js";
-import { formatProblem, JSON_LINE } from "./responses.js";
+import { fault, formatProblem, JSON_LINE } from "./responses.js";
 import { productEndpoints, updateEndpoint } from "./routes.js";
 import type { StockMetrics } from "./stock-metrics.js";
 
@@ -66,6 +66,7 @@ export async function buildStockApp(options: StockServerOptions): Promise<RestAp
     title: "Folio: stock",
     description: "Tracks each product's quantity, price and version, and publishes an event for every change.",
     hasKeys: true,
+    fault,
   });
   app.get("/health", { schema: { summary: "Health check" } }, async (_request, reply) =>
     JSON_LINE.send(reply, { status: "healthy" }),

@@ -141,22 +141,23 @@ export function administrationResponse(productId: string, { refusal, detail, ver
 
 const time = Type.String({ format: "date-time" });
 
-const product = Type.Object({
+export const product = Type.Object({
   productId: Type.String(),
   name: Type.String(),
   available: Type.Integer(),
   version: Type.Integer(),
   lastUpdated: time,
   price: Type.Number(),
+  setAside: Type.Optional(Type.Integer({ description: "The quantity allotted to stores; absent if there is none" })),
 });
 
-const fault = Type.Object({
+export const fault = Type.Object({
   code: Type.String(),
   message: Type.String(),
   details: Type.Optional(Type.Array(Type.Object({ field: Type.String(), issue: Type.String() }))),
 });
 
-const update = Type.Object({
+export const update = Type.Object({
   productId: Type.Optional(Type.String()),
   newQuantity: Type.Optional(Type.Integer()),
   newVersion: Type.Optional(Type.Integer()),
@@ -169,7 +170,7 @@ const update = Type.Object({
   summary: Type.Optional(Type.Object({ total: Type.Integer(), succeeded: Type.Integer(), failed: Type.Integer() })),
 });
 
-const page = Type.Object({
+export const page = Type.Object({
   products: Type.Array(product),
   pagination: Type.Object({
     offset: Type.Integer(),
@@ -209,8 +210,11 @@ function withErrors(
 export const RESPONSES = {
   product: withErrors(product, { 404: fault }),
   page: withErrors(page),
-  events: withErrors(events, { 400: fault }),
-  update: withErrors(update, { 400: update, 409: update }),
+  events: withErrors(events, { 400: fault, 410: fault }),
+  update: withErrors(update, {
+    400: Type.Object({ ...update.properties, ...Type.Partial(fault).properties }),
+    409: update,
+  }),
   administration: withErrors(administration, { 400: fault, 403: fault }),
   limits: withErrors(Type.Object({}), { 403: fault, 503: fault }),
 } as const;

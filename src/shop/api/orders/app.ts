@@ -22,6 +22,7 @@ import { auditEndpoints } from "./audit-routes.js";
 import type { OrdersPort } from "./backend.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
 import { orderEndpoints } from "./order-routes.js";
+import { fault } from "./responses.js";
 
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
@@ -80,7 +81,7 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   // Periodically verifies the users of orders that were accepted while the external user service was down.
   startUserChecks(app, options);
   const metrics = countCalls(app, service.replaceAll("-", "_"), options.directory);
-  await describe(app, { title: TITLES[service], version: options.version, hasKeys: false });
+  await describe(app, { title: TITLES[service], version: options.version, hasKeys: false, fault });
   app.get("/health", { schema: { summary: "Health check" } }, async () => ({
     status: "healthy",
     service,

@@ -1,6 +1,7 @@
 import { Type } from "typebox";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { Problem } from "../../../api/schema/problem.js";
+import { optional, withPurpose } from "../../../api/schema/purpose.js";
 import { instantText } from "../../../lib/time.js";
 import type { AuditEntry } from "../../domain/orders/pages.js";
 import { described, idParams } from "../wire/field-schemas.js";
@@ -13,12 +14,15 @@ const text = (maxLength: number) =>
 
 const listQuery = Type.Object({
   ...cursorQuery,
-  search: text(200),
-  actor: text(200),
-  action: text(100),
-  resource_type: text(100),
-  resource_id: text(100),
-  status: Type.Optional(described(Type.Enum(["active", "deleted"]), "one of active, deleted")),
+  search: withPurpose(text(200), "Only include changes whose description contains this text"),
+  actor: withPurpose(text(200), "Only include changes by this caller"),
+  action: withPurpose(text(100), "Only include this action, such as order.create"),
+  resource_type: withPurpose(text(100), "Only include changes to this kind of record: user or order"),
+  resource_id: withPurpose(text(100), "Only include changes to the record with this id"),
+  status: optional(
+    described(Type.Enum(["active", "deleted"]), "one of active, deleted"),
+    "For older callers. Changes are never deleted, so all of them are active",
+  ),
 });
 
 /**

@@ -1,4 +1,5 @@
 import { type TProperties, Type } from "typebox";
+import { optional } from "../../../api/schema/purpose.js";
 import { instantText } from "../../../lib/time.js";
 import { uncreditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
@@ -42,10 +43,15 @@ const word = (...words: string[]) => Type.Optional(described(Type.Enum(words), `
 export const PLAIN: ServiceDialect = {
   hasTokens: false,
   fields: {
-    changedUser: { active: Type.Optional(described(Type.Boolean(), "true or false")) },
-    userQuery: { active: Type.Optional(described(Type.Enum(["true", "false"]), "true or false")) },
-    changedOrder: { status: Type.Optional(orderStatus()) },
-    orderQuery: { status: Type.Optional(orderStatus()) },
+    changedUser: { active: optional(described(Type.Boolean(), "true or false"), "Whether the user may place orders") },
+    userQuery: {
+      active: optional(
+        described(Type.Enum(["true", "false"]), "true or false"),
+        "Only include active users, or only inactive ones",
+      ),
+    },
+    changedOrder: { status: optional(orderStatus(), "The order's new status") },
+    orderQuery: { status: optional(orderStatus(), "Only include orders with this status") },
   },
   fieldAliases: { user: { status: "active" }, order: { order_status: "status" } },
   initial: { user: { active: true }, order: { status: "pending" } },

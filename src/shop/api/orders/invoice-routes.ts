@@ -6,7 +6,7 @@ import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endp
 import { accepts } from "../../../api/rest/request-context.js";
 import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
-import { withPurpose } from "../../../api/schema/purpose.js";
+import { optional, withPurpose } from "../../../api/schema/purpose.js";
 import { LINES_MAX } from "../../domain/orders/cart.js";
 import { decimalsOf } from "../../domain/orders/money.js";
 import { CANCELLED } from "../../domain/orders/orders.js";
@@ -111,15 +111,22 @@ function lineRow(line: LineResponse, money: (amount: number) => string): Html {
 <td>${discount === 0 ? "" : money(discount)}</td><td>${rate === undefined ? "" : `${rate}%`}</td><td>${money(amount)}</td></tr>`;
 }
 
-const noteParams = Type.Object({ ...idParams.properties, note: integerParameter("a positive integer") });
-const credited = Type.Object({ line: positiveInteger(), quantity: positiveInteger() });
+const noteParams = Type.Object({
+  ...idParams.properties,
+  note: withPurpose(integerParameter("a positive integer"), "The credit note's position among those of its order"),
+});
+const credited = Type.Object({
+  line: withPurpose(positiveInteger(), "The invoice's line, starting at 1"),
+  quantity: withPurpose(positiveInteger(), "How many of its pieces to credit"),
+});
 const newNote = Type.Object(
   {
-    lines: Type.Optional(
+    lines: optional(
       described(Type.Array(credited, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
+      "What to credit; defaults to all that is left",
     ),
     reason: Type.Optional(reasonField),
-    restock: Type.Optional(described(Type.Boolean(), "true or false")),
+    restock: optional(described(Type.Boolean(), "true or false"), "Return the pieces to stock; defaults to false"),
     ...keyFields.body,
   },
   { examples: [{ lines: [{ line: 1, quantity: 1 }], reason: "it arrived broken" }] },
@@ -135,6 +142,7 @@ export function invoiceEndpoints(
     access: "reader",
     config: { tokenRoles: ["admin", "user"] },
     tag: "orders",
+    description: "With `Accept: text/html`, the response is a page to print.",
     query: noQuery,
     responses: documentResponses.one,
   } as const;

@@ -7,6 +7,7 @@ import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endp
 import { requireIfMatch, versionTag } from "../../../api/rest/etag.js";
 import { instantField, reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
+import { optional, withPurpose } from "../../../api/schema/purpose.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { type CartRequest, LINES_MAX } from "../../domain/orders/cart.js";
 import type { Order } from "../../domain/orders/state.js";
@@ -38,10 +39,13 @@ import { orderResponses, RESPONSES } from "./responses.js";
 const newOrder = () =>
   Type.Object(
     {
-      user_id: positiveInteger(),
-      product_id: productId(),
-      quantity: positiveInteger(),
-      total_price: described(Type.Number({ exclusiveMinimum: 0 }), "a number above 0"),
+      user_id: withPurpose(positiveInteger(), "The customer"),
+      product_id: withPurpose(productId(), "The product, for an order without lines"),
+      quantity: withPurpose(positiveInteger(), "How many pieces, for an order without lines"),
+      total_price: withPurpose(
+        described(Type.Number({ exclusiveMinimum: 0 }), "a number above 0"),
+        "The total. With lines, it is optional, and must match the computed total",
+      ),
       ...keyFields.body,
     },
     { examples: [{ user_id: 1, product_id: "PROD-001", quantity: 2, total_price: 99.98 }] },
@@ -106,13 +110,16 @@ function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
   const { orders, dialect } = parts;
   const total = () => Type.Optional(described(Type.String({ pattern: "^[0-9]{1,15}([.][0-9]{1,4})?$" }), "an amount"));
   const filters = {
-    user_id: Type.Optional(integerParameter("an integer")),
-    product_id: Type.Optional(productId()),
-    invoice_number: Type.Optional(described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice number")),
-    from: Type.Optional(instantField),
-    to: Type.Optional(instantField),
-    min_total: total(),
-    max_total: total(),
+    user_id: optional(integerParameter("an integer"), "Only include this customer's orders"),
+    product_id: optional(productId(), "Only include orders of this product"),
+    invoice_number: optional(
+      described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice number"),
+      "Only include the order with this invoice",
+    ),
+    from: optional(instantField, "Only include orders placed at or after this time"),
+    to: optional(instantField, "Only include orders placed before this time"),
+    min_total: withPurpose(total(), "Only include orders with at least this total"),
+    max_total: withPurpose(total(), "Only include orders with at most this total"),
   };
   return [
     defineEndpoint({
@@ -257,11 +264,17 @@ const amount = () => described(Type.Number({ minimum: 0 }), "a non-negative amou
 
 const line = withUnknownFields(
   Type.Object({
-    product_id: productId(),
-    quantity: described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "an integer from 1 to 1000000000"),
-    unit_price: Type.Optional(amount()),
-    discount: Type.Optional(amount()),
-    tax_rate: Type.Optional(described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100")),
+    product_id: withPurpose(productId(), "The product"),
+    quantity: withPurpose(
+      described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "an integer from 1 to 1000000000"),
+      "How many pieces",
+    ),
+    unit_price: optional(amount(), "The price of one piece; defaults to the product's price in stock"),
+    discount: optional(amount(), "The amount off the whole line; defaults to 0"),
+    tax_rate: optional(
+      described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100"),
+      "The line's tax rate; defaults to 0",
+    ),
   }),
   // A client may copy a whole line from a response, which also has `amount`, `line` and `name`. A line counts as copied
   // if it has all the `readIf` fields, and `amount` is then ignored. On any other line `amount` is rejected, because
@@ -280,14 +293,27 @@ const line = withUnknownFields(
 const newCart = () =>
   Type.Object(
     {
-      lines: described(Type.Array(line, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
+      lines: withPurpose(
+        described(Type.Array(line, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
+        "The order's line items, instead of product_id and quantity",
+      ),
       user_id: positiveInteger(),
-      currency: described(Type.Enum([...Intl.supportedValuesOf("currency")]), "an ISO 4217 currency code, such as EUR"),
-      taxes_included: Type.Optional(described(Type.Boolean(), "true or false")),
+      currency: withPurpose(
+        described(Type.Enum([...Intl.supportedValuesOf("currency")]), "an ISO 4217 currency code, such as EUR"),
+        "The currency, which an order with lines must have",
+      ),
+      taxes_included: optional(
+        described(Type.Boolean(), "true or false"),
+        "Whether the prices include tax; defaults to false",
+      ),
       total_price: Type.Optional(amount()),
-      billing_address: Type.Optional(described(Type.String({ maxLength: 500 }), "a string of at most 500 characters")),
-      hold_seconds: Type.Optional(
+      billing_address: optional(
+        described(Type.String({ maxLength: 500 }), "a string of at most 500 characters"),
+        "The address on the invoice",
+      ),
+      hold_seconds: optional(
         described(Type.Integer({ minimum: 1, maximum: HOLD_SECONDS_MAX }), `an integer from 1 to ${HOLD_SECONDS_MAX}`),
+        "Reserve the pieces for this long, and only draw the invoice number when the order is confirmed",
       ),
       ...keyFields.body,
     },

@@ -159,24 +159,33 @@ const metaWithCursors = Type.Object({
   previous_cursor: cursor("newer"),
   next_cursor: cursor("older"),
 });
-const fault = Type.Object({
+export const fault = Type.Object({
   success: Type.Literal(false),
   error: Type.Object({ code: Type.String(), message: Type.String() }),
 });
+
+const ignored = {
+  ignored_fields: Type.Optional(
+    Type.Array(Type.String(), { description: "The request's unknown fields, which had no effect" }),
+  ),
+};
+
+/** The errors that every route can return, and the given ones. */
+function faults(statuses: readonly number[]): Readonly<Record<number, TSchema>> {
+  return Object.fromEntries([...statuses, 401, 403, 429, 500, 503].map((status) => [status, fault]));
+}
 
 function withErrors(
   status: number,
   data: TSchema,
   errorStatuses: readonly number[],
 ): Readonly<Record<number, TSchema>> {
-  const success = Type.Object({ success: Type.Literal(true), data });
-  const faults = [...errorStatuses, 429, 503].map((code) => [code, fault]);
-  return { [status]: success, ...Object.fromEntries(faults) };
+  return { [status]: Type.Object({ success: Type.Literal(true), data, ...ignored }), ...faults(errorStatuses) };
 }
 
 function list(item: TSchema, pageMeta: TSchema = metaWithCursors): Readonly<Record<number, TSchema>> {
-  const success = Type.Object({ success: Type.Literal(true), data: Type.Array(item), meta: pageMeta });
-  return { 200: success, 400: fault, 429: fault, 503: fault };
+  const success = Type.Object({ success: Type.Literal(true), data: Type.Array(item), meta: pageMeta, ...ignored });
+  return { 200: success, ...faults([400]) };
 }
 
 export interface DialectResponses {
@@ -187,7 +196,7 @@ export interface DialectResponses {
 export function userResponses({ responseFields: fields }: DialectResponses) {
   const whole = Type.Object({ ...user, ...fields.user, ...times });
   return {
-    one: withErrors(200, whole, [400, 404]),
+    one: withErrors(200, whole, [400, 404, 409, 412]),
     created: withErrors(201, whole, [400, 409]),
     all: list(whole),
   };
@@ -197,7 +206,7 @@ export function orderResponses({ responseFields: fields }: DialectResponses) {
   const whole = { ...order, ...fields.order, ...times, ...cart };
   const withUser = Type.Object({ ...whole, user: Type.Optional(Type.Object({ ...user, ...fields.userOfOrder })) });
   return {
-    one: withErrors(200, withUser, [400, 404, 409]),
+    one: withErrors(200, withUser, [400, 404, 409, 412]),
     created: withErrors(201, withUser, [400, 404, 409]),
     all: list(Type.Object(whole)),
   };
@@ -211,14 +220,22 @@ export const documentResponses = {
 } as const;
 
 export const RESPONSES = {
-  login: withErrors(200, login, [400, 401, 403]),
+  login: withErrors(200, login, [400]),
   audit: withErrors(200, audit, [400, 404]),
   audits: list(audit),
   product: withErrors(200, product, [400, 404]),
   productCreated: withErrors(201, Type.Pick(product, ["product_id", "name", "available", "price"]), [400, 409]),
   products: list(product, Type.Object({ ...meta.properties, next_cursor: cursor("next") })),
-  productsPut: withErrors(200, Type.Array(productResult), [400, 401, 403]),
-  stockChanged: withErrors(200, changedStock, [400, 401, 403, 404, 409, 412]),
-  stockChanges: list(stockChange, Type.Object({ page_size: Type.Integer(), next_cursor: cursor("older") })),
-  message: withErrors(200, Type.Object({ message: Type.String() }), [400, 404]),
+  productsPut: withErrors(200, Type.Array(productResult), [400]),
+  stockChanged: withErrors(200, changedStock, [400, 404, 409, 412]),
+  stockChanges: list(
+    stockChange,
+    Type.Optional(
+      Type.Object(
+        { page_size: Type.Integer(), next_cursor: cursor("older") },
+        { description: "Absent if the request has `after`" },
+      ),
+    ),
+  ),
+  message: withErrors(200, Type.Object({ message: Type.String() }), [400, 404, 409, 412]),
 } as const;

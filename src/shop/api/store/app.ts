@@ -14,6 +14,7 @@ import { formatProblem, JSON_LINE } from "../inventory/responses.js";
 import { handleErrors, type Reporting } from "../wire/errors.js";
 import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
 import type { StorePort } from "./backend.js";
+import { STORE_RESPONSES, storeFault } from "./responses.js";
 import { storeEndpoints } from "./routes.js";
 
 export interface StoreServerOptions extends ListenerOptions, Reporting, KnownCallers, UnknownFieldOptions {
@@ -45,7 +46,12 @@ export async function buildStoreApp(options: StoreServerOptions): Promise<RestAp
   else await document(app, version);
   app.get(
     "/health",
-    { schema: { summary: "Health check: whether the store is connected to the cluster" } },
+    {
+      schema: {
+        summary: "Health check: whether the store is connected to the cluster",
+        response: STORE_RESPONSES.health,
+      },
+    },
     async (_request, reply) => {
       const { storeId, isConnected } = store.syncStatus();
       const status = isConnected ? "healthy" : "unhealthy";
@@ -80,6 +86,7 @@ async function document(app: RestApp, version: string): Promise<void> {
     title: "Folio: a store",
     description: "Read a store's local copy of the inventory and record sales, even while the store is offline.",
     hasKeys: true,
+    fault: storeFault,
   });
 }
 

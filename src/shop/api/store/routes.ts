@@ -15,10 +15,11 @@ import {
   storeOfList,
   updateBody,
 } from "../inventory/requests.js";
-import { productResponse, RESPONSES, sendResults } from "../inventory/responses.js";
+import { productResponse, sendResults } from "../inventory/responses.js";
 import { changeOf, readPage } from "../inventory/routes.js";
 import { authorOf } from "../wire/field-schemas.js";
 import type { StorePort, StoreStatus } from "./backend.js";
+import { STORE_RESPONSES } from "./responses.js";
 
 // A store's routes, in the format of the older inventory system that Folio replaces. A Problem's `older` field sets the
 // status, code and details that this system's clients expect.
@@ -57,7 +58,7 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
       summary: "List products from this store's copy, sorted by id",
       description: "The Age header gives the number of seconds since the store last heard from the cluster.",
       query: pageQuery,
-      responses: RESPONSES.page,
+      responses: STORE_RESPONSES.page,
       handler: ({ query }, reply) => {
         reply.header("age", store.syncStatus().ageSeconds);
         return readPage(query, (page) => store.products(page));
@@ -68,7 +69,7 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
       access: "reader",
       summary: "Get a product from this store's copy",
       params: productParams,
-      responses: RESPONSES.product,
+      responses: STORE_RESPONSES.product,
       handler: async ({ params: { productId } }, reply) => {
         const product = store.product(productId);
         if (product === undefined) {
@@ -91,7 +92,7 @@ function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
       access: "drawer",
       summary: "Record a sale, or change a quantity",
       body: updateBody,
-      responses: RESPONSES.update,
+      responses: STORE_RESPONSES.update,
       handler: async (request, reply) => {
         const { body } = request;
         // Reject a batch, which belongs to the route below, and edits of fields that an update would ignore.

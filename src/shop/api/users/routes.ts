@@ -3,6 +3,7 @@ import { Type } from "typebox";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { requireIfMatch, versionTag } from "../../../api/rest/etag.js";
 import { invalidFields, Problem } from "../../../api/schema/problem.js";
+import { optional, withPurpose } from "../../../api/schema/purpose.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { unknownAmong } from "../../../api/schema/validator.js";
 import type { Outcome } from "../../domain/orders/outcome.js";
@@ -34,10 +35,17 @@ const email = () =>
 
 const newUser = () =>
   Type.Object(
-    { email: email(), name: name(), age: age() },
+    {
+      email: withPurpose(email(), "The user's email address, which no other user may have"),
+      name: withPurpose(name(), "The user's name"),
+      age: withPurpose(age(), "The user's age"),
+    },
     { examples: [{ email: "ada@example.com", name: "Ada Lovelace", age: 36 }] },
   );
-const search = Type.Optional(described(Type.String({ maxLength: 254 }), "part of a name or email address"));
+const search = optional(
+  described(Type.String({ maxLength: 254 }), "part of a name or email address"),
+  "Only include matching users",
+);
 
 export function userEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
   return [...readEndpoints(orders, dialect), ...writeEndpoints(orders, dialect), ...deletionEndpoints(orders, dialect)];
@@ -85,8 +93,8 @@ function readEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly Di
 function writeEndpoints(orders: OrdersPort, dialect: ServiceDialect): readonly DialectEndpoint[] {
   const rules = unknownFieldRules("user", dialect);
   const changes = {
-    name: Type.Optional(name()),
-    age: Type.Optional(age()),
+    name: optional(name(), "The user's new name"),
+    age: optional(age(), "The user's new age"),
     ...dialectFields(dialect.fields.changedUser),
   };
   return [

@@ -4,6 +4,7 @@ import { type Static, type TObject, type TProperties, type TSchema, Type } from 
 import { parseCondition, resolveExpectedVersion } from "../../../api/rest/etag.js";
 import { KEY_HEADER, readIdempotencyKey } from "../../../api/rest/request-context.js";
 import { Problem } from "../../../api/schema/problem.js";
+import { optional, withPurpose } from "../../../api/schema/purpose.js";
 
 /** Adds a description to a schema. It completes the error message "expected …". */
 export function described<Schema extends TSchema>(schema: Schema, description: string): Schema {
@@ -21,7 +22,7 @@ export const positiveInteger = () =>
 /** The schema of routes without query parameters. */
 export const noQuery = Type.Object({});
 
-export const idParams = Type.Object({ id: integerParameter("an integer") });
+export const idParams = Type.Object({ id: withPurpose(integerParameter("an integer"), "The record's id") });
 
 /** Erases the fields' static types, so that handlers can only read them through the dialect (orders/dialects.ts). */
 export function dialectFields(fields: TProperties): object {
@@ -56,19 +57,21 @@ const KEY_LENGTH_MAX = 200;
 /** The idempotency key of routes that create a record, in the body or in a header. */
 export const keyFields = {
   body: {
-    idempotency_key: Type.Optional(
+    idempotency_key: optional(
       described(
         Type.String({ pattern: `^[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$` }),
         `1 to ${KEY_LENGTH_MAX} printable ASCII characters, like the Idempotency-Key header`,
       ),
+      "Makes the call safe to retry",
     ),
   },
   headers: Type.Object({
-    "idempotency-key": Type.Optional(
+    "idempotency-key": optional(
       described(
         Type.String({ minLength: 1, maxLength: KEY_LENGTH_MAX }),
         `a string of 1 to ${KEY_LENGTH_MAX} characters; a retry with the same key changes nothing`,
       ),
+      "Makes the call safe to retry",
     ),
   }),
 };

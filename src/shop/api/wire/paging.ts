@@ -1,5 +1,6 @@
 import { type TProperties, Type } from "typebox";
 import { Problem } from "../../../api/schema/problem.js";
+import { optional } from "../../../api/schema/purpose.js";
 import type { Page, Window } from "../../domain/orders/pages.js";
 import { Paged } from "./envelope.js";
 import { described, integerParameter } from "./field-schemas.js";
@@ -9,9 +10,10 @@ const PAGE_SIZE_MAX = 100;
 
 /** The query parameters for paging. 0 counts as absent. */
 export const pageQuery = {
-  page: Type.Optional(integerParameter("a positive integer")),
-  page_size: Type.Optional(
+  page: optional(integerParameter("a positive integer"), "The page's number; defaults to 1"),
+  page_size: optional(
     described(Type.String({ pattern: "^([0-9]?[0-9]|100)$" }), `an integer from 1 to ${PAGE_SIZE_MAX}`),
+    `The page size; defaults to ${PAGE_SIZE}`,
   ),
 } satisfies TProperties;
 
@@ -22,11 +24,12 @@ const NEWER = "after";
 /** The paging parameters of lists that grow while a client reads them. */
 export const cursorQuery = {
   ...pageQuery,
-  cursor: Type.Optional(
+  cursor: optional(
     described(
       Type.String({ pattern: `^(${OLDER}|${NEWER})-[0-9]{1,15}$` }),
       "meta.next_cursor or meta.previous_cursor from a previous response, instead of page",
     ),
+    "Where to continue the list",
   ),
 } satisfies TProperties;
 

@@ -14,6 +14,7 @@ import type { InventoryMachine } from "../../../../src/shop/domain/inventory/mac
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
 import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
 import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
+import { recordResponses } from "../../../api/harness/documented-responses.js";
 
 /** A fake replica that applies each command to the real state machines at once, without Raft. */
 export class LoneReplica {
@@ -106,6 +107,7 @@ export async function startStockServer(
     crash: (violation) => t.fail(violation.message),
     ...options,
   });
+  t.teardown(recordResponses(app, "stock"));
   t.teardown(() => app.close());
   return {
     app,

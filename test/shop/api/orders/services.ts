@@ -6,6 +6,7 @@ import { buildServiceApp, type ServiceName, type ServiceOptions } from "../../..
 import { SHOP_DOCUMENTS } from "../../../../src/shop/backend/order-parts.js";
 import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";
 import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";
+import { recordResponses } from "../../../api/harness/documented-responses.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
 interface Answer {
@@ -89,6 +90,7 @@ export async function startServices(
       crash: (violation) => t.fail(violation.message),
       ...options,
     });
+    t.teardown(recordResponses(app, options.tokens === undefined ? service : `${service} with tokens`));
     t.teardown(() => app.close());
     return app;
   };
