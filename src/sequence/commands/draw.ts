@@ -1,6 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext, CommandPlace } from "../apply-context.js";
-import type { AuditDetails, CommandKind, History } from "../command-kind.js";
+import type { AuditDetails, CommandKind, History, Whole } from "../command-kind.js";
 import { formatCivilDate, isSameDay } from "../definition/civil-date.js";
 import {
   EMPTY_SCOPE,
@@ -104,7 +104,7 @@ export const DRAW: CommandKind<Draw, Drawn, typeof AUDIT_FIELDS> = {
     };
   },
   fromMessage: (message, provenance) => {
-    const draw: Draw = {
+    const draw: Whole<Draw> = {
       kind: "draw",
       provenance,
       prefix: message.prefix,

@@ -35,7 +35,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
     body.value,
     provenance === undefined ? NO_PROVENANCE : present(provenance),
   );
-  return withoutAbsent(command) as Command;
+  // A draw keeps its undefined fields, because rebuilding the object would triple the time to decode it.
+  return (body.$case === "draw" ? command : withoutAbsent(command)) as Command;
 }
 
 /** Drops the provenance's absent fields. */
@@ -70,7 +71,7 @@ export function prefixOfCommand(bytes: Uint8Array): string | undefined {
 }
 
 /**
- * Asserts that all numbers are non-negative safe integers. This function and the next run for every draw, so they use
+ * Asserts that all numbers are non-negative safe integers. This function runs for every draw, so it uses
  * `for…in`, which costs a third as much as `Object.values`.
  */
 function requireCounts<Message extends object>(message: Message): void {
