@@ -77,6 +77,20 @@ function checkPage(page, files) {
   return faults.filter((fault) => fault !== undefined).map((fault) => `${page} ${fault}`);
 }
 
+/** Lists the links of the npm package's manual that lead out of the package. The README is written for a clone. */
+function checkPackagedLinks(files) {
+  const entries = ["README.md", ...JSON.parse(files.get("package.json")()).files];
+  const isListed = (path) => entries.some((entry) => `${path}/`.startsWith(`${entry}/`));
+  const packaged = new Map([...files].filter(([path]) => isListed(path) && !isListed(`!${path}`)));
+  const pages = [...packaged.keys()].filter((path) => path.endsWith(".md") && path !== "README.md");
+  atLeast(pages.length, 10, "packaged pages");
+  return pages.flatMap((page) =>
+    findLinks(files.get(page)())
+      .flatMap((target) => checkLink(target, page, packaged) ?? [])
+      .map((fault) => `in the npm package, ${page} ${fault}`),
+  );
+}
+
 /** Git pathspecs for the code that users get. Its messages, alerts and API descriptions link to the manual. */
 const SHIPPED = ["src", "cluster", "clients", "proto", ":!*.md"];
 
@@ -157,7 +171,11 @@ export function run() {
   const files = new Map(projectFiles().map((path) => [path, () => readFileSync(join(root, path), "utf8")]));
   const pages = [...files.keys()].filter((path) => path.endsWith(".md"));
   const printed = readPrintedLinks();
-  const faults = [...pages.flatMap((page) => checkPage(page, files)), ...checkPrintedLinks(printed.links, files)];
+  const faults = [
+    ...pages.flatMap((page) => checkPage(page, files)),
+    ...checkPackagedLinks(files),
+    ...checkPrintedLinks(printed.links, files),
+  ];
   if (faults.length > 0) throw new CheckFailure(faults.join("\n"));
   const count = pages.flatMap((page) => findLinks(files.get(page)())).length;
   return `${atLeast(pages.length, 10, "pages")}, ${atLeast(count, 20, "links")}, ${printed.summary}`;

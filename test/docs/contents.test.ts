@@ -21,10 +21,12 @@ t.test("the README's Compose commands are among those that the Compose test runs
   );
 });
 
-t.test("the manual's index links to every page", async (t) => {
+t.test("the manual's index lists every page", async (t) => {
   const pages = readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".md") && name !== "README.md")
     .map((name) => name.split(sep).join("/"));
   const linked = [...read("docs/README.md").matchAll(/\]\((.+?)\)/g)].map(([, page]) => page);
-  t.same(linked.sort(), pages.sort());
+  // The package leaves out the pages for contributors, so the index names them without a link.
+  const named = [...read("docs/README.md").matchAll(/`docs\/(.+?)`/g)].map(([, page]) => page);
+  t.same([...linked, ...named].sort(), pages.sort());
 });

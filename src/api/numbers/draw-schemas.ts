@@ -25,7 +25,10 @@ export const drawProperties = {
 export const batchProperties = {
   ...drawProperties,
   count: withPurpose(countField, "How many numbers to draw"),
-  expand: optional(flagField, "List every number, not just the ranges, if there are at most 10000; defaults to true"),
+  expand: optional(
+    flagField,
+    "List every number, not just the ranges; defaults to true. It must be false for a count above 10000",
+  ),
   contiguous: optional(flagField, "Require a single range of consecutive numbers; defaults to false"),
 };
 
