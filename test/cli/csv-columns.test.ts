@@ -100,7 +100,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ["stock export", PRODUCTS],
   [
     "stock history",
-    "id,time,product_id,kind,pieces,set_aside,available,by,generated_by,store_id,reference,reason,document_number,moved,from_store,to_store",
+    "id,time,product_id,kind,pieces,set_aside,available,by,generated_by,store_id,reference,reason,document_number,moved,from_store,to_store,sold,sold_at,missing",
   ],
   ["keys create shop --role drawer", `${KEY},key,warning`],
   ["keys change shop --role reader", KEY],

@@ -79,8 +79,10 @@ async function change(wanted: object, options: ChangeOptions): Promise<void> {
   writeLine(`${available} of ${id} are available${difference}${held ? `; ${held} more are held for orders` : ""}`);
 }
 
-/** A change's quantity, with its stores if it is a transfer: "5 from s1 to s2". */
-function piecesIn({ pieces, moved, from_store: source, to_store: target }: Record<string, unknown>): string {
+/** A change's quantity, with the details of an offline sale, or the stores of a transfer: "5 from s1 to s2". */
+function piecesIn(change: Record<string, unknown>): string {
+  const { pieces, moved, from_store: source, to_store: target, sold, sold_at: soldAt, missing } = change;
+  if (sold !== undefined) return `${sold} sold at ${soldAt}${missing ? `, ${missing} missing` : ""}`;
   return [moved ?? pieces, source && ` from ${source}`, target && ` to ${target}`].join("");
 }
 
@@ -104,6 +106,7 @@ const CHANGES: Listing = {
   names: [
     ...["id", "time", "product_id", "kind", "pieces", "set_aside", "available", "by", "generated_by"],
     ...["store_id", "reference", "reason", "document_number", "moved", "from_store", "to_store"],
+    ...["sold", "sold_at", "missing"],
   ],
 };
 

@@ -81,6 +81,11 @@ export interface StockChange {
   readonly kind: string;
   /** The change in available pieces; null if it was not recorded. */
   readonly pieces: number | null;
+  readonly set_aside: number | null;
+  /** These three describe a store's offline sale. */
+  readonly sold?: number;
+  readonly sold_at?: string;
+  readonly missing?: number;
   readonly moved?: number;
   readonly from_store?: string;
   readonly to_store?: string;

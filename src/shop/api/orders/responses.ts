@@ -123,6 +123,15 @@ const stockChange = Type.Object({
   reference: Type.String({ description: "What the change was for, such as order 7" }),
   reason: Type.String(),
   document_number: Type.String({ description: "The number that was drawn in the same transaction" }),
+  sold: Type.Optional(
+    Type.Integer({ description: "How many units a store sold offline; only for the kind settled, from level 15" }),
+  ),
+  sold_at: Type.Optional({ ...timeField(), description: "When the store made that sale, by its own clock" }),
+  missing: Type.Optional(
+    Type.Integer({
+      description: "How many of the sold units weren't in stock; all of them if the product was unknown",
+    }),
+  ),
   moved: Type.Optional(Type.Integer({ description: "How many units were moved from from_store to to_store" })),
   from_store: Type.Optional(Type.String()),
   to_store: Type.Optional(Type.String()),

@@ -214,6 +214,7 @@ const EARLIER_KINDS = { product_created: "created", product_deleted: "deleted" }
 
 function changeResponse({ offset, kind, time, product, documentNumber, movement }: PastChange): object {
   const { principal = "", generatedBy = "", storeId: store = "", reference = "", reason = "", moved } = movement ?? {};
+  const sold = movement?.sold;
   return {
     id: offset,
     time: instantText(time),
@@ -229,5 +230,6 @@ function changeResponse({ offset, kind, time, product, documentNumber, movement 
     reason,
     document_number: documentNumber,
     ...(moved && { moved: moved.pieces, from_store: moved.fromStore, to_store: moved.toStore }),
+    ...(sold && { sold: sold.pieces, sold_at: instantText(sold.time), missing: sold.missing }),
   };
 }

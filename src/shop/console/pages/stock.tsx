@@ -192,9 +192,7 @@ function History({ query }: { readonly query: URLSearchParams }) {
 
 /** Describes a change, such as "SKU-001 −2 (8 left), order 7, by Ada: broken". */
 function describeChange(change: StockChange): string {
-  const { product_id: id, kind, pieces, available, reference, reason, store_id: store, by, generated_by } = change;
-  const moved =
-    pieces === null || pieces === 0 ? fieldLabel(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
+  const { product_id: id, reference, reason, store_id: store, by, generated_by } = change;
   const who = by === "" && generated_by === "" ? "" : `by ${callerName({ generated_by, principal: by })}`;
   // For a transfer between stores: "5 from s1 to s2".
   const transfer = [
@@ -203,7 +201,20 @@ function describeChange(change: StockChange): string {
     change.to_store && ` to ${change.to_store}`,
   ];
   const parts = [transfer.join(""), reference, store && `store ${store}`, who].filter((part) => part !== "");
-  return [`${id} ${moved} (${count(available)} left)`, ...parts].join(", ") + (reason && `: ${reason}`);
+  return [`${id} ${describePieces(change)}`, ...parts].join(", ") + (reason && `: ${reason}`);
+}
+
+function describePieces({ kind, pieces, set_aside, available, sold, sold_at, missing }: StockChange): string {
+  if (kind === "settled") {
+    // Below level 15, the history only has the pieces that were in stock.
+    const quantity = sold ?? Math.abs((pieces ?? 0) + (set_aside ?? 0));
+    const sale = sold_at === undefined ? "for an offline sale" : `sold offline on ${instant(sold_at)}`;
+    const shortfall = missing ? `${count(missing)} missing, ` : "";
+    return `−${count(quantity)} ${sale} (${shortfall}${count(available)} in central stock)`;
+  }
+  const moved =
+    pieces === null || pieces === 0 ? fieldLabel(kind) : `${pieces > 0 ? "+" : "−"}${count(Math.abs(pieces))}`;
+  return `${moved} (${count(available)} left)`;
 }
 
 export interface StockTask {

@@ -37,13 +37,16 @@ interface ProductChange {
   readonly after: Product;
   readonly documentNumber?: string;
   readonly moved?: Movement["moved"];
+  readonly sold?: Movement["sold"];
+  /** The product is unknown, and `after` only stands in for it in the event. */
+  readonly isUnknown?: boolean;
 }
 
-/** Stores a changed product, unless it was deleted, and appends the event for the change. */
+/** Stores a changed product, unless it is deleted or unknown, and appends the event for the change. */
 export function recordChange(state: StockState, change: ProductChange, context: StockContext): void {
   const { kind, before, after, documentNumber = "" } = change;
   const { time, cause, order } = context;
-  const exists = kind !== "deleted";
+  const exists = kind !== "deleted" && change.isUnknown !== true;
   if (exists) state.putProduct(after, before === undefined);
   const event = { product: after, time, documentNumber };
   // Below level 5, events don't record who changed what (`movement`).
@@ -58,8 +61,10 @@ export function recordChange(state: StockState, change: ProductChange, context: 
     available: (exists ? after.available : 0) - (before?.available ?? 0),
     setAside: (exists ? after.setAside : 0) - (before?.setAside ?? 0),
     moved: context.rules.shelves ? change.moved : undefined,
+    sold: context.rules.recordsOfflineSales ? change.sold : undefined,
   };
-  state.addEvent({ ...event, kind: EVENT_KINDS[kind], movement });
+  // Programs copy the products from these events. Any kind but a deletion would make them create an unknown product.
+  state.addEvent({ ...event, kind: EVENT_KINDS[exists ? kind : "deleted"], movement });
   // Add a reorder event only when the stock first falls to the reorder level, not for every sale below it.
   if (!exists || !isLow(after) || (before !== undefined && isLow(before))) return;
   const reorder = { ...by, kind: "reorder", available: 0, setAside: 0 };

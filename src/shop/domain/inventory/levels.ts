@@ -28,6 +28,9 @@ const SINCE = {
 
   /** A rejection is stored as a message id and values, so its wording can change (messages.ts). */
   messageIds: 9,
+
+  /** The history has each offline sale's quantity, time and shortfall, even if its product is unknown. */
+  recordsOfflineSales: 15,
 } as const;
 
 export type Rule = keyof typeof SINCE;

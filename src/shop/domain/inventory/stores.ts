@@ -120,9 +120,13 @@ function settleSale(
   // tells such a duplicate from a different request that used the same idempotency key.
   const differs = request !== undefined && keyRefusal(kept?.request, { ...request, version: undefined }) !== undefined;
   if (kept?.outcome.refusal === "" && !differs) return kept.outcome;
-  const product = state.product(productId);
-  if (product === undefined) return refused("product_not_found", say("stockNoProduct", { productId }));
-  // The share is only too small if an administrator has lowered it since the sale.
+  const known = state.product(productId);
+  const isUnknown = known === undefined;
+  if (isUnknown && !rules.recordsOfflineSales)
+    return refused("product_not_found", say("stockNoProduct", { productId }));
+  // A product that was deleted, or lost in a restore, has no stock, so the whole sale is recorded as missing.
+  const product = known ?? { productId, name: "", available: 0, setAside: 0, price: 0, version: 0, lastUpdated: 0 };
+  // The share is only too small if an administrator or a restore has lowered it since the sale.
   const fromShare = Math.min(quantity, state.share(storeId, productId));
   const fromAvailable = Math.min(quantity - fromShare, product.available);
   const missing = quantity - fromShare - fromAvailable;
@@ -134,7 +138,8 @@ function settleSale(
     lastUpdated: context.time,
   };
   changeShare(state, { storeId, productId }, -fromShare);
-  recordChange(state, { kind: "settled", before: product, after: changed }, context);
+  const sold = { pieces: quantity, time: sale.time, missing };
+  recordChange(state, { kind: "settled", before: product, after: changed, sold, isUnknown }, context);
   const outcome = outcomeOf(changed);
   state.putIdempotencyEntry(idempotencyKey, { outcome, expires: steadyTime + keyRetentionMs, request }, steadyTime);
   // Even an oversold sale counts as successful, because the goods have left the store. `detail` reports the shortfall.

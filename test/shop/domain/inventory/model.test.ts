@@ -34,6 +34,7 @@ interface NaiveKey {
 class Model {
   readonly products = new Map<string, NaiveProduct>();
   readonly events: string[] = [];
+  readonly offlineSales: { pieces: number; time: number; missing: number }[] = [];
   readonly shares = new Map<string, number>();
   readonly #settled = new Map<string, number>();
   readonly #keys = new Map<string, NaiveKey>();
@@ -102,7 +103,7 @@ class Model {
 
   #settle(
     { storeId, journal }: Settle,
-    { number, productId, quantity, idempotencyKey: key, version: saleVersion = 0 }: Sale,
+    { number, productId, quantity, time, idempotencyKey: key, version: saleVersion = 0 }: Sale,
     now: number,
   ): string {
     const settled = this.#settled.get(journal) ?? 0;
@@ -112,16 +113,18 @@ class Model {
     const request = `${storeId} ${productId} ${-quantity}`;
     const isKept = kept !== undefined && kept.until > now && kept.request === request;
     if (isKept && /^\d/.test(kept.told)) return kept.told;
-    const old = this.products.get(productId);
-    if (old === undefined) return "product_not_found";
+    const exists = this.products.has(productId);
+    const old = this.products.get(productId) ?? { name: "", available: 0, price: 0, version: 0, setAside: 0 };
     const place = `${storeId}/${productId}`;
     const share = this.shares.get(place) ?? 0;
     const ofShare = Math.min(share, quantity);
     const available = Math.max(0, old.available - quantity + ofShare);
     this.shares.set(place, share - ofShare);
     const changed = { ...old, available, setAside: old.setAside - ofShare, version: old.version + 1 };
-    const told = this.#put("product_updated", productId, changed);
-    this.#keys.set(key, { told, until: now + DAY_MS, request, version: saleVersion, since: 0 });
+    const told = this.#put(exists ? "product_updated" : "product_deleted", productId, changed);
+    if (!exists) this.products.delete(productId);
+    this.offlineSales.push({ pieces: quantity, time, missing: Math.max(0, quantity - share - old.available) });
+    this.#keys.set(key, { told, until: now + DAY_MS, request, version: saleVersion, since: time });
     return told;
   }
 
@@ -215,7 +218,7 @@ const sale = fc.record({
   productId: fc.constantFrom("A", "B", "D"),
   quantity: fc.integer({ min: 1, max: 6 }),
   idempotencyKey: fc.oneof({ weight: 5, arbitrary: fc.uuid() }, { weight: 2, arbitrary: fc.constantFrom("k", "l") }),
-  time: fc.constant(0),
+  time: fc.constantFrom(0, 1, 2),
   version: fc.integer({ min: 0, max: 5 }),
 });
 const some = <Value>(value: fc.Arbitrary<Value>) => fc.array(value, { minLength: 1, maxLength: 4 });
@@ -264,6 +267,10 @@ t.test("stock, versions, idempotency keys and events match a naive model for any
         return `${kind} ${id} ${JSON.stringify(product)}`;
       });
       deepEqual(texts, model.events);
+      deepEqual(
+        events.flatMap(({ movement }) => movement?.sold ?? []),
+        model.offlineSales,
+      );
       for (const [id, { setAside }] of model.products) {
         const [one, two] = [model.shares.get(`s1/${id}`) ?? 0, model.shares.get(`s2/${id}`) ?? 0];
         deepEqual(

@@ -250,7 +250,20 @@ export interface Movement {
   reason: string;
   generatedBy: string;
   /** From level 6 on. */
-  moved?: Moved | undefined;
+  moved?:
+    | Moved
+    | undefined;
+  /** From level 15 on, for the kind `settled`. */
+  sold?: Sold | undefined;
+}
+
+/** A sale that a store made while offline. */
+export interface Sold {
+  pieces: number;
+  /** Milliseconds since the epoch, by the store's clock. */
+  time: number;
+  /** The pieces that neither the store's share nor the available stock covered. */
+  missing: number;
 }
 
 /** Store ids are as in Transfer. */
@@ -2186,6 +2199,7 @@ function createBaseMovement(): Movement {
     reason: "",
     generatedBy: "",
     moved: undefined,
+    sold: undefined,
   };
 }
 
@@ -2217,6 +2231,9 @@ export const Movement: MessageFns<Movement> = {
     }
     if (message.moved !== undefined) {
       Moved.encode(message.moved, writer.uint32(74).fork()).join();
+    }
+    if (message.sold !== undefined) {
+      Sold.encode(message.sold, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -2304,6 +2321,82 @@ export const Movement: MessageFns<Movement> = {
             }
 
             message.moved = Moved.decode(reader, reader.uint32());
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.sold = Sold.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSold(): Sold {
+  return { pieces: 0, time: 0, missing: 0 };
+}
+
+export const Sold: MessageFns<Sold> = {
+  encode(message: Sold, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.pieces !== 0) {
+      writer.uint32(8).int64(message.pieces);
+    }
+    if (message.time !== 0) {
+      writer.uint32(16).int64(message.time);
+    }
+    if (message.missing !== 0) {
+      writer.uint32(24).int64(message.missing);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Sold {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSold();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.pieces = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.time = longToNumber(reader.int64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.missing = longToNumber(reader.int64());
             continue;
           }
         }
