@@ -25,12 +25,13 @@ require_distance() {
 has_refused() { [ "$1" -eq 2 ] || [ "$1" -eq 4 ]; }
 
 # A script that moves the old data of each folder into a subfolder, as `folio restore --replace` does. A node that
-# finds such a subfolder won't create a new cluster. The signing key stays in place.
+# finds such a subfolder won't create a new cluster. The signing key stays in place, and so does store-sales, the
+# only copy of a store's offline sales.
 SET_ASIDE='
   for folder; do
     cd "$folder"
     aside=before-restore-$(date -u +%Y-%m-%dT%H-%M-%S.000Z)
-    for name in store-sales state state-* claim log restoring recovering; do
+    for name in state state-* claim log restoring recovering; do
       if [ -e "$name" ]; then
         mkdir -p "$aside"
         mv "$name" "$aside"

@@ -68,6 +68,7 @@ export function diagnose(reports: readonly NodeReport[], now: number): readonly 
     ...certificates.filter(({ hasExpired }) => !hasExpired).map(({ finding }) => finding),
     ...responding.flatMap(checkMetrics),
     ...responding.flatMap(checkDocumentIds),
+    ...responding.flatMap(checkStore),
   ];
   // Every node reports the same finding about a sequence, so remove duplicates.
   return [...new Map(findings.map((finding) => [`${finding.about} ${finding.problem}`, finding])).values()];
@@ -441,6 +442,17 @@ function checkMetrics(report: FullReport): readonly Finding[] {
     findings.push({ about, problem: "some log lines were dropped", remedy, alert: "FolioLogLinesDropped" });
   }
   return findings;
+}
+
+function checkStore(report: FullReport): readonly Finding[] {
+  const blocked = parseSamples(report.metrics, "inventory_store_blocked_pieces").filter(({ value }) => value > 0);
+  return blocked.map(({ labels: { store_id: store }, value }) => ({
+    about: describeNode(report),
+    problem: `store ${store} can't sell its shares (${value} in all), because they belong to another store-sales folder`,
+    remedy:
+      `if another node runs ${store}, change this one's STORE_ID. Otherwise stop it, and put its earlier store-sales back into its data folder. ` +
+      `If that is lost, take back each share with \`folio stock allot ${store} <product> 0 --force\`, wait for this finding to clear, allot what the store still has, and count the stock`,
+  }));
 }
 
 export function formatFinding({ about, problem, remedy }: Finding): string {

@@ -102,3 +102,7 @@ function option(name: string, value: string | number | undefined): string | unde
 function command(...words: readonly (string | undefined)[]): string {
   return `\`${words.filter(Boolean).join(" ")}\``;
 }
+
+/** Goes with any advice to empty a node's data folder. */
+export const KEEP_STORE_SALES =
+  "If a node runs a store, keep store-sales in its data folder: that is the only copy of its offline sales.";

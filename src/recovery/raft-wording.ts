@@ -1,4 +1,11 @@
-import { ARCHIVE, deleteVolumeAdvice, ifManual, recoverCommand, restoreCommand } from "../lib/advice.js";
+import {
+  ARCHIVE,
+  deleteVolumeAdvice,
+  ifManual,
+  KEEP_STORE_SALES,
+  recoverCommand,
+  restoreCommand,
+} from "../lib/advice.js";
 import { type Causes, type OtherClusters, setWording, type Wording } from "../raft/causes.js";
 
 // Folio's sentences for the causes that the Raft library reports. Reword freely: programs read a cause's kind, never
@@ -79,7 +86,7 @@ export const RAFT_WORDING: Wording = {
     (met.others.length === 0 ? "" : `${describeOthers(met)} `) +
     `This node's data belongs to cluster ${met.ownId}, which has removed it, and its peers now belong to another cluster. ` +
     "A restart doesn't help. To join that cluster, stop this node and start it with an empty data folder. " +
-    deleteVolumeAdvice(nodeId),
+    `${deleteVolumeAdvice(nodeId)} ${KEEP_STORE_SALES}`,
   checkingPeers: ({ listenMs, addresses }) =>
     `The node is the only voter, and is waiting up to ${listenMs} ms to check whether the ` +
     `nodes in PEERS or JOIN (${addresses.join(", ")}) belong to another cluster.`,

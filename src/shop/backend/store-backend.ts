@@ -189,6 +189,13 @@ export class StoreBackend implements StorePort {
     return this.#options.journal.unsettled(this.#settled);
   }
 
+  /** The pieces of this store's shares that it can't sell, because they are bound to another sales journal. */
+  get blockedPieces(): number {
+    const { storeId, journal } = this.#options;
+    const store = this.#tables.store(storeId);
+    return isTaken(store, journal.id) ? store.setAside : 0;
+  }
+
   syncStatus(): StoreStatus {
     const { storeId, replica, clock } = this.#options;
     // The state is also at least as new as its newest entry.
@@ -351,7 +358,7 @@ export class StoreBackend implements StorePort {
     } else if (!wasTaken) {
       logger.warn(
         { storeId },
-        "another node is running with this store id and holds its allocated stock, so this node has none to sell",
+        "this store can't sell its shares, because another node holds them or its store-sales folder was replaced: run folio doctor",
       );
     }
   }

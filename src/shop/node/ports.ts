@@ -7,7 +7,7 @@ import { buildStockApp } from "../api/inventory/app.js";
 import { KEY_RETENTION_MS } from "../api/inventory/backend.js";
 import { buildMetricsApp } from "../api/inventory/base-app.js";
 import { CallLimit } from "../api/inventory/rate-limit.js";
-import { StockMetrics } from "../api/inventory/stock-metrics.js";
+import { registerStoreGauge, StockMetrics } from "../api/inventory/stock-metrics.js";
 import { buildServiceApp, serviceLimiter } from "../api/orders/app.js";
 import type { OrdersPort } from "../api/orders/backend.js";
 import { buildStoreApp } from "../api/store/app.js";
@@ -86,6 +86,7 @@ export async function openStore(host: PluginHost, stock: StockBackend): Promise<
   const journal = await SalesJournal.open(join(config.dataDir, SALES));
   const storedBytes = () => bytesIn(stores.directories);
   const store = new StoreBackend({ storeId, journal, stock, replica, storedBytes, clock: systemClock, logger });
+  registerStoreGauge(host.metrics, storeId, () => store.blockedPieces);
   const app = await buildStoreApp({ ...optionsOf(host, "store"), store, hasPage: false });
   const ports = [{ name: "storePort", port, app }];
   if (pagePort !== undefined) {

@@ -1,6 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import { BlockList, isIP } from "node:net";
-import { Counter, Histogram, type Registry } from "prom-client";
+import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { DURATION_BUCKETS_SECONDS } from "../../../api/observability/buffered-metrics.js";
 import type { FinishedRequest } from "../../../api/observability/request-metrics.js";
 import { isLoopback } from "../../../lib/net/loopback.js";
@@ -35,6 +35,19 @@ const QUERIES: ReadonlyMap<string, string> = new Map([
   ["/v1/inventory", "list_products"],
   ["/v1/inventory/:productId", "get_product"],
 ]);
+
+/** Tells `folio doctor` and Prometheus about a store that can't sell its shares. */
+export function registerStoreGauge(registry: Registry, storeId: string, blockedPieces: () => number): void {
+  new Gauge({
+    name: "inventory_store_blocked_pieces",
+    help: "Pieces that are set aside for this node's store, but that it can't sell",
+    labelNames: ["store_id"],
+    registers: [registry],
+    collect() {
+      this.set({ store_id: storeId }, blockedPieces());
+    },
+  });
+}
 
 /** Counts stock requests under the metric names that the old system's dashboards use. */
 export class StockMetrics {
