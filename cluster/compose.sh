@@ -16,6 +16,7 @@ Usage: cluster/compose.sh COMMAND
                                          Other options, such as --until and --keep-keys, go to `folio restore`
   recover [NODE] --safety-distance N     continue with one node's data after losing the majority; asks first, unless you add --yes
                                          NODE: such as folio-2. Default: the survivor with the newest log
+                                         --id-distance N sets another distance for the shop's user and order ids
   drill [SOURCE]                         restore and start a copy beside production, show its newest document, and remove it
                                          It takes the same sources and options as restore
   certs [HOSTS]                          create or renew certificates in ./certs
@@ -248,7 +249,7 @@ recover() {
     case $option in
       --yes) answer=yes ;;
       -h | --help) usage && exit ;;
-      --safety-distance | --safety-distance=* | [!-]*) set -- "$@" "$option" ;;
+      --safety-distance | --safety-distance=* | --id-distance | --id-distance=* | [!-]*) set -- "$@" "$option" ;;
       *) fail "recover has no option $option" 2 ;;
     esac
   done

@@ -12,6 +12,7 @@ Stops the nodes, shows what may be lost, and asks. Then it continues with one no
   RELEASE               the name of the Helm release and its StatefulSet, such as folio
   POD                   such as folio-2. Default: the survivor with the newest log
   --safety-distance N   how many numbers each counter skips: more than any sequence may have lost
+  --id-distance N       how many user and order ids the shop skips. Default: the safety distance
   -n, --namespace NAME  default: that of kubectl's current context
   --timeout SECONDS     how long to wait for pods to stop or start. Default: 300
   --yes                 don't ask
@@ -23,20 +24,21 @@ require_count() {
 }
 
 parse_options() {
-  release='' named='' distance='' namespace='' timeout=300 answer=''
+  release='' named='' distance='' id_distance='' namespace='' timeout=300 answer=''
   case " $* " in *' -h '* | *' --help '*) usage && exit ;; esac
   require_distance "may have drawn since the survivor's newest entry" "$@"
   while [ $# -gt 0 ]; do
     option=$1 && shift
     case $option in
-      --safety-distance=* | --namespace=* | --timeout=*) value=${option#*=} option=${option%%=*} ;;
-      --safety-distance | --namespace | -n | --timeout)
+      --safety-distance=* | --id-distance=* | --namespace=* | --timeout=*) value=${option#*=} option=${option%%=*} ;;
+      --safety-distance | --id-distance | --namespace | -n | --timeout)
         [ $# -gt 0 ] || fail "$option needs a value" 2
         value=$1 && shift
         ;;
     esac
     case $option in
       --safety-distance) distance=$value ;;
+      --id-distance) require_count --id-distance "$value" && id_distance=$value ;;
       --namespace | -n) namespace=$value ;;
       --timeout) timeout=$value ;;
       --yes) answer=yes ;;
@@ -244,7 +246,7 @@ stop_learners() {
 replace_data() {
   stage=changing
   without_repeats on_volume "$survivor" folio recover --new-cluster --data-dir /data --node-id "$survivor" \
-    --safety-distance "$distance" --yes --no-next-steps -o table || {
+    --safety-distance "$distance" ${id_distance:+--id-distance "$id_distance"} --yes --no-next-steps -o table || {
     code=$?
     if has_refused "$code"; then stage=stopped; fi
     exit "$code"
@@ -279,7 +281,7 @@ clean_up() {
       ;;
     changing)
       close_volumes
-      echo "The recovery is incomplete, and the nodes are stopped. Fix the cause, and run: $0 $release $release-$survivor --namespace $namespace --safety-distance $distance" >&2
+      echo "The recovery is incomplete, and the nodes are stopped. Fix the cause, and run: $0 $release $release-$survivor --namespace $namespace --safety-distance $distance${id_distance:+ --id-distance $id_distance}" >&2
       ;;
   esac
   kube delete "configmap/$recovery" >/dev/null

@@ -21,6 +21,7 @@ export interface RecoveryRequest extends NodeFolder {
   /** By default, the node keeps its address. */
   readonly address?: string;
   readonly safetyDistance: number;
+  readonly idDistance?: number;
 }
 
 /** The summary that the operator confirms before a recovery. */
@@ -49,7 +50,7 @@ export function recover(
   request: RecoveryRequest,
   confirm: (outlook: Outlook) => Promise<void>,
 ): Promise<Recovered> {
-  const { dataDir, nodeId, safetyDistance } = request;
+  const { dataDir, nodeId, safetyDistance, idDistance } = request;
   return ports.folders.openToRecover({ dataDir, nodeId }, async (stores, keeper) => {
     // `keeper` stores the recovery's plan in the folder while it runs. A plan that is still there was interrupted.
     const { interrupted } = keeper;
@@ -71,7 +72,7 @@ export function recover(
     const { address = oldAddress } = request;
     const { holdsLevel, clock } = ports;
     const cluster = { nodeId, address, clusterId: ports.newClusterId(), safetyDistance, now: clock.wall(), holdsLevel };
-    const report = await recoverNewCluster(stores, { ...cluster, later }, keeper);
+    const report = await recoverNewCluster(stores, { ...cluster, idDistance, later }, keeper);
     const { configuration, logEnd, applied } = report.before;
     const others = configuration.members.filter(({ id, kind }) => kind === "voter" && id !== nodeId);
     return {

@@ -3,11 +3,12 @@ import { addressIn, StorageFailure } from "../raft/offline.js";
 import type { RecoveryPorts } from "./ports.js";
 import { type ReplacedData, type RestorePoint, readReaches, readSkipping } from "./rebuild/issued.js";
 import { OfflineNode } from "./rebuild/offline-node.js";
+import { readShopUsage } from "./state-machines.js";
 
 // What a restore reads from the nodes' data that it replaces.
 
-/** The result for a folder without readable data. Both lists hold the highest counter of each series. */
-const NOTHING = { reaches: [], issued: [] };
+/** The result for a folder without readable data. */
+const NOTHING = { reaches: [], issued: [], shops: [] };
 
 /**
  * Reads the position of each series from stopped nodes' folders. If an earlier restore has emptied a folder, it reads
@@ -25,7 +26,10 @@ export async function readReplaced(
     const isFilling = filling !== undefined && (await ports.files.areSame(folder, filling));
     const found = isFilling ? NOTHING : await readNode(ports, folder, after);
     const earlier = found.reaches.length === 0 ? ports.folders.replacedDataIn(folder) : undefined;
-    replaced.push({ folder, ...(earlier === undefined ? found : await readNode(ports, earlier, after)) });
+    const aside = earlier === undefined ? undefined : await readNode(ports, earlier, after);
+    // A node that has drawn no number may still have users and held orders.
+    const shops = [found, aside].flatMap((data) => data?.shops ?? []);
+    replaced.push({ folder, ...(aside ?? found), shops });
   }
   return replaced;
 }
@@ -48,7 +52,12 @@ async function readNode(
         notice(`the journal in ${dataDir} can't be read, so only its counters are compared: ${error.message}`);
         return reaches;
       });
-      return { reaches, issued, skipping: await readSkipping(stores.state) };
+      return {
+        reaches,
+        issued,
+        skipping: await readSkipping(stores.state),
+        shops: [await readShopUsage(stores.state)],
+      };
     });
     return found ?? NOTHING;
   } catch (error) {

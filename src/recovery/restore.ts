@@ -13,6 +13,7 @@ import { describeBackup, openSource, type Source } from "./source.js";
 export interface RestoreRequest extends Partial<StartingNode>, SourceOptions {
   readonly source: string;
   readonly safetyDistance?: number | "auto";
+  readonly idDistance?: number;
   /**
    * --replace: move the folder's existing data aside. A list names other nodes' folders whose data is moved aside too.
    */
@@ -225,7 +226,7 @@ type InStores = (run: (stores: Stores) => Promise<RestoreReport>) => Promise<Res
 async function prepare(
   ports: RecoveryPorts,
   source: Source,
-  { keepKeys }: RestoreRequest,
+  { keepKeys, idDistance }: RestoreRequest,
   {
     compared,
     ...distance
@@ -243,6 +244,7 @@ async function prepare(
         holdsLevel: ports.holdsLevel,
         keepsKeys: keepKeys === true,
         ...distance,
+        idDistance,
         log,
         readLater: source.later,
         readReplaced: (after: RestorePoint) => readReplaced(ports, { folders: compared, filling }, after),

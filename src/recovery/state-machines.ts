@@ -1,6 +1,9 @@
 import type { Machine, StateStore } from "../raft/machine.js";
 import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
-import { restoreWarning, shopMachines } from "../shop/state-machines.js";
+import { planShopRestore, readShopUsage, type ShopUsage, shopMachines } from "../shop/state-machines.js";
+
+// The offline tools reach the shop only through this file.
+export { planShopRestore, readShopUsage, type ShopUsage };
 
 /** Mounts all state machines without a node: for the offline tools, the simulator and the in-memory Folio. */
 export function mountMachines(state: StateStore) {
@@ -11,9 +14,4 @@ export function mountMachines(state: StateStore) {
 
 export function allMachines(state: StateStore): readonly Machine[] {
   return Object.values(mountMachines(state));
-}
-
-/** What a restore to this state means for the shop; undefined if it isn't used. */
-export function shopWarningOf(state: StateStore): string | undefined {
-  return restoreWarning(mountMachines(state));
 }

@@ -5,7 +5,7 @@ import { type Stores, writeLog } from "../../src/raft/offline/stores.js";
 import { ReplicatedState } from "../../src/raft/state-machine/replicated-state.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
-import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
+import { allMachines, mountMachines } from "../../src/recovery/state-machines.js";
 import { within } from "../cluster/harness/wait.js";
 import { openMemoryLogStore } from "../simulation/engine/memory-log-store.js";
 
@@ -108,11 +108,11 @@ export async function leave(
 
 /** Builds the replicated state over the stores, without a session. */
 export function replicatedOf({ state }: Stores) {
-  const machine = new SequenceMachine(state);
-  const replicated = new ReplicatedState(state, [machine]);
+  const machines = mountMachines(state);
+  const replicated = new ReplicatedState(state, Object.values(machines));
   const own = { session: 0, nonce: "nobody's", registered: () => undefined, completed: () => undefined };
   return {
-    machine,
+    machine: machines.sequence,
     replicated,
     apply: (entry: Entry) => replicated.apply(entry, own),
     flush: () => {
@@ -146,7 +146,7 @@ export async function leadAlone({ log, state }: Stores): Promise<RaftCore> {
     {
       hardState,
       log: { base, baseConfiguration, terms, sizes, configurations },
-      commitIndex: new ReplicatedState(state, [new SequenceMachine(state)]).applied.index,
+      commitIndex: new ReplicatedState(state, allMachines(state)).applied.index,
     },
     0,
   );

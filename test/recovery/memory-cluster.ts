@@ -78,18 +78,20 @@ export class MemoryCluster {
   }
 }
 
-function configurationOf(clusterId: string): Configuration {
+export function configurationOf(clusterId: string): Configuration {
   return { clusterId, members: [{ id: 1, kind: "voter", storeId: new Directory().storeId, address: ADDRESS }] };
 }
 
-function fileOf({ cluster: { id }, position, time, rows }: Backup): AsyncGenerator<Uint8Array> {
+type BackupContent = Omit<Backup, "cluster"> & { readonly cluster: { readonly id: string } };
+
+function fileOf({ cluster: { id }, position, time, rows }: BackupContent): AsyncGenerator<Uint8Array> {
   const source = { clusterId: id, configuration: configurationOf(id), nodeId: 1, version: "test", level: NEWEST_LEVEL };
   const encoder = new SnapshotEncoder();
   const header = encoder.header({ ...source, position, currentTerm: position.term, time });
   return snapshotFile([header, encoder.rows(rows), encoder.end()]);
 }
 
-function partsOf(backup: Backup): AsyncGenerator<SnapshotPart> {
+export function partsOf(backup: BackupContent): AsyncGenerator<SnapshotPart> {
   return readSnapshotFile(fileOf(backup));
 }
 

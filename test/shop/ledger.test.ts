@@ -4,22 +4,20 @@ import fc from "fast-check";
 import t from "tap";
 import type { Backend } from "../../src/api/backend.js";
 import { resolveNumber } from "../../src/api/numbers/resolve-number.js";
+import { eachJournalEntry } from "../../src/raft/machine.js";
 import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
 import type { Query } from "../../src/sequence/query.js";
 import { configure, NOBODY } from "../sequence/world.js";
 import { stockOf } from "./api/inventory/stock-edge.js";
-import { openShop } from "./api/whole-shop.js";
-import { invoiceTotal, type LedgerOrder, ShopLedger } from "./ledger.js";
+import { invoiceTotal, type LedgerOrder } from "./ledger.js";
+import { backUp, restore, Trial } from "./ledger-restores.js";
 
 // Runs random shop requests, and compares stock, invoices and numbers with `ShopLedger`, a simple model of the books.
 
-type Shop = Awaited<ReturnType<typeof openShop>>;
-/** One random run: the real shop, and the naive model that it is compared with. */
-interface Trial {
-  readonly shop: Shop;
-  readonly ledger: ShopLedger;
-}
+type Shop = Trial["shop"];
 interface Step {
+  /** The books are checked before such a step, which could otherwise hide a mistake. */
+  readonly losesData?: boolean;
   /** Sends the request, and records it in the test's ledger if the shop accepted it. */
   run(trial: Trial): Promise<void>;
 }
@@ -66,7 +64,7 @@ function step<Fields>(
 const maybe = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined, freq: 2 });
 const product = fc.constantFrom(...PRODUCTS);
 const store = fc.constantFrom(...STORES);
-/** Quantities, order ids and keys come from small ranges, so that steps often meet the same order or key. */
+/** Quantities, orders and keys come from small ranges, so that steps often meet the same order or key. */
 const few = fc.integer({ min: 1, max: 3 });
 const key = fc.integer({ min: 1, max: 9 });
 const line = fc.record({
@@ -76,6 +74,11 @@ const line = fc.record({
   discount: fc.constantFrom(0, 1, 2),
   taxPercent: fc.constantFrom(0, 7, 19),
 });
+
+/** The id of the nth order, from 1, or an unused id. Ids have gaps after a restore. */
+function orderId({ ledger }: Trial, nth: number): number {
+  return [...ledger.orders.keys()][nth - 1] ?? 999;
+}
 
 const sell = step(
   "sell",
@@ -109,7 +112,8 @@ const sellOne = step("sell one product", { product, quantity: few, key }, async 
 });
 
 const status = fc.constantFrom("pending", "confirmed", "shipped", "delivered", "cancelled");
-const setStatus = step("set status", { id: few, status }, async (trial, { id, status }) => {
+const setStatus = step("set status", { nth: few, status }, async (trial, { nth, status }) => {
+  const id = orderId(trial, nth);
   const order = trial.ledger.orders.get(id);
   if ((await send(trial, `PUT /orders/${id}`, { status })) === undefined) return;
   ok(order !== undefined);
@@ -120,8 +124,9 @@ const setStatus = step("set status", { id: few, status }, async (trial, { id, st
 
 const credit = step(
   "credit",
-  { id: few, part: maybe(fc.record({ line: few, quantity: few })), restock: fc.boolean(), key },
-  async (trial, { id, part, restock, key }) => {
+  { nth: few, part: maybe(fc.record({ line: few, quantity: few })), restock: fc.boolean(), key },
+  async (trial, { nth, part, restock, key }) => {
+    const id = orderId(trial, nth);
     const note = await send(
       trial,
       `POST /orders/${id}/credit-notes`,
@@ -153,8 +158,9 @@ const voidNote = step("void a credit note", { choice: fc.nat(20) }, async (trial
 /** Voids or releases the number of a valid invoice or credit note. An older node releases it without a check. */
 const endNumber = step(
   "end a number",
-  { id: few, place: fc.nat(5), how: fc.constantFrom("void", "release", "release on an older node") },
-  async (trial, { id, place, how }) => {
+  { nth: few, place: fc.nat(5), how: fc.constantFrom("void", "release", "release on an older node") },
+  async (trial, { nth, place, how }) => {
+    const id = orderId(trial, nth);
     const { shop, ledger } = trial;
     const order = ledger.orders.get(id);
     const invoice = await send(trial, `GET /orders/${id}/invoice`);
@@ -181,7 +187,8 @@ function setGapPolicy({ shop, ledger }: Trial, reuses: boolean): void {
 
 const others = [
   step("set gap policy", { reuses: fc.boolean() }, async (trial, { reuses }) => setGapPolicy(trial, reuses)),
-  step("delete order", { id: few }, async (trial, { id }) => {
+  step("delete order", { nth: few }, async (trial, { nth }) => {
+    const id = orderId(trial, nth);
     if (await send(trial, `DELETE /orders/${id}`))
       Object.assign(trial.ledger.orders.get(id) ?? {}, { isDeleted: true });
   }),
@@ -316,9 +323,17 @@ function commandsOf(machine: string, label: string): readonly string[] {
   return names.map(([, name = ""]) => `${label} ${name.replace(/_(.)/g, (_, letter) => letter.toUpperCase())}`);
 }
 
-t.test("stock and money balance, and every number is accounted for, under retries and lost responses", async (t) => {
+async function* journaledCommands({ replica: { state, inventory, orders } }: Shop) {
+  for await (const { commands } of eachJournalEntry(state, { first: 0, limit: 1000 }, () => Promise.resolve())) {
+    for (const { machine, payload } of commands) {
+      for (const one of [inventory, orders]) if (one.id === machine) yield one.describe(payload);
+    }
+  }
+}
+
+t.test("stock, money, numbers and ids add up under retries, lost responses and restores", async (t) => {
   const weighted = (weight: number, arbitrary: fc.Arbitrary<Step>) => ({ weight, arbitrary });
-  const anyStep = fc.oneof(
+  const anyStep: fc.Arbitrary<Step> = fc.oneof(
     weighted(5, sell),
     sellOne,
     weighted(5, setStatus),
@@ -326,42 +341,46 @@ t.test("stock and money balance, and every number is accounted for, under retrie
     weighted(3, voidNote),
     weighted(6, endNumber),
     ...others,
+    weighted(3, backUp),
+    restore,
   );
   // Each step runs once, fails without being applied, or runs twice, as when a caller retries after a lost response.
   const steps = fc.array(fc.tuple(anyStep, fc.constantFrom("once", "once", "fails", "twice")), { minLength: 50 });
   const applied = new Set<string | undefined>();
   let reuses = 0;
-  const property = fc.asyncProperty(steps, async (list) => {
-    const trial = { shop: await openShop(t), ledger: new ShopLedger() };
-    const { replica } = trial.shop;
-    const propose = replica.propose.bind(replica);
-    replica.propose = (proposed, ...rest) => {
-      for (const { machine, payload } of [proposed, ...(proposed.joined ?? [])]) {
-        for (const one of [replica.inventory, replica.orders])
-          if (one.id === machine) applied.add(one.describe(payload));
-      }
-      propose(proposed, ...rest);
-    };
-    trial.ledger.pieces.set("LAMP", new Map([["", 10]]));
-    trial.ledger.prices.set("LAMP", 100);
-    await create(trial, "TEAPOT");
-    setGapPolicy(trial, true);
-    for (const [next, how] of list) {
-      if (how === "fails") replica.failure = ["NOT_EXECUTED", "no leader", undefined];
-      await next.run(trial);
-      replica.failure = undefined;
-      if (how === "twice") await next.run(trial);
-      checkPieces(trial);
-    }
+  let lostIds = 0;
+  const audit = async (trial: Trial) => {
     const documents: string[] = [];
     for (const [id, order] of trial.ledger.orders) documents.push(...(await checkMoney(trial, id, order)));
     const { inUse, reused } = await readNumbers(trial.shop);
     // So no two valid documents share a number.
     deepEqual(documents.sort(), inUse);
     reuses += reused;
+    await trial.checkIds();
+    for await (const name of journaledCommands(trial.shop)) applied.add(name);
+  };
+  const property = fc.asyncProperty(steps, async (list) => {
+    const trial = await Trial.open(t);
+    trial.ledger.pieces.set("LAMP", new Map([["", 10]]));
+    trial.ledger.prices.set("LAMP", 100);
+    await create(trial, "TEAPOT");
+    setGapPolicy(trial, true);
+    await trial.backUp();
+    for (const [next, how] of list) {
+      if (next.losesData) await audit(trial);
+      const { replica } = trial.shop;
+      if (how === "fails") replica.failure = ["NOT_EXECUTED", "no leader", undefined];
+      await next.run(trial);
+      replica.failure = undefined;
+      if (how === "twice") await next.run(trial);
+      checkPieces(trial);
+    }
+    await audit(trial);
+    lostIds += trial.lost.size;
   });
   await fc.assert(property, { seed: 33, numRuns: Number(process.env["FOLIO_SHOP_LIVES"] ?? 15) });
   const commands = [...commandsOf("inventory", "stock"), ...commandsOf("orders", "orders")];
   t.strictSame([...applied].sort(), commands.sort(), "the runs covered every command");
+  t.ok(lostIds > 0, `restores lost ${lostIds} users and orders`);
   t.ok(reuses > 0, `they reused ${reuses} numbers`);
 });

@@ -43,6 +43,8 @@ backups:
 restore:
   # How many numbers each counter skips: more than any sequence has drawn since the backup. auto: estimated from the archive.
   safetyDistance: null
+  # How many user and order ids the shop skips; null: the safety distance.
+  idDistance: null
   # A file in the backups' volume; "": the archive if there is one, otherwise the newest file.
   file: ""
   # The time up to which the archive is replayed; "": its end.

@@ -1,8 +1,17 @@
+import { Option } from "commander";
 import type { NewClusterReport } from "../../recovery/new-cluster.js";
+import { safetyDistance } from "../base/option-values.js";
 import { writeLine } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 
-// Output shared by `folio restore` and `folio recover`, which both make a node the only member of a new cluster.
+// Shared by `folio restore` and `folio recover`, which both make a node the only member of a new cluster.
+
+export function idDistanceOption(): Option {
+  return new Option(
+    "--id-distance <count>",
+    "how many user ids and order ids the shop skips; pass more than were lost (default: the safety distance)",
+  ).argParser(safetyDistance);
+}
 
 /** Writes the new cluster's properties and what it skipped. `writeAdvice` writes the report's paragraphs. */
 export function writeCluster(cluster: NewClusterReport["cluster"]): void {

@@ -6,7 +6,7 @@ import { type Outlook, type Recovered, type RecoveryRequest, recover } from "../
 import { nodeId, safetyDistance } from "../base/option-values.js";
 import { ask } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
-import { writeAdvice, writeCluster } from "./new-cluster.js";
+import { idDistanceOption, writeAdvice, writeCluster } from "./new-cluster.js";
 import { failureLine, isForScript, surveyLines } from "./script-lines.js";
 import { asFailure, notice, peerAddress, terminal } from "./terminal.js";
 
@@ -31,6 +31,7 @@ export function recoverCommand(): Command {
         .argParser(safetyDistance)
         .default(0),
     )
+    .addOption(idDistanceOption())
     .option("--no-next-steps", "don't print instructions for starting the node")
     .option("-y, --yes", "skip the confirmation prompt");
   return addOutputOption(command)

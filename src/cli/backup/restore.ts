@@ -14,7 +14,7 @@ import { version as entryIndex, nodeId, safetyDistance } from "../base/option-va
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
-import { writeAdvice, writeCluster } from "./new-cluster.js";
+import { idDistanceOption, writeAdvice, writeCluster } from "./new-cluster.js";
 import { distanceLine, isForScript } from "./script-lines.js";
 import { asFailure, peerAddress, terminal } from "./terminal.js";
 
@@ -49,6 +49,7 @@ export function restoreCommand(): Command {
           "(required for an archive; defaults to 0 for a file)",
       ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )
+    .addOption(idDistanceOption())
     .option(
       "--until <time>",
       "restore the archive up to this time in the audit trail; numbers issued later are skipped",

@@ -15,9 +15,10 @@ const RECOVERING = "recovering";
 /** Files that mark the stores as incomplete. They are deleted after the stores. */
 export const MARKERS: readonly string[] = [RESTORING, RECOVERING];
 
-const RECOVERY_TEXT = /^folio recovery format=1 known-until=(0|[1-9]\d{0,15}) safety-distance=(0|[1-9]\d{0,9})\n$/;
+const RECOVERY_TEXT =
+  /^folio recovery format=1 known-until=(0|[1-9]\d{0,15}) safety-distance=(0|[1-9]\d{0,9})(?: id-distance=(0|[1-9]\d{0,9}))?\n$/;
 /** Longer than any valid marker. */
-const SHOWN_MAX = 100;
+const SHOWN_MAX = 120;
 
 /** Whether a restore into the directory is under way, or was interrupted. */
 export async function isBeingRestored(dataDir: string): Promise<boolean> {
@@ -77,19 +78,24 @@ async function readPlan(dataDir: string): Promise<RecoveryPlan | undefined> {
     throw error;
   }
   // `knownUntil` is the time of the newest entry that survived, in ms since the epoch.
-  const [, knownUntil, safetyDistance] = RECOVERY_TEXT.exec(text) ?? [];
+  const [, knownUntil, safetyDistance, idDistance] = RECOVERY_TEXT.exec(text) ?? [];
   if (knownUntil === undefined || safetyDistance === undefined) {
     const found = JSON.stringify(text.slice(0, SHOWN_MAX));
     throw damaged(path, explain("recoveryMarkerDamaged", { found }));
   }
-  return { knownUntil: Number(knownUntil), safetyDistance: Number(safetyDistance) };
+  return {
+    knownUntil: Number(knownUntil),
+    safetyDistance: Number(safetyDistance),
+    ...(idDistance !== undefined && { idDistance: Number(idDistance) }),
+  };
 }
 
 /**
  * Writes the plan atomically, so that a crash while it is replaced can't lose the plan of an earlier, interrupted run.
  */
-async function writePlan(dataDir: string, { knownUntil, safetyDistance }: RecoveryPlan): Promise<void> {
-  const text = `folio recovery format=1 known-until=${knownUntil} safety-distance=${safetyDistance}\n`;
+async function writePlan(dataDir: string, { knownUntil, safetyDistance, idDistance }: RecoveryPlan): Promise<void> {
+  const ids = idDistance === undefined ? "" : ` id-distance=${idDistance}`;
+  const text = `folio recovery format=1 known-until=${knownUntil} safety-distance=${safetyDistance}${ids}\n`;
   await writeFileAtomic(join(dataDir, RECOVERING), text);
 }
 

@@ -47,6 +47,8 @@ export interface RecoveryPlan {
   readonly knownUntil: number;
   /** How many slots each series skips; 0: none. */
   readonly safetyDistance: number;
+  /** How many record ids the state machines skip, if the operator chose that separately. */
+  readonly idDistance?: number | undefined;
 }
 
 /** Stores the plan in the data folder. While it is there, no node opens the stores. */

@@ -13,7 +13,7 @@ import type { Provenance } from "../../sequence/command.js";
 import { rulesAt } from "../../sequence/levels.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
 import { endAt } from "../archive/histories.js";
-import { allMachines, shopWarningOf } from "../state-machines.js";
+import { allMachines, planShopRestore, readShopUsage } from "../state-machines.js";
 import { beyond, type LaterHistory, type ReplacedData, readReaches, type Skipping } from "./issued.js";
 import { assertPlausible } from "./known-series.js";
 import { OfflineNode } from "./offline-node.js";
@@ -28,6 +28,8 @@ export interface NewCluster {
   readonly clusterId: string;
   /** How many slots each series skips; 0: none. */
   readonly safetyDistance: number;
+  /** How many user and order ids the shop skips; by default, the safety distance. */
+  readonly idDistance?: number | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
   /** Keeps the data's level, even if it is too low to record the restore. */
@@ -74,8 +76,9 @@ export async function recoverNewCluster(
 ): Promise<RecoveryReport> {
   const before = survey(stores, cluster.nodeId, allMachines);
   requireMember(before);
-  const { safetyDistance } = cluster;
-  const plan = continued({ knownUntil: before.newestTime, safetyDistance }, keeper.interrupted);
+  const { safetyDistance, idDistance } = cluster;
+  const distances = { safetyDistance, ...(idDistance !== undefined && { idDistance }) };
+  const plan = continued({ knownUntil: before.newestTime, ...distances }, keeper.interrupted);
   if (plan.safetyDistance > 0) assertPlausible({ from: plan.knownUntil, to: cluster.now });
   const when = new Date(before.newestTime).toISOString();
   const reason = `recovered from node ${cluster.nodeId} as of entry ${before.logEnd.index} of ${when}`;
@@ -100,10 +103,16 @@ export async function recoverNewCluster(
  */
 function continued(plan: RecoveryPlan, interrupted: RecoveryPlan | undefined): RecoveryPlan {
   if (interrupted === undefined) return plan;
+  const setsIdDistance = (plan.idDistance ?? interrupted.idDistance) !== undefined;
   return {
     knownUntil: Math.min(plan.knownUntil, interrupted.knownUntil),
     safetyDistance: Math.max(plan.safetyDistance, interrupted.safetyDistance),
+    ...(setsIdDistance && { idDistance: Math.max(idDistanceOf(plan), idDistanceOf(interrupted)) }),
   };
+}
+
+function idDistanceOf({ idDistance, safetyDistance }: RecoveryPlan): number {
+  return idDistance ?? safetyDistance;
 }
 
 /** The state of the stores, and the reason to record in the audit trail. */
@@ -143,9 +152,9 @@ export async function continueAlone(
   if (cluster.holdsLevel !== true) await node.raiseLevel();
   const provenance: Provenance = { principal: by, clientId: "", generatedBy: "", correlationId: "", requestId: "" };
   const window = { from: knownUntil, to: Math.max(node.time, now), now };
-  // Series are found by scanning rows, which needs a flush.
+  // Series, users and orders are found by scanning rows, which needs a flush.
+  await node.flush();
   const isCompared = later !== undefined || replaced.length > 0;
-  if (isCompared) await node.flush();
   // A "reach" is how far one series got. `beyond` keeps the reaches of other data that go further than these.
   const restored = isCompared ? await readReaches(state) : [];
   // Ignore pending skips that come from the restored state's own cluster. The state already has those that still apply.
@@ -157,6 +166,9 @@ export async function continueAlone(
   // With HOLD_LEVEL, the level may be too low to record where other histories ended. The new nodes would then refuse to
   // serve because of any archived history that isn't a predecessor, so all are listed as predecessors.
   const isUnrecorded = cluster.holdsLevel === true && !rulesAt(node.level).restoreRecordsEnds;
+  const otherShops = [later, ...replaced].flatMap((data) => data?.shops ?? []);
+  const idSkip = { distance: idDistanceOf(beginning), level: node.level };
+  const shop = planShopRestore(await readShopUsage(state), otherShops, idSkip);
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
@@ -171,6 +183,7 @@ export async function continueAlone(
     provenance,
     reason,
     window,
+    alongside: shop.commands,
   });
   const revoked = revokesKeys ? await revokeKeys(node, provenance, window.to) : [];
   await node.flush();
@@ -184,7 +197,7 @@ export async function continueAlone(
     firstUseDistance,
     revoked,
     lastCursor,
-    shopWarning: shopWarningOf(state),
+    shopWarning: shop.warning,
   };
 }
 

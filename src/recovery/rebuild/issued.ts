@@ -12,6 +12,7 @@ import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { HistoryEnd, Restore } from "../../sequence/state/state.js";
 import { type History, hasApplied } from "../archive/histories.js";
+import type { ShopUsage } from "../state-machines.js";
 import type { CounterName } from "./known-series.js";
 
 // What a state says about the numbers that were issued, for a restore that must not repeat them.
@@ -56,6 +57,8 @@ export interface LaterHistory {
   readonly ends?: readonly HistoryEnd[];
   readonly reaches: readonly Reach[];
   readonly skippings?: readonly Skipping[];
+  /** The shop's ids at the end of each history. */
+  readonly shops?: readonly ShopUsage[];
   /** The time of the newest entry of `clusters`, in ms since the epoch. */
   readonly time: number;
   /** Numbers per second of the busiest sequence, shortly before `time`. */
@@ -72,6 +75,8 @@ export interface ReplacedData {
   /** Like `reaches`, but with what its journal shows after the point that is restored. */
   readonly issued: readonly Reach[];
   readonly skipping?: Skipping | undefined;
+  /** The shop's ids in the folder, and in the data that was moved aside there, if that was read. */
+  readonly shops?: readonly ShopUsage[];
 }
 
 /** A state's pending skips. They stand for numbers that earlier restores lost, so the next restore inherits them. */

@@ -21,6 +21,7 @@ import {
   describeFailure,
   listSegments,
 } from "../archive/layout.js";
+import { readShopUsage, type ShopUsage } from "../state-machines.js";
 import type { ArchivedEntries } from "./apply-archived.js";
 import { loadArchived } from "./archived-log.js";
 import { WHOLE_HISTORY } from "./cut.js";
@@ -111,6 +112,7 @@ export async function readLater(loaded: LoadedState, options: LaterOptions): Pro
     skippings: replays.flatMap(({ isCurrent, isContinued, skipping }) =>
       isCurrent || isContinued ? (skipping ?? []) : [],
     ),
+    shops: replays.map(({ shop }) => shop),
     // The time at which the continued histories end. The restored entry's own time only counts if its history wasn't
     // replayed: after a set-back, that entry may have a later time than the history's real end.
     time: Math.max(
@@ -183,6 +185,7 @@ interface Replay {
   readonly clusterId: string;
   readonly reaches: readonly Reach[];
   readonly skipping: Skipping | undefined;
+  readonly shop: ShopUsage;
   readonly time: number;
   readonly rate: number;
 }
@@ -214,7 +217,8 @@ async function replayBranches(
       const history = { clusterId: cluster.id, restore: undefined, appliedIndex: position.index, state };
       const reaches = await readReaches(state, { after, last: position.index });
       const rate = recentRate(state, { index: position.index, time });
-      replays.push({ clusterId: cluster.id, reaches, skipping: await readSkipping(state), time, rate });
+      const shop = await readShopUsage(state);
+      replays.push({ clusterId: cluster.id, reaches, skipping: await readSkipping(state), shop, time, rate });
       unread = unread.filter((block) => !hasApplied(history, block));
       furthest = Math.max(furthest, position.index);
       if (breaks.length > 0) throw breaks[0];

@@ -5,6 +5,8 @@ import { SEQUENCE_MACHINE_ID, type SequenceMachine } from "../../sequence/machin
 import type { CommandResult } from "../../sequence/result.js";
 import { mountMachines } from "../state-machines.js";
 
+export type EncodedCommands = Parameters<OfflineReplica["propose"]>[0];
+
 /** Lets a restore or recovery apply sequence commands directly to a stopped node's data, without a network or peers. */
 export class OfflineNode extends OfflineReplica {
   /** The state after the newest entry. It can be read between calls. */
@@ -16,9 +18,17 @@ export class OfflineNode extends OfflineReplica {
     this.machine = machines.sequence;
   }
 
-  /** Applies the commands as one entry with this timestamp, and returns their results. */
-  run(commands: readonly Command[], time: number): Promise<readonly CommandResult[]> {
+  /**
+   * Applies the commands as one entry with this timestamp, and returns their results.
+   * @param alongside commands of other machines, for the same entry
+   */
+  async run(
+    commands: readonly Command[],
+    time: number,
+    alongside: EncodedCommands = [],
+  ): Promise<readonly CommandResult[]> {
     const encoded = commands.map((command) => ({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }));
-    return this.propose(encoded, time) as Promise<readonly CommandResult[]>;
+    const results = await this.propose([...encoded, ...alongside], time);
+    return results.slice(0, commands.length) as readonly CommandResult[];
   }
 }

@@ -129,6 +129,7 @@ export async function restoreStores(
     {
       knownUntil: time,
       safetyDistance,
+      idDistance: cluster.idDistance,
       from: header.clusterId,
       predecessors: [header.clusterId, ...(later?.clusters ?? [])],
       end: position,

@@ -26,7 +26,7 @@ import {
 } from "./inherited-skips.js";
 import { byPrefix, counterId, mergeReaches, type Reach, type ReplacedData, type Skipping } from "./issued.js";
 import { type CandidateSeries, type CounterName, candidateSeries, definitionsOf, type Window } from "./known-series.js";
-import type { OfflineNode } from "./offline-node.js";
+import type { EncodedCommands, OfflineNode } from "./offline-node.js";
 
 /** The outcome of skipping one series. */
 export interface SkippedSeries extends CounterName {
@@ -63,6 +63,11 @@ export interface SkipOptions {
   /** The reason for the audit trail. */
   readonly reason: string;
   readonly window: Window;
+  /**
+   * Other machines' commands, for the entry that records the restore. They must not come later: once that entry
+   * exists, a resumed recovery no longer reads the archived histories.
+   */
+  readonly alongside?: EncodedCommands;
 }
 
 /** A reset that skips, and its entry in the report if it succeeds. */
@@ -108,7 +113,7 @@ export async function skipAhead(
   const skip = { since, distance: options.distance + earlier.distance, lost: [...lost.values()] };
   // If HOLD_LEVEL keeps the cluster at a level that lacks this command, it is rejected, and only the resets above
   // apply.
-  await node.run([{ kind: "noteRestore", provenance, predecessors, ends, skip, reason }], window.to);
+  await node.run([{ kind: "noteRestore", provenance, predecessors, ends, skip, reason }], window.to, options.alongside);
   await node.flush();
   return report;
 }

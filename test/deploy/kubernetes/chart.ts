@@ -157,6 +157,10 @@ t.test(
     t.match(jobOf(installed)?.containers, [{ args }]);
     const upToEntry = render({ backups, restore: { ...restore, untilEntry: 12_345_678 } });
     t.match(jobOf(upToEntry)?.containers, [{ args: args.toSpliced(-1, 0, "--until-entry=12345678") }]);
+    for (const idDistance of [0, 12_345_678]) {
+      const withIds = render({ backups, restore: { ...restore, idDistance } });
+      t.match(jobOf(withIds)?.containers, [{ args: args.toSpliced(3, 0, `--id-distance=${idDistance}`) }]);
+    }
     const preview = render({ backups, restore: { ...restore, preview: true } });
     t.match(jobOf(preview)?.containers, [{ args: [...args, "--dry-run"] }]);
 

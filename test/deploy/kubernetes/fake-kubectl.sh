@@ -16,6 +16,7 @@ case $* in
   *' patch statefulset/'*) echo "$*" | sed 's/.*"replicas":\([0-9]\).*/\1/' | tee replicas | sed 's/^/scale /' >>changes ;;
   *' -f -'*) cat ;;
   *' wait '*) [ "$id" != "$(cat unmountable)" ] ;;
+  *' -- folio recover '*' --id-distance '*) echo "$*" | sed 's/.*--id-distance \([0-9]*\) .*/recover, skipping \1 ids/' >>changes ;;
   *' -- folio recover '*) echo "recover $id" >>changes && cat "survey-$id" warning >&2 && exit "$(cat code)" ;;
   *' exec '*before-restore*) echo "aside $id" >>changes ;;
   *' exec '*) sed "s/^/$id /" "survey-$id" ;;

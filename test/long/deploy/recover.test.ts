@@ -149,3 +149,9 @@ t.test("after a failure halfway, the nodes stay stopped until the printed comman
   t.match(await run(resume, "no"), { code: 2, changes: ["scale 0"] });
   t.match(await run(resume), { code: 0, changes: ["scale 0", "recover 2", "aside 1", "scale 5"] });
 });
+
+t.test("recover.sh checks --id-distance, and passes it on", async (t) => {
+  const { run } = release(t, [log(2, 10)]);
+  t.equal((await run(`${RECOVER} --id-distance 500`)).changes[1], "recover, skipping 500 ids");
+  t.match(await run(`${RECOVER} --id-distance=many`), { code: 2, changes: [], output: "expected a whole number" });
+});

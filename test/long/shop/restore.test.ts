@@ -10,7 +10,7 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 const HELD = { hold_seconds: 900 };
 const PAID = { status: "confirmed" };
 
-t.test("after a restore, the manual's steps settle every lost call", async (t) => {
+t.test("after a restore that skips no ids, the manual's steps settle every lost call", async (t) => {
   const folder = temporaryFolder(t);
   const [backup, list] = [join(folder, "folio.backup"), join(folder, "lost.csv")];
   const old = await startShopNode(t);
@@ -25,7 +25,9 @@ t.test("after a restore, the manual's steps settle every lost call", async (t) =
   await old.cluster.stop();
 
   for (const output of ["json", "table"]) {
-    const options = `--node-id 1 --address 127.0.0.1:7170 --safety-distance 100 -o ${output}`.split(" ");
+    const options = `--node-id 1 --address 127.0.0.1:7170 --safety-distance 100 --id-distance 0 -o ${output}`.split(
+      " ",
+    );
     const { stdout } = await folio(["restore", backup, "--data-dir", join(folder, output), ...options]);
     t.equal(stdout.match(/ids are given out again, from order 4 and user 2.*second invoice/g)?.length, 1, output);
   }

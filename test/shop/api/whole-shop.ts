@@ -12,11 +12,17 @@ export const SINGLE = { user_id: 1, product_id: "LAMP", quantity: 1, total_price
 
 /** Users, orders and stock over one state, with one customer and ten lamps. */
 export async function openShop(t: Test, settings?: Parameters<typeof startServices>[1]) {
+  const shop = await serveShop(t, settings);
+  await shop.users("POST", "/api/v1/users", { email: "ada@example.com", name: "Ada", age: 36 });
+  await stockUp(shop, { LAMP: 10 });
+  return shop;
+}
+
+/** Like `openShop`, but it adds no data. */
+export async function serveShop(t: Test, settings?: Parameters<typeof startServices>[1]) {
   const services = await startServices(t, settings);
   const { replica, orders } = services;
   const stock = await startStockServer(t, { replica });
-  await services.users("POST", "/api/v1/users", { email: "ada@example.com", name: "Ada", age: 36 });
-  await stockUp(services, { LAMP: 10 });
   return {
     ...services,
     stock,

@@ -152,6 +152,7 @@ env:
 {{- if not (kindIs "invalid" $restore.safetyDistance) }}
 {{- $_ := set $set "safetyDistance" (toJson $restore.safetyDistance | trimAll "\"") }}
 {{- end }}
+{{- if not (kindIs "invalid" $restore.idDistance) }}{{ $_ := set $set "idDistance" (toJson $restore.idDistance) }}{{ end }}
 {{- with $restore.untilEntry }}{{ $_ := set $set "untilEntry" (toJson .) }}{{ end }}
 {{- range $name := list "file" "until" "cluster" "keepKeys" }}
 {{- with get $restore $name }}{{ $_ := set $set $name (toString . | trimPrefix "/backups/") }}{{ end }}

@@ -18,7 +18,7 @@
 {{- if $isApplied }}
 {{- fail (printf "The last restore used the same restore values, and they apply once. Choose a new restore.safetyDistance, or add --set restore=null to restore nothing. %s" $again) }}
 {{- end }}
-{{- range $value := list "file" "until" "untilEntry" "cluster" "keepKeys" }}
+{{- range $value := list "idDistance" "file" "until" "untilEntry" "cluster" "keepKeys" }}
 {{- if and (get $restore $value) (eq (get $restore $value) (get $restored $value)) }}
 {{- fail (printf "restore.%s is left from the last restore, and restore values apply once. Add --set restore.%[1]s=null. %s" $value $again) }}
 {{- end }}
@@ -86,6 +86,9 @@ spec:
             - {{ ternary .Values.backups.to (printf "/backups/%s" (get $restore "file")) (not (not $isFromArchive)) | quote }}
             {{- with $restore.safetyDistance }}
             - --safety-distance={{ . }}
+            {{- end }}
+            {{- with $restore.idDistance }}
+            - --id-distance={{ . }}
             {{- end }}
             - --data-dir=/data
             - --node-id=1

@@ -2,7 +2,7 @@ import type { Command } from "../../../generated/folio/orders/v1/orders.js";
 import { planCreditOrder, planVoidCreditNote } from "./credits.js";
 import { levelFor } from "./levels.js";
 import { planChangeOrder, planCreateOrder, planDeleteOrder } from "./orders.js";
-import type { Decision, Outcome } from "./outcome.js";
+import { acts, type Decision, type Outcome } from "./outcome.js";
 import type { OrdersContext, OrdersState } from "./state.js";
 import { planChangeUser, planCreateUser, planDeleteUser, planRestoreUser } from "./users.js";
 
@@ -19,6 +19,7 @@ export function levelOf({ body }: OrdersCommand): number {
     "orders",
     isConditional ? "conditionalChanges" : undefined,
     kind === "restoreUser" ? "restoresUsers" : undefined,
+    kind === "skipIds" ? "skipsIds" : undefined,
     isInvoice ? "invoices" : undefined,
     isForVoiding ? "voidsCreditNotes" : undefined,
     kind === "changeOrder" && value.invoiceVoid !== undefined ? "cancelsVoidInvoices" : undefined,
@@ -44,6 +45,8 @@ export function decideCommand(state: OrdersState, { author, body }: OrdersComman
       return planChangeOrder(state, body.value, context);
     case "deleteOrder":
       return planDeleteOrder(state, body.value, context);
+    case "skipIds":
+      return acts({});
     case "restoreUser":
       return planRestoreUser(state, body.value, context);
     case "voidCreditNote":
@@ -57,6 +60,7 @@ export function decideCommand(state: OrdersState, { author, body }: OrdersComman
 export function applyCommand(state: OrdersState, command: OrdersCommand, entry: EntryContext): Outcome {
   const { verdict, outcome } = decideCommand(state, command, entry);
   if (verdict !== "acts") return outcome;
+  if (command.body.$case === "skipIds") state.skipIds(command.body.value);
   if (outcome.user !== undefined) state.putUser(outcome.user);
   if (outcome.order !== undefined) state.putOrder(outcome.order);
   return outcome;

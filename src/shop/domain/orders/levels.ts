@@ -34,6 +34,8 @@ const SINCE = {
   voidsCreditNotes: 15,
   /** An order whose invoice number is void can be cancelled, even if it was delivered or partly credited. */
   cancelsVoidInvoices: 15,
+  /** A restore or recovery skips the user and order ids that the lost data may have used. */
+  skipsIds: 15,
 } as const;
 
 export type Rule = keyof typeof SINCE;

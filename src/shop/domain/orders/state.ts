@@ -3,6 +3,12 @@ import type { Rules } from "./levels.js";
 
 export type { Cart, CreditedLine, CreditNote, Line, Order, User };
 
+/** The highest user id and order id that were used or skipped; 0 if there is none. */
+export interface HighestIds {
+  readonly users: number;
+  readonly orders: number;
+}
+
 /** The state that apply reads and changes. It is synchronous, and its results are never changed in place. */
 export interface OrdersState {
   /** Returns deleted users, too. */
@@ -16,6 +22,8 @@ export interface OrdersState {
   orderWithReference(reference: string): number | undefined;
   nextOrderId(): number;
   putOrder(order: Order): void;
+  /** Makes the next ids higher than these. It never lowers them. */
+  skipIds(through: HighestIds): void;
 }
 
 /** Everything that apply knows beside the command and the state. Its only clock is the entry's. */

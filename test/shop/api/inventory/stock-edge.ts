@@ -16,6 +16,11 @@ import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/o
 import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
 import { recordResponses } from "../../../api/harness/documented-responses.js";
 
+export type AppliedState = Pick<
+  MemoryReplica<ReturnType<typeof mountMachines>>,
+  "state" | "machines" | "appliedIndex" | "level" | "apply"
+>;
+
 /** A fake replica that applies each command to the real state machines at once, without Raft. */
 export class LoneReplica {
   /** If set, the next command fails with this instead of being applied. */
@@ -28,10 +33,11 @@ export class LoneReplica {
   readonly orders: OrdersMachine;
   readonly queries: InventoryQueries;
   readonly orderQueries: OrdersQueries;
-  readonly #memory: MemoryReplica<ReturnType<typeof mountMachines>>;
+  readonly #memory: AppliedState;
 
-  constructor(level: number) {
-    this.#memory = new MemoryReplica(mountMachines, { now: () => this.time, level, defer: queueMicrotask });
+  /** @param existing a state to continue with, which has its own level */
+  constructor(level: number, existing?: AppliedState) {
+    this.#memory = existing ?? new MemoryReplica(mountMachines, { now: () => this.time, level, defer: queueMicrotask });
     const { state, machines } = this.#memory;
     this.state = state;
     this.inventory = machines.inventory;

@@ -152,7 +152,7 @@ t.test("an API key that isn't allowed to draw invoice numbers can't place orders
   const author = { principal: "shop", requestId: "r", keyId: "ended" };
   const outcome = await backend.place({ ...order, foreignUser: false, uncheckedUser: false }, author);
   t.match(outcome, { refusal: "forbidden", order: undefined });
-  t.equal(replica.orders.tables.orderCount, 0);
+  t.equal(replica.orders.tables.highestIds.orders, 0);
 });
 
 t.test("an API key restricted to certain sequences can't change users, stock or existing orders", async (t) => {

@@ -47,7 +47,7 @@ t.test("a deleted product isn't sold unless it is re-created", async (t) => {
     t.match(await shop.order(written), { status: 409, body: { error: { message: "product PLATE was deleted" } } });
   }
   t.match(await shop.orders("PUT", "/api/v1/orders/1", { status: "pending" }), { status: 409 });
-  t.equal(shop.replica.orders.tables.orderCount, 1);
+  t.equal(shop.replica.orders.tables.highestIds.orders, 1);
   await stockUp(shop, { PLATE: 3 });
   t.match(await shop.order("plate"), { status: 201 });
   t.equal(shop.left("PLATE"), 1);

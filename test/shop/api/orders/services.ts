@@ -43,6 +43,7 @@ export interface Services {
 interface Settings extends Partial<ServiceOptions> {
   /** The cluster's level. */
   readonly level?: number;
+  readonly replica?: LoneReplica;
   readonly sellsStockOnly?: boolean;
   readonly currency?: string;
 }
@@ -52,9 +53,15 @@ const READING = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHeal
 /** Starts the three services over the real state machines, until the test ends. */
 export async function startServices(
   t: Test,
-  { level = NEWEST_LEVEL, sellsStockOnly = false, currency = "", directory, ...options }: Settings = {},
+  {
+    level = NEWEST_LEVEL,
+    replica = new LoneReplica(level),
+    sellsStockOnly = false,
+    currency = "",
+    directory,
+    ...options
+  }: Settings = {},
 ): Promise<Services> {
-  const replica = new LoneReplica(level);
   const pause = () => Promise.resolve();
   const numbers = new SequenceQueries(replica.state, replica.sequence, {
     pause,

@@ -68,14 +68,17 @@ interface NaiveOrder {
 class Model {
   readonly users: { id: number; email: string; name: string; active: boolean; deleted: boolean }[] = [];
   readonly orders: NaiveOrder[] = [];
+  #lastUserId = 0;
+  #lastOrderId = 0;
 
   run({ $case, value }: OrdersCommand["body"]): string {
     const user = this.users.find(({ id, deleted }) => id === Object(value).id && !deleted);
     const order = this.orders.find(({ id, deleted }) => id === Object(value).id && !deleted);
+    if ($case === "skipIds") return this.#skip(value);
     if ($case === "createUser") {
       if (this.users.some(({ email }) => email.toLowerCase() === value.email.toLowerCase())) return "conflict";
       this.users.push({
-        id: this.users.length + 1,
+        id: ++this.#lastUserId,
         email: value.email,
         name: value.name,
         active: true,
@@ -98,6 +101,12 @@ class Model {
     return "";
   }
 
+  #skip({ users, orders }: { readonly users: number; readonly orders: number }) {
+    this.#lastUserId = Math.max(this.#lastUserId, users);
+    this.#lastOrderId = Math.max(this.#lastOrderId, orders);
+    return "";
+  }
+
   #place({
     userId,
     productId,
@@ -113,17 +122,21 @@ class Model {
     if (user === undefined) return "not_found";
     if (!user.active) return "bad_request";
     const state = { status: "pending", revision: 1, deleted: false };
-    this.orders.push({ id: this.orders.length + 1, userId, productId, reference, ...state });
+    this.orders.push({ id: ++this.#lastOrderId, userId, productId, reference, ...state });
     return "";
   }
 }
 
-const id = fc.integer({ min: 1, max: 5 });
+/** An index with an element for each id up to this one would not fit in memory. */
+const FAR = 10 ** 12;
+const id = fc.oneof({ weight: 5, arbitrary: fc.integer({ min: 1, max: 5 }) }, fc.constantFrom(FAR + 1, FAR + 2));
+const skipped = fc.constantFrom(0, 0, 1, 2, 3, FAR);
 const productId = fc.constantFrom("A", "B");
 const status = fc.constantFrom(...ORDER_STATUSES);
 const name = fc.constantFrom("Ada", "Bob");
 const maybe = <Value>(value: fc.Arbitrary<Value>) => fc.option(value, { nil: undefined });
 const body: fc.Arbitrary<OrdersCommand["body"]> = fc.oneof(
+  fc.record({ users: skipped, orders: skipped }).map((value) => ({ $case: "skipIds" as const, value })),
   fc
     .record({ email: fc.constantFrom("a@x.y", "A@x.y", "b@x.y", "c@x.y", "d@x.y"), name, age: fc.constant(30) })
     .map((value) => ({ $case: "createUser" as const, value })),
@@ -187,7 +200,19 @@ t.test("users, orders and their lists match a naive model for any sequence of re
         named.map((user) => user.id).reverse(),
       );
     }),
-    { numRuns: 100 },
+    { numRuns: 200 },
   );
-  t.pass("the property holds for 100 random histories");
+  t.pass("the property holds for 200 random histories");
+});
+
+t.test("the first list includes the changes that are applied while it is read", async (t) => {
+  const shop = new MemoryOrders();
+  const register = (name: string) => shop.run({ $case: "createUser", value: { email: `${name}@x.y`, name, age: 30 } });
+  for (const name of ["Ada", "Bob"]) register(name);
+  const reading = shop.queries.users({}, ALL);
+  shop.run({ $case: "skipIds", value: { users: FAR, orders: 0 } });
+  register("Eve");
+  shop.run({ $case: "deleteUser", value: { id: 1 } });
+  t.match(await reading, { total: 2, items: [{ id: FAR + 1 }, { id: 2 }] });
+  t.match(await shop.queries.users({}, { ...ALL, beside: { id: 500, direction: "older" } }), { items: [{ id: 2 }] });
 });

@@ -25,6 +25,9 @@ export interface Command {
     | //
     /** From level 15. */
     { $case: "voidCreditNote"; value: VoidCreditNote }
+    | //
+    /** From level 15. Only a restore or recovery writes it. */
+    { $case: "skipIds"; value: SkipIds }
     | undefined;
 }
 
@@ -220,6 +223,12 @@ export interface DeleteOrder {
   revision?: number | undefined;
 }
 
+/** New users and orders get higher ids than these, which lost data may have used. */
+export interface SkipIds {
+  users: number;
+  orders: number;
+}
+
 /** A command's result, which is also its journal record. */
 export interface Outcome {
   /** The error code; empty on success. */
@@ -296,7 +305,7 @@ export interface Hold {
   freeAt: number;
 }
 
-/** The highest ids; 0 if there are none. */
+/** The highest ids that were used or skipped; 0 if there are none. */
 export interface StoredCounts {
   users: number;
   orders: number;
@@ -343,6 +352,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "voidCreditNote":
         VoidCreditNote.encode(message.body.value, writer.uint32(82).fork()).join();
+        break;
+      case "skipIds":
+        SkipIds.encode(message.body.value, writer.uint32(90).fork()).join();
         break;
     }
     return writer;
@@ -439,6 +451,14 @@ export const Command: MessageFns<Command> = {
             }
 
             message.body = { $case: "voidCreditNote", value: VoidCreditNote.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.body = { $case: "skipIds", value: SkipIds.decode(reader, reader.uint32()) };
             continue;
           }
         }
@@ -1962,6 +1982,63 @@ export const DeleteOrder: MessageFns<DeleteOrder> = {
             }
 
             message.revision = longToNumber(reader.int64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSkipIds(): SkipIds {
+  return { users: 0, orders: 0 };
+}
+
+export const SkipIds: MessageFns<SkipIds> = {
+  encode(message: SkipIds, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.users !== 0) {
+      writer.uint32(8).int64(message.users);
+    }
+    if (message.orders !== 0) {
+      writer.uint32(16).int64(message.orders);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SkipIds {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSkipIds();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.users = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.orders = longToNumber(reader.int64());
             continue;
           }
         }

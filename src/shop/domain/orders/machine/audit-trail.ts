@@ -120,7 +120,7 @@ export class AuditTrail {
     const { refusal, user, order } = Outcome.decode(command.record);
     const { author, body } = Command.decode(command.payload);
     const resource = order ?? user;
-    if (refusal !== "" || resource === undefined || body === undefined) return;
+    if (refusal !== "" || resource === undefined || body === undefined || body.$case === "skipIds") return;
     if (body.$case === "createOrder") {
       // Skip the retry of an order: its outcome has an id that was seen before.
       if (resource.id <= this.#newestOrder) return;

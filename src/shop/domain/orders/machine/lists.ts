@@ -1,3 +1,4 @@
+import { invariant } from "../../../../lib/assert.js";
 import { uncreditedLines } from "../credits.js";
 import { CANCELLED, hasShipped, ORDER_STATUSES } from "../orders.js";
 import { type IdPage, type OrderFilter, PageCollector, type UserFilter, type Window } from "../pages.js";
@@ -5,16 +6,18 @@ import { searchText } from "../search-text.js";
 import type { Order, User } from "../state.js";
 
 const ALL_STATUSES: readonly string[] = ORDER_STATUSES;
-/** The status code of an id that has no order in the index yet. */
+/** The status code of an order that isn't in the index yet. */
 const UNKNOWN = 0;
 /** Added to the status code of a deleted order. */
 const DELETED = 128;
 
 /**
- * An in-memory index for listing orders. A million take about 33 MB, and any combination of filters scans them in a few
+ * An in-memory index for listing orders. A million take about 41 MB, and any combination of filters scans them in a few
  * milliseconds.
  */
 export class OrderList {
+  /** The columns are indexed by these positions, and the maps and sets by id. */
+  readonly #positions = new IdPositions();
   /** Each order's position in ORDER_STATUSES, from 1. */
   readonly #statuses = new GrowingColumn((length) => new Uint8Array(length));
   readonly #users = new GrowingColumn((length) => new Float64Array(length));
@@ -37,7 +40,6 @@ export class OrderList {
   #shipped = 0;
   /** Orders whose user has not been checked with the user service yet. */
   readonly #unchecked = new Set<number>();
-  #newest = 0;
 
   get unchecked(): readonly number[] {
     return [...this.#unchecked];
@@ -54,17 +56,17 @@ export class OrderList {
         id,
         others.map((line) => this.#productCode(line.productId)),
       );
-    this.#newest = Math.max(this.#newest, id);
+    const position = this.#positions.findOrAdd(id);
     if (order.hold === undefined) this.#held.delete(id);
     else this.#held.add(id);
-    const before = ALL_STATUSES[((this.#statuses.values[id] ?? UNKNOWN) % DELETED) - 1] ?? "";
+    const before = ALL_STATUSES[((this.#statuses.values[position] ?? UNKNOWN) % DELETED) - 1] ?? "";
     if (order.cart !== undefined) this.#shipped += Number(hasShipped(order)) - Number(hasShipped({ status: before }));
-    this.#statuses.set(id, statusCode(status) + (deleted ? DELETED : 0));
-    this.#users.set(id, userId);
-    this.#products.set(id, this.#productCode(productId));
-    this.#times.set(id, order.createdAt);
-    this.#totals.set(id, order.totalPrice);
-    this.#invoices.set(id, hashOf(order.invoiceNumber));
+    this.#statuses.set(position, statusCode(status) + (deleted ? DELETED : 0));
+    this.#users.set(position, userId);
+    this.#products.set(position, this.#productCode(productId));
+    this.#times.set(position, order.createdAt);
+    this.#totals.set(position, order.totalPrice);
+    this.#invoices.set(position, hashOf(order.invoiceNumber));
     const notes = order.creditNotes.map(({ number }) => hashOf(number));
     if (notes.length > 0) this.#creditNotes.set(id, notes);
     this.#putUnshipped(order);
@@ -102,11 +104,6 @@ export class OrderList {
     return code;
   }
 
-  /** Adds an order from a scan, unless `put` has stored a newer state meanwhile. */
-  putOlder(order: Order): void {
-    if (!this.#statuses.values[order.id]) this.put(order);
-  }
-
   /** The ids on one page. Invoice numbers are compared by hash, so the caller must check each match. */
   page(filter: OrderFilter, window: Window): IdPage {
     const { userId, productIds, status, deleted = false, invoiceNumber } = filter;
@@ -117,13 +114,15 @@ export class OrderList {
     const [statuses, users, products] = [this.#statuses.values, this.#users.values, this.#products.values];
     const [times, totals, invoices] = [this.#times.values, this.#totals.values, this.#invoices.values];
     const found = new PageCollector(window);
-    for (let id = this.#newest; id > 0; id--) {
-      if (!isWanted(statuses[id] ?? UNKNOWN)) continue;
-      if (userId !== undefined && users[id] !== userId) continue;
-      if (invoice !== undefined && invoices[id] !== invoice && !this.#creditNotes.get(id)?.includes(invoice)) continue;
-      const [time = 0, total = 0] = [times[id], totals[id]];
+    for (let position = this.#positions.count - 1; position >= 0; position--) {
+      if (!isWanted(statuses[position] ?? UNKNOWN)) continue;
+      const id = this.#positions.idAt(position);
+      if (userId !== undefined && users[position] !== userId) continue;
+      if (invoice !== undefined && invoices[position] !== invoice && !this.#creditNotes.get(id)?.includes(invoice))
+        continue;
+      const [time = 0, total = 0] = [times[position], totals[position]];
       if (time < from || time >= to || total < totalMin || total > totalMax) continue;
-      const isOrdered = codes?.has(products[id]) !== false;
+      const isOrdered = codes?.has(products[position]) !== false;
       if (!isOrdered && !this.#moreProducts.get(id)?.some((code) => codes?.has(code))) continue;
       found.add(id);
     }
@@ -160,18 +159,14 @@ const USERS_PER_TURN = 50_000;
 
 /** An in-memory index for listing users. */
 export class UserList {
-  /** Indexed by user id. */
-  readonly #users: (Listed | undefined)[] = [];
+  readonly #positions = new IdPositions();
+  /** Indexed by position. */
+  readonly #users: Listed[] = [];
 
   /** Adds or updates a user. */
   put({ id, name, email, active, deleted }: User): void {
     // The line break keeps a search from matching across name and address.
-    this.#users[id] = { text: searchText(`${name}\n${email}`), active, deleted };
-  }
-
-  /** Adds a user from a scan, unless `put` has stored a newer state meanwhile. */
-  putOlder(user: User): void {
-    if (this.#users[user.id] === undefined) this.put(user);
+    this.#users[this.#positions.findOrAdd(id)] = { text: searchText(`${name}\n${email}`), active, deleted };
   }
 
   async page(
@@ -181,14 +176,44 @@ export class UserList {
   ): Promise<IdPage> {
     const wanted = searchText(search);
     const found = new PageCollector(window);
-    for (let id = this.#users.length - 1; id > 0; id--) {
-      if (id % USERS_PER_TURN === 0) await pause();
-      const user = this.#users[id];
+    for (let position = this.#users.length - 1; position >= 0; position--) {
+      if ((position + 1) % USERS_PER_TURN === 0) await pause();
+      const user = this.#users[position];
       if (user === undefined || user.deleted !== deleted || (active !== undefined && user.active !== active)) continue;
       if (!user.text.includes(wanted)) continue;
-      found.add(id);
+      found.add(this.#positions.idAt(position));
     }
     return found.page;
+  }
+}
+
+/** Gives ids consecutive positions from 0, so that the ids that a restore skipped cost neither memory nor time. */
+class IdPositions {
+  readonly #ids = new GrowingColumn((length) => new Float64Array(length));
+  #count = 0;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  idAt(position: number): number {
+    return this.#ids.values[position] ?? 0;
+  }
+
+  /** Returns an id's position. A new id must be higher than all others. */
+  findOrAdd(id: number): number {
+    if (this.#count === 0 || id > this.idAt(this.#count - 1)) {
+      this.#ids.set(this.#count, id);
+      return this.#count++;
+    }
+    let [low, high] = [0, this.#count - 1];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (this.idAt(middle) < id) low = middle + 1;
+      else high = middle;
+    }
+    invariant(this.idAt(low) === id, "ids must be added to a list in ascending order");
+    return low;
   }
 }
 
@@ -196,7 +221,7 @@ const FIRST_CAPACITY = 1024;
 
 type Values = Uint8Array | Uint32Array | Float64Array;
 
-/** A typed array, indexed by id, that grows as needed. Unset ids read as 0. */
+/** A typed array that grows as needed. Unset elements read as 0. */
 export class GrowingColumn<Kind extends Values> {
   readonly #create: (length: number) => Kind;
   #values: Kind;
@@ -206,17 +231,17 @@ export class GrowingColumn<Kind extends Values> {
     this.#values = create(FIRST_CAPACITY);
   }
 
-  /** The underlying array, for scans. It is valid until the next `set`, and may be longer than the highest id. */
+  /** The underlying array, for scans. It is valid until the next `set`, and may be longer than the highest index. */
   get values(): Kind {
     return this.#values;
   }
 
-  set(id: number, value: number): void {
-    if (id >= this.#values.length) {
-      const grown = this.#create(Math.max(id + 1, this.#values.length * 2));
+  set(index: number, value: number): void {
+    if (index >= this.#values.length) {
+      const grown = this.#create(Math.max(index + 1, this.#values.length * 2));
       grown.set(this.#values);
       this.#values = grown;
     }
-    this.#values[id] = value;
+    this.#values[index] = value;
   }
 }

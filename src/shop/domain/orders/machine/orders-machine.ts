@@ -21,7 +21,7 @@ import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
 import { rulesAt } from "../levels.js";
 import { MESSAGES } from "../messages.js";
 import { type Decision, readable, refuses, storable } from "../outcome.js";
-import type { OrdersState } from "../state.js";
+import type { HighestIds, OrdersState } from "../state.js";
 import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "./keys.js";
 
 /** Tags commands for users and orders in the log. It must never change. */
@@ -146,8 +146,13 @@ class OrdersTables implements OrdersState {
     return decoded(this.#state.get(COUNTS_KEY), StoredCounts) ?? { users: 0, orders: 0 };
   }
 
-  get orderCount(): number {
-    return this.#counts.orders;
+  get highestIds(): HighestIds {
+    return { ...this.#counts };
+  }
+
+  skipIds({ users, orders }: HighestIds): void {
+    this.#counts = { users: Math.max(users, this.#counts.users), orders: Math.max(orders, this.#counts.orders) };
+    this.#countsAreDirty = true;
   }
 
   user(id: number): User | undefined {

@@ -3,9 +3,9 @@ import { eachRow, type RowRange, type StateStore, scanRows } from "../../../../r
 import { liveOrder } from "../orders.js";
 import type { OrderFilter, Page, UserFilter, Window } from "../pages.js";
 import { liveUser } from "../users.js";
-import { ALL_ORDERS, ALL_USERS, expiredHoldRange } from "./keys.js";
+import { ALL_ORDERS, ALL_USERS, expiredHoldRange, orderKey, userKey } from "./keys.js";
 import { OrderList, UserList } from "./lists.js";
-import type { OrdersMachine } from "./orders-machine.js";
+import type { OrdersMachine, OrdersObserver } from "./orders-machine.js";
 
 const ROWS_PER_SCAN = 5000;
 /** A search by invoice number ignores paging: it matches one order, or a few if a forced reset repeated the number. */
@@ -101,19 +101,41 @@ export class OrdersQueries {
   async #read(): Promise<Lists> {
     const { tables } = this.#machine;
     const lists = { users: new UserList(), orders: new OrderList() };
-    tables.observer = {
-      user: (user) => lists.users.put(user),
-      order: (order) => lists.orders.put(order),
-      reloaded: () => {
-        tables.observer = undefined;
-        this.#lists = undefined;
-      },
+    // The lists take new ids in ascending order, so changes that are applied during the scan wait until it has ended.
+    const changed = { users: new Map<number, User>(), orders: new Map<number, Order>() };
+    const reloaded = () => {
+      tables.observer = undefined;
+      this.#lists = undefined;
     };
+    const collecting: OrdersObserver = {
+      user: (user) => changed.users.set(user.id, user),
+      order: (order) => changed.orders.set(order.id, order),
+      reloaded,
+    };
+    tables.observer = collecting;
+    try {
+      await this.#scanInto(lists);
+    } catch (error) {
+      if (tables.observer === collecting) tables.observer = undefined;
+      throw error;
+    }
+    // The store's content was replaced during the scan.
+    if (tables.observer !== collecting) return this.#readLists();
+    for (const user of changed.users.values()) lists.users.put(user);
+    for (const order of changed.orders.values()) lists.orders.put(order);
+    tables.observer = { user: (user) => lists.users.put(user), order: (order) => lists.orders.put(order), reloaded };
+    return lists;
+  }
+
+  /** Adds the users and orders that exist when it is called. */
+  async #scanInto(lists: Lists): Promise<void> {
+    const { tables } = this.#machine;
     // Scans read the store, not the cache, so write cached changes to the store first.
     tables.writeBack();
-    for await (const { value } of this.#rows(ALL_USERS)) lists.users.putOlder(User.decode(value));
-    for await (const { value } of this.#rows(ALL_ORDERS)) lists.orders.putOlder(Order.decode(value));
-    return lists;
+    const users = { ...ALL_USERS, lt: userKey(tables.nextUserId()) };
+    const orders = { ...ALL_ORDERS, lt: orderKey(tables.nextOrderId()) };
+    for await (const { value } of this.#rows(users)) lists.users.put(User.decode(value));
+    for await (const { value } of this.#rows(orders)) lists.orders.put(Order.decode(value));
   }
 
   #rows(range: RowRange) {
