@@ -106,7 +106,8 @@ options:
   BatchOptions: { of: GetNextBatchRequest, extends: DrawOptions, fields: contiguous }
   StatusOptions: { of: GetStatusRequest, fields: where consistency }
   ResetOptions:
-    { of: ResetCounterRequest, fields: reason! where period force expected_version client_id correlation_id }
+    of: ResetCounterRequest
+    fields: reason! where period force expected_version client_id correlation_id reset_key
   ReserveOptions: { of: ReserveRequest, fields: ttl_seconds! count binding document_date where who idempotency_key }
   NumberName:
     of: ConfirmRequest

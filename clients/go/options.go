@@ -52,6 +52,9 @@ type ResetOptions struct {
 	ExpectedVersion *int64
 	ClientID        string
 	CorrelationID   string
+	// Makes the call safe to resend: a later reset of this sequence with the same key changes nothing, and returns the
+	// first result.
+	ResetKey string
 }
 
 // ReserveOptions are all optional but TTLSeconds. See Ptr.

@@ -217,6 +217,7 @@ func resetRequest(prefix string, newValue int64, options ResetOptions) *sequenti
 		CorrelationId:   options.CorrelationID,
 		Force:           options.Force,
 		ExpectedVersion: options.ExpectedVersion,
+		ResetKey:        options.ResetKey,
 		Scope: &sequentialid.Scope{
 			Site:         options.Site,
 			Partition:    options.Partition,

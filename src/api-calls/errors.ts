@@ -30,11 +30,8 @@ export function errorCause(error: unknown): string | undefined {
  * Whether a node didn't execute a call because it can't take an idempotency key: it is too old to support one there, or
  * remembers too many. If this was the key's first use, the call can be sent again without it.
  */
-export function rejectsKey(error: unknown): boolean {
-  return (
-    propertiesOf(error)["field"] === "idempotency-key" &&
-    ["VALIDATION_ERROR", "NOT_EXECUTED"].includes(errorCode(error))
-  );
+export function rejectsKey(error: unknown, field = "idempotency-key"): boolean {
+  return propertiesOf(error)["field"] === field && ["VALIDATION_ERROR", "NOT_EXECUTED"].includes(errorCode(error));
 }
 
 /** The call's result, or undefined if it fails with one of these error codes. */

@@ -75,7 +75,7 @@ export const EFFECTS: Readonly<Record<string, Effect>> = {
   "tenants suspend": REPEATABLE,
   "tenants resume": REPEATABLE,
   reset: write(
-    "Before you run this again, check with `folio audit PREFIX --kind reset`: " +
+    "Only run this again with the same --reset-key. If there is none, check with `folio audit PREFIX --kind reset`: " +
       "a second forced reset would repeat the numbers drawn since the first",
   ),
   import: REPEATABLE,

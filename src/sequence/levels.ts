@@ -188,6 +188,11 @@ const SINCE = {
 
   /** A counter can have letters, as in {SEQ:AA001..ZZ999}. */
   letters: 14,
+
+  /** A change of the reset rule or scope continues from where resets left the counters (draws/carried-counters.ts). */
+  carriesResets: 15,
+  /** A reset can have a key, so that sending it again changes nothing. */
+  resetKeys: 15,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -180,6 +180,8 @@ export const MESSAGES = {
   tooManyTransitions: "a time zone can have at most {max} transitions",
   unorderedTransitions: "time zone transitions must be whole milliseconds in ascending order",
   invalidOffset: "a UTC offset must be a whole number of seconds, and less than a day",
+  resetRace: "{prefix} was reset or changed at the same time: try again",
+  resetKeyMismatch: "this reset_key was already used for a different reset of {prefix}: use a new key for each reset",
   formatRace: "another format was defined at the same time and may overlap this one: retry the request",
 
   // Templates

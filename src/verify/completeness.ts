@@ -25,12 +25,17 @@ interface Series {
   readonly missing: NumberRange[];
   /** The number of definition changes when the counter last moved. */
   changes: number;
+  /** The number of definition changes at the last draw. Imports don't count. */
+  drawnChanges?: number;
 }
 
 /** Tracks a sequence's counters through an export to find missing numbers. */
 export class CompletenessCheck {
   readonly #series = new Map<string, Series>();
   #changes = 0;
+  /** The highest counter since the first reset, and what that was at the last change of the definition. */
+  #reset = -1;
+  #carried = -1;
 
   /**
    * Follows one record. Numbers are issued by a draw, an import ("takenOver"), a reservation, or the confirmation of a
@@ -39,7 +44,11 @@ export class CompletenessCheck {
   read(record: ExportedRecord): void {
     const { kind } = record;
     // A changed definition may skip ahead to avoid issuing a number twice.
-    if (kind === "configured") this.#changes++;
+    if (kind === "configured") {
+      this.#changes++;
+      this.#carried = this.#reset;
+    }
+    if (kind === "reset") this.#reset = Math.max(this.#reset, Number(record["new_value"]));
     if (kind === "reset") this.#skipTo(this.#getSeries(record), record, Number(record["new_value"]));
     if (kind !== "reset" && record["skipped"] !== undefined && record["filled"] !== true) {
       // An import skipped numbers that the old system never issued, or a draw skipped a safety distance or an unfinished import.
@@ -60,7 +69,7 @@ export class CompletenessCheck {
       // draw may reuse 3 and add 10. So ignore each range that ends at or below the highest reused number.
       const highestReused = parseRanges(record["reused"]).at(-1)?.last ?? -1;
       const fresh = parseRanges(record["ranges"]).filter(({ last }) => last > highestReused);
-      for (const range of fresh) this.#draw(this.#getSeries(record), range, Number(record["step"] ?? 1));
+      for (const range of fresh) this.#draw(record, range);
     }
   }
 
@@ -97,14 +106,19 @@ export class CompletenessCheck {
     series.changes = this.#changes;
   }
 
-  #draw(series: Series, { first, last }: NumberRange, step: number): void {
+  #draw(record: ExportedRecord, { first, last }: NumberRange): void {
+    const [series, step] = [this.#getSeries(record), Number(record["step"] ?? 1)];
     const { reached } = series;
     // A draw can include released numbers, which were already counted.
     if (reached !== undefined && last <= reached) return;
+    // An import can stay below a counter that the change carried over, so the jump only comes with the first draw.
+    const isCarried = series.drawnChanges !== this.#changes && first - step <= this.#carried;
     // Numbers are missing if the draw leaves a hole, unless the definition has changed since the counter last moved.
-    if (reached !== undefined && first > reached + step && series.changes === this.#changes) {
+    if (reached !== undefined && first > reached + step && series.changes === this.#changes && !isCarried) {
       series.missing.push({ first: reached + step, last: first - step });
     }
+    if (this.#reset >= 0) this.#reset = Math.max(this.#reset, last);
+    if (record["kind"] !== "takenOver") series.drawnChanges = this.#changes;
     series.first ??= first;
     series.reached = last;
     series.changes = this.#changes;

@@ -54,6 +54,7 @@ function familyOf(seed: number) {
   if (seed % 8 === 0) return "ranges";
   if (seed % 8 === 4) return "focused";
   if (seed % 8 === 5) return "letters";
+  if (seed % 16 === 11) return "resets";
   if (seed % 16 === 10) return "rare";
   return seed % 16 === 2 ? "settings" : "general";
 }

@@ -2,6 +2,7 @@ import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
 import { propertiesOf } from "../../lib/properties.js";
 import type { Configure } from "../../sequence/command.js";
+import { RESET_COUNTERS_FIELD } from "../../sequence/commands/configure.js";
 import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequence/definition/definition.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
@@ -10,12 +11,14 @@ import {
   expiredRangeWarning,
   floorWarning,
   passedRangeWarning,
+  resetWarning,
 } from "../../sequence/definition/warnings.js";
 import { typoWarning } from "../../sequence/format/typos.js";
 import { rulesAt } from "../../sequence/levels.js";
 import type { ConfigureDryRun } from "../../sequence/queries/dry-runs.js";
 import type { Found } from "../../sequence/query.js";
 import type { Configured } from "../../sequence/result.js";
+import { IDENTITY_SETTINGS } from "../../sequence/state/series-identity.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
@@ -106,7 +109,10 @@ const write = {
     ...definitionResponse.properties,
     message: Type.String(),
     notice: Type.Optional(
-      Type.String({ description: "Set if the new format has a likely typo, or the sequence was deleted by force" }),
+      Type.String({
+        description:
+          "Set if the new format has a likely typo, the change affects a counter that was reset, or the sequence was deleted by force",
+      }),
     ),
     removed_protections: Type.Optional(protectionsField),
   }),
@@ -216,10 +222,7 @@ const WARNED_SETTINGS = [
   "maximum",
   "isActive",
   "ranges",
-  "resetRule",
-  "scope",
-  "fiscalYearStart",
-  "fiscalYearStartDay",
+  ...IDENTITY_SETTINGS,
   "template",
   "separator",
 ] as const;
@@ -229,18 +232,8 @@ async function configure(
   context: EndpointContext,
   { allowsOverlap, fieldName }: { readonly allowsOverlap: boolean; readonly fieldName: (field: string) => string },
 ) {
-  const level = await currentLevel(context.backend, context.writeOptions);
-  // Callers often send back a whole definition. Drop the settings at their default that this level doesn't have yet.
-  const change = changeForOlderMembers(command.change, rulesAt(level));
-  const mayWarn = allowsOverlap || WARNED_SETTINGS.some((name) => change[name] !== undefined);
-  const commands = [{ ...command, change, provenance: requestProvenance({}, context.caller) }];
-  const [planned] = mayWarn
-    ? (await context.backend.query({ kind: "dryRun", commands, level }, "linearizable", context.writeOptions)).answer
-        .outcomes
-    : [];
-  const removed = planned ? await readProtections(planned, allowsOverlap, context) : [];
-  const configured = await proposeUnlessOverlap(
-    { ...command, change, ...(allowsOverlap && { allowsOverlap }) },
+  const { configured, planned, removed } = await planAndPropose(
+    { ...command, ...(allowsOverlap && { allowsOverlap }) },
     context,
     fieldName,
   );
@@ -263,12 +256,44 @@ async function readProtections(planned: ConfigureDryRun, allowsOverlap: boolean,
   return removedProtections(backend, planned, overlaps?.get(prefix));
 }
 
+/** A reset between the dry run and the proposal outdates the counters that the dry run has read. */
+const PLANS_MAX = 10;
+
+async function planAndPropose(
+  command: ConfigureCommand,
+  context: EndpointContext,
+  fieldName: (field: string) => string,
+) {
+  const level = await currentLevel(context.backend, context.writeOptions);
+  // Callers often send back a whole definition. Drop the settings at their default that this level doesn't have yet.
+  const change = changeForOlderMembers(command.change, rulesAt(level));
+  const { allowsOverlap = false } = command;
+  const mayWarn = allowsOverlap || WARNED_SETTINGS.some((name) => change[name] !== undefined);
+  const commands = [{ ...command, change, provenance: requestProvenance({}, context.caller) }];
+  const plan = async () => {
+    const query = { kind: "dryRun", commands, level } as const;
+    const [planned] = (await context.backend.query(query, "linearizable", context.writeOptions)).answer.outcomes;
+    return { planned, removed: planned ? await readProtections(planned, allowsOverlap, context) : [] };
+  };
+  for (let attempt = 1; ; attempt++) {
+    const { planned, removed } = mayWarn ? await plan() : { planned: undefined, removed: [] };
+    const resetCounters = rulesAt(level).carriesResets ? planned?.resetCounters : undefined;
+    try {
+      const proposal = { ...command, change, ...(resetCounters && { resetCounters }) };
+      return { configured: await proposeUnlessOverlap(proposal, context, fieldName), planned, removed };
+    } catch (error) {
+      const hasRaced = error instanceof Problem && error.errors[0]?.field === fieldName(RESET_COUNTERS_FIELD);
+      if (!hasRaced || attempt === PLANS_MAX) throw error;
+    }
+  }
+}
+
 export function joinWarnings(warnings: readonly string[]): string {
   return warnings.filter((warning) => warning !== "").join("; ");
 }
 
 /**
- * Warns about a deleted sequence or a likely typo; otherwise "". A change's response keeps this out of `warning`, because
+ * Warns about a deleted sequence, a reset counter or a likely typo; otherwise "". A change's response keeps this out of `warning`, because
  * that optional field shifts the later columns of `folio config set -o csv`, which scripts read by position.
  */
 export async function changeNotice(backend: Backend, configured: Configured, planned: ConfigureDryRun | undefined) {
@@ -276,6 +301,7 @@ export async function changeNotice(backend: Backend, configured: Configured, pla
   const isRestart = await repeatsNumbers(backend, configured);
   return joinWarnings([
     isRestart ? `${definition.prefix} was deleted, and can repeat its earlier numbers` : "",
+    resetWarning(definition, planned?.reset),
     planned ? typoWarning(definition, planned.before, planned.nextNumbers[0]) : "",
   ]);
 }

@@ -1,4 +1,5 @@
 import { Type } from "typebox";
+import { rulesAt } from "../../sequence/levels.js";
 import type { ResetDone } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -7,6 +8,7 @@ import { requestScope } from "../schema/caller.js";
 import {
   counterField,
   flagField,
+  idempotencyKeyField,
   periodField,
   prefixField,
   reasonField,
@@ -23,6 +25,7 @@ import {
   readAliased,
   scopeProperties,
 } from "../schema/requests.js";
+import { currentLevel } from "./configure.js";
 
 const series = {
   period: optional(periodField, "The counter's period; defaults to the current period"),
@@ -38,6 +41,10 @@ const request = {
   reason: reasonField,
   force: optional(flagField, "Proceed even if issued numbers could be issued again"),
   expected_version: optional(versionField, "Proceed only if the definition's current version matches this value"),
+  reset_key: optional(
+    idempotencyKeyField,
+    "Makes the call safe to resend: a later reset of this sequence with the same key changes nothing, and returns the first result",
+  ),
   ...series,
   ...authorProperties,
   ...olderAuthorProperties,
@@ -53,7 +60,7 @@ const route = {
     message: Type.String(),
     old_value: Type.Integer(),
     new_value: Type.Integer(),
-    reset_id: Type.String({ description: "The request_id in the audit trail" }),
+    reset_id: Type.String({ description: "The request_id in the audit trail. A resend gets that of the first reset" }),
   }),
   example: {
     request: { new_value: 100, reason: "renumber for 2027" },
@@ -66,13 +73,13 @@ const route = {
     },
   },
   handler: async (fields: Fields<typeof request>, context: EndpointContext) => {
-    const { success, message, oldValue, newValue } = await resetCounter(fields, context);
+    const { success, message, oldValue, newValue, resendOf } = await resetCounter(fields, context);
     return {
       success,
       message,
       old_value: Number(oldValue),
       new_value: Number(newValue),
-      reset_id: context.caller.requestId,
+      reset_id: resendOf ?? context.caller.requestId,
     };
   },
 } as const;
@@ -94,6 +101,7 @@ export const RESET_COUNTER_RPC = defineEndpoint({
     reason: reasonField,
     force: flagField,
     expected_version: request.expected_version,
+    reset_key: request.reset_key,
     scope: Type.Optional(Type.Object(series, noExtraProperties)),
     client_id: request.client_id,
     correlation_id: request.correlation_id,
@@ -105,10 +113,15 @@ export const RESET_COUNTER_RPC = defineEndpoint({
  * Proposes the reset, and returns its result in the gRPC message's form.
  * @param seriesPath what precedes the names of the series' fields in errors
  */
-export async function resetCounter(fields: Fields<typeof request>, { propose }: EndpointContext, seriesPath = "") {
+export async function resetCounter(fields: Fields<typeof request>, context: EndpointContext, seriesPath = "") {
+  const { backend, propose, writeOptions } = context;
   const { prefix, reason, force = false, period = "", expected_version: expectedVersion } = fields;
   const newValue = readAliased<"new_value" | "set_to", number>(fields, "new_value", "set_to");
   if (newValue === undefined) throw invalidField("new_value", SAFE_INTEGER);
+  // Reject it as older nodes do, so that callers have one case to handle.
+  if (fields.reset_key && !rulesAt(await currentLevel(backend, writeOptions)).resetKeys) {
+    throw invalidField("reset_key", "omitted until all nodes are upgraded: it needs feature level 15");
+  }
   const command = {
     kind: "reset",
     prefix,
@@ -118,6 +131,7 @@ export async function resetCounter(fields: Fields<typeof request>, { propose }: 
     force,
     scope: requestScope(fields),
     period,
+    ...(fields.reset_key && { resetKey: fields.reset_key }),
     ...(expectedVersion === undefined ? {} : { expectedVersion }),
   } as const;
   const done = await propose(command, "reset", (field) => {
@@ -130,6 +144,7 @@ export async function resetCounter(fields: Fields<typeof request>, { propose }: 
     message: describeReset(done),
     oldValue: BigInt(done.oldValue),
     newValue: BigInt(done.newValue),
+    ...(done.resendOf !== undefined && { resendOf: done.resendOf }),
   };
 }
 

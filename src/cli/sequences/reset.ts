@@ -1,11 +1,13 @@
+import { randomUUID } from "node:crypto";
 import { Command } from "commander";
 import { orShared } from "../../api-calls/audit-reader.js";
 import type { Api } from "../../api-calls/calls.js";
-import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { FORBIDDEN, rejectsKey, unless } from "../../api-calls/errors.js";
 import { parseDefinition, readConfig } from "../../api-calls/format-history.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
-import type { Body } from "../../api-calls/responses.js";
+import type { Body, Request } from "../../api-calls/responses.js";
 import { currentPeriod, type Resolved, requireCounter } from "../../api-calls/typed-counters.js";
+import { FolioError } from "../../client/error.js";
 import { checkNewSequence } from "../../imports/target.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { plainCounter } from "../../sequence/format/typed-counter.js";
@@ -27,6 +29,7 @@ interface ResetOptions extends ConnectionOptions, ScopeOptions {
   readonly yes?: true;
   readonly expectedVersion?: number;
   readonly period?: string;
+  readonly resetKey?: string;
   readonly clientId?: string;
 }
 
@@ -42,6 +45,7 @@ export function resetCommand(): Command {
       "skip the confirmation prompt for a value with more digits than the format has, or with two readings",
     )
     .option("--expected-version <version>", "fail unless this is the definition's current version", version)
+    .option("--reset-key <key>", "running the command again with this key changes nothing; generated if omitted")
     .option("--period <period>", "the period to reset, such as 2026 or 2026-11; default: the current one", period);
   addScopeOptions(command).option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
@@ -62,7 +66,7 @@ export function resetCommand(): Command {
 }
 
 async function reset(client: Api, { prefix, newValue, period }: Move, options: ResetOptions): Promise<void> {
-  const body = await client.call("resetCounter", {
+  const body = await sendOnce(client, options.resetKey, {
     prefix,
     new_value: newValue,
     reason: options.reason,
@@ -75,6 +79,18 @@ async function reset(client: Api, { prefix, newValue, period }: Move, options: R
   const next = await readNextNumber(client, prefix, options, period);
   writeRecord(options.output, { ...body, next_full_number: next }, CSV_COLUMNS.reset);
   if (!isInteractive()) await warnScript(client, prefix, body, options);
+}
+
+/** Retries under a key. If the cluster is too old for a key that the user didn't ask for, it is left out. */
+async function sendOnce(client: Api, givenKey: string | undefined, request: Request<"resetCounter">) {
+  const key = givenKey ?? randomUUID();
+  try {
+    return await client.call("resetCounter", { ...request, reset_key: key }, { repeatability: "idempotent" });
+  } catch (error) {
+    if (givenKey === undefined && rejectsKey(error, "reset_key")) return client.call("resetCounter", request);
+    if (error instanceof FolioError && error.code === "OUTCOME_UNKNOWN") error.message += `; its --reset-key is ${key}`;
+    throw error;
+  }
 }
 
 /** @throws CommandFailure unless the text names a counter of the series that is reset */

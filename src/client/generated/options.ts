@@ -52,6 +52,11 @@ export interface ResetOptions extends CallOptions {
   readonly expectedVersion?: number;
   readonly clientId?: string;
   readonly correlationId?: string;
+  /**
+   * Makes the call safe to resend: a later reset of this sequence with the same key changes nothing, and returns the first
+   * result.
+   */
+  readonly resetKey?: string;
 }
 
 export interface ReserveOptions extends CallOptions {

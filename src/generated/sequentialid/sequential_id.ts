@@ -462,7 +462,14 @@ export interface ResetCounterRequest {
   force: boolean;
   /** The call is rejected unless this is the definition's current version. */
   expectedVersion?: bigint | undefined;
-  scope: Scope | undefined;
+  scope:
+    | Scope
+    | undefined;
+  /**
+   * Makes the call safe to resend: a later reset of this sequence with the same key changes nothing, and returns the
+   * first result.
+   */
+  resetKey: string;
 }
 
 export interface ResetCounterResponse {
@@ -5415,6 +5422,7 @@ function createBaseResetCounterRequest(): ResetCounterRequest {
     force: false,
     expectedVersion: undefined,
     scope: undefined,
+    resetKey: "",
   };
 }
 
@@ -5449,6 +5457,9 @@ export const ResetCounterRequest: MessageFns<ResetCounterRequest> = {
     }
     if (message.scope !== undefined) {
       Scope.encode(message.scope, writer.uint32(178).fork()).join();
+    }
+    if (message.resetKey !== "") {
+      writer.uint32(186).string(message.resetKey);
     }
     return writer;
   },
@@ -5530,6 +5541,14 @@ export const ResetCounterRequest: MessageFns<ResetCounterRequest> = {
             message.scope = Scope.decode(reader, reader.uint32());
             continue;
           }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.resetKey = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5557,6 +5576,7 @@ export const ResetCounterRequest: MessageFns<ResetCounterRequest> = {
       ? BigInt(object.expectedVersion)
       : undefined;
     message.scope = (object.scope !== undefined && object.scope !== null) ? Scope.fromPartial(object.scope) : undefined;
+    message.resetKey = object.resetKey ?? "";
     return message;
   },
 };

@@ -6,6 +6,7 @@ import { isSameFormat } from "../../sequence/definition/overlap-index.js";
 import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
 import { countUngranted } from "../../sequence/definition/ranges.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
+import { carriedCounter } from "../../sequence/draws/carried-counters.js";
 import { openEnd } from "../../sequence/draws/list-ends.js";
 import { distanceInSlots } from "../../sequence/draws/ranges.js";
 import { reaches } from "../../sequence/draws/select-series.js";
@@ -210,7 +211,10 @@ function planReset(
     "a series that still accepts draws must have a date and a scope",
   );
   const series = tables.series(prefix, period, scopeKey);
-  const floor = floorFor(ledger, series, periodStartDays(date, definition));
+  const floor = Math.max(
+    floorFor(ledger, series, periodStartDays(date, definition)),
+    carriedCounter(sequence, series, date),
+  );
   const first = nextCounter(definition, series?.current, floor);
   const { provenance, reason } = options;
   const resetTo = (newValue: number): Reset => {

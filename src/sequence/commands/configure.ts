@@ -23,6 +23,7 @@ import {
   tenantCopy,
   versionRefusal,
 } from "../definition-checks/validate.js";
+import { carryCounters, isOutdated, type ResetCounters } from "../draws/carried-counters.js";
 import { addSkipPoints } from "../draws/skip-points.js";
 import { type Rules, supports } from "../levels.js";
 import { isRefused, type Refused, refused } from "../refusal.js";
@@ -52,6 +53,8 @@ export interface Configure {
   readonly onlyCopy?: boolean | undefined;
   /** A deleted sequence must not be created again. */
   readonly keepsDeleted?: boolean | undefined;
+  /** What a change of the reset rule, scope or fiscal year carries over. A dry run reads it. */
+  readonly resetCounters?: ResetCounters | undefined;
 }
 
 export interface Configured {
@@ -123,7 +126,7 @@ function define(
   const before = current ?? initialDefinition(state, prefix, context.time);
   const target = sequence ?? buildSequence(state, next, context);
   if (next !== current) {
-    const refusal = sequence && amend(state, sequence, next, context.rules);
+    const refusal = sequence && amendAndCarry(state, sequence, next, command, context.rules);
     if (refusal !== undefined) return refusal;
     storeDefinition(state, target, context);
     renewSkip(state, before, next, context);
@@ -181,6 +184,9 @@ function raceRefusal(state: SequenceState, format: NumberFormat, checkedAt: numb
 /** When a rejection names this field, the API repeats its overlap check and proposes the command again. */
 export const FORMAT_CHANGES_FIELD = "formatChanges";
 
+/** When a rejection names this field, the API reads the counters again and proposes the command again. */
+export const RESET_COUNTERS_FIELD = "resetCounters";
+
 function settingsOf(change: DefinitionChange): SettingName[] {
   return SETTING_NAMES.filter((name) => change[name] !== undefined);
 }
@@ -193,6 +199,27 @@ function knownChange(change: DefinitionChange, rules: Rules): DefinitionChange {
   const tooNew = settingsOf(change).filter((name) => !supports(rules, settingNeeds(name)));
   if (tooNew.length === 0) return change;
   return Object.fromEntries(Object.entries(change).filter(([name]) => !tooNew.some((other) => other === name)));
+}
+
+/** Like `amend`, and carries over the counters that resets have moved (draws/carried-counters.ts). */
+function amendAndCarry(
+  state: SequenceState,
+  sequence: Sequence,
+  wanted: Definition,
+  { prefix, resetCounters }: Configure,
+  rules: Rules,
+): Refused | undefined {
+  if (!rules.carriesResets) return amend(state, sequence, wanted, rules);
+  const before = sequence.definition;
+  if (resetCounters && identityText(wanted) !== identityText(before) && isOutdated(resetCounters, sequence)) {
+    return refused("NOT_EXECUTED", RESET_COUNTERS_FIELD, "resetRace", { prefix });
+  }
+  const refusal = amend(state, sequence, wanted, rules);
+  // The replaced definition isn't stored under its version yet.
+  const versions = (version: number) =>
+    version === before.version ? before : state.definitionVersion(prefix, version);
+  if (refusal === undefined) carryCounters(sequence, before, resetCounters?.counters ?? [], versions);
+  return refusal;
 }
 
 /**
@@ -275,12 +302,23 @@ const UNUSED_REASON = "the range was added after the counter had passed it";
 
 export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
   result: "configured",
-  fieldsNeed: ({ change, onlyCopy, keepsDeleted }) => [
+  fieldsNeed: ({ change, onlyCopy, keepsDeleted, resetCounters }) => [
+    resetCounters && "carriesResets",
     keepsDeleted === true ? "keepsDeleted" : undefined,
     onlyCopy === true ? "copiesBeforeDraw" : undefined,
     ...settingsOf(change).flatMap((name) => [settingNeeds(name), ...valueNeeds(name, change[name] ?? "")]),
   ],
-  toMessage: ({ prefix, change, expectedVersion, ifAbsent, allowsOverlap, formatChanges, onlyCopy, keepsDeleted }) => {
+  toMessage: ({
+    prefix,
+    change,
+    expectedVersion,
+    ifAbsent,
+    allowsOverlap,
+    formatChanges,
+    onlyCopy,
+    keepsDeleted,
+    resetCounters,
+  }) => {
     const { zoneTransitions = [], ranges, ...settings } = change;
     return {
       ...settings,
@@ -293,6 +331,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
       formatChanges,
       onlyCopy,
       keepsDeleted,
+      resetCounters: resetCounters && { ...resetCounters, counters: [...resetCounters.counters] },
     };
   },
   fromMessage: (
@@ -304,6 +343,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
       formatChanges,
       onlyCopy,
       keepsDeleted,
+      resetCounters,
       zoneTransitions,
       ...rest
     },
@@ -329,6 +369,7 @@ export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> 
       formatChanges,
       onlyCopy,
       keepsDeleted,
+      resetCounters,
     };
   },
   apply: applyConfigure,

@@ -10,6 +10,7 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledResetRefusal } from "../definition-checks/profiles.js";
 import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
+import { carriedCounter, goBelowCarried } from "../draws/carried-counters.js";
 import { forgetEnd, openEnd } from "../draws/list-ends.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
 import { notGrantedIn } from "../draws/skip-records.js";
@@ -21,6 +22,7 @@ import { dateReset, frozenResetRefusal } from "../slots/slot-dates.js";
 import { isFormUnused, type Ledger, recordFormat, recordReach, reuseFloor, type Sequence } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
+import type { ResetRecord } from "../state/reset-record.js";
 import {
   applyFloor,
   guardCurrent,
@@ -54,25 +56,47 @@ export interface Reset extends NormalForms {
    * checks treat them as issued. Not available through the API.
    */
   readonly mayBeIssued?: boolean;
+  /** A later reset of this sequence with the same key changes nothing, and gets this one's result. */
+  readonly resetKey?: string | undefined;
 }
 
-export interface ResetDone {
+export interface ResetDone extends ResetRecord {
   readonly kind: "reset";
   readonly prefix: string;
-  readonly period: string;
-  readonly epoch: number;
-  readonly oldValue: number;
-  readonly newValue: number;
-  /** The slots that a forward reset skipped. */
-  readonly skipped: NumberRange | undefined;
-  /** The series' scope key, such as "site=HQ"; "" if the scope is global. */
-  readonly scopeKey?: string;
-  /** The version of the definition in force. */
-  readonly version?: number;
-  /** The day under which reports list the skipped slots, YYYY-MM-DD. Only set if the usual day is hard-closed. */
-  readonly documentDate?: string | undefined;
-  /** The counter started again in a new format, and the earlier numbers stay valid. */
-  readonly isNewSeries?: boolean | undefined;
+}
+
+/** Answers a resend before any check, so that nothing that has happened since the first attempt can reject it. */
+function applyOnce(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
+  const { prefix, resetKey, newValue, force, period } = reset;
+  if (resetKey === undefined || !context.rules.resetKeys) return applyReset(state, reset, context);
+  const { site, partition, documentType } = normalizedScope(reset, context.rules);
+  const fingerprint = JSON.stringify([newValue, force, period, site, partition, documentType]);
+  const first = state.keyedReset(prefix, resetKey);
+  // A deleted sequence's keys are free again. Otherwise a script that sets it up anew would leave its counter at 0.
+  if (first?.result !== undefined && first.result.version > (state.formerSequence(prefix)?.version ?? 0)) {
+    if (first.fingerprint === fingerprint) return fromRecord(first.result, reset);
+    return refused("IDEMPOTENCY_MISMATCH", "resetKey", "resetKeyMismatch", { prefix });
+  }
+  const done = applyReset(state, reset, context);
+  if (isRefused(done)) return done;
+  const result = toRecord({ ...done, resendOf: reset.provenance.requestId });
+  state.putKeyedReset(prefix, resetKey, { fingerprint, result });
+  return done;
+}
+
+function toRecord({ scopeKey = "", version = 0, ...done }: ResetDone) {
+  return { ...done, scopeKey, version };
+}
+
+function fromRecord({ documentDate, isNewSeries, resendOf, ...record }: ResetRecord, { prefix }: Reset): ResetDone {
+  return {
+    kind: "reset",
+    prefix,
+    ...record,
+    ...(documentDate && { documentDate }),
+    ...(isNewSeries && { isNewSeries }),
+    ...(resendOf !== undefined && { resendOf }),
+  };
 }
 
 function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
@@ -93,7 +117,11 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const found = state.series(prefix, period, scopeKey);
-  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules);
+  const floor = Math.max(
+    seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules),
+    // A safety distance begins where the lost draws began.
+    reset.mayBeIssued === true ? carriedCounter(sequence, found, date) : NO_FLOOR,
+  );
   // `floor` is NO_FLOOR once the series has moved above the sequence's floor. But restarting the counter could take it
   // below that floor again, so `textFloor` includes it either way.
   const textFloor = Math.max(floor, reuseFloor(ledger, days.first));
@@ -118,10 +146,8 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   if (context.rules.indexesResets) indexReset(state, series, plan, context);
   waiveSkipIfForced(state, definition, series, plan, context.index);
   if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
-  ledger.auditedIndex = context.index;
-  state.indexAudit(prefix, context.index);
-  state.putLedger(sequence);
-  state.putSeries(series);
+  goBelowCarried(sequence, series, days);
+  storeReset(state, sequence, series, context);
   const { oldValue, skipped } = plan;
   const { version } = definition;
   // Record the day under which period reports list the slots that the reset passed.
@@ -139,6 +165,14 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     ...moved,
     ...(plan.isNewSeries && { isNewSeries: true }),
   };
+}
+
+function storeReset(state: SequenceState, sequence: Sequence, series: Series, { index, rules }: CommandContext): void {
+  if (rules.carriesResets) sequence.ledger.resetIndex = index;
+  sequence.ledger.auditedIndex = index;
+  state.indexAudit(series.prefix, index);
+  state.putLedger(sequence);
+  state.putSeries(series);
 }
 
 /** The sequence, or the copy that a tenant would get, if its version and maximum allow the reset. */
@@ -285,6 +319,7 @@ const AUDIT_FIELDS = {
 
 export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   result: "reset",
+  fieldsNeed: ({ resetKey }) => [resetKey === undefined ? undefined : "resetKeys"],
   toMessage: (reset) => ({
     ...reset,
     scope: presentScope(reset.scope),
@@ -296,39 +331,37 @@ export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
     provenance,
     ...message,
     expectedVersion: message.expectedVersion,
+    resetKey: message.resetKey,
     scope: message.scope ?? EMPTY_SCOPE,
     ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
     mayBeIssued: message.mayBeIssued || undefined,
   }),
-  apply: applyReset,
-  toRecord: ({ scopeKey = "", version = 0, ...done }) => ({ ...done, scopeKey, version }),
-  fromRecord: ({ documentDate, isNewSeries, ...record }, { prefix }) => ({
-    kind: "reset",
-    prefix,
-    ...record,
-    ...(documentDate && { documentDate }),
-    ...(isNewSeries && { isNewSeries }),
-  }),
+  apply: applyOnce,
+  toRecord,
+  fromRecord,
   audit: {
     fields: AUDIT_FIELDS,
     detailsOf: (
-      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries, version },
+      { period, epoch, scopeKey, oldValue, newValue, skipped, documentDate, isNewSeries, version, resendOf },
       { prefix, reason, force },
       _place,
       history,
-    ) => ({
-      period,
-      epoch,
-      scopeKey,
-      oldValue,
-      newValue,
-      reason,
-      // Reports read `force` as a warning that numbers may repeat.
-      force: force && isNewSeries !== true,
-      skipped,
-      // The oldest resets have no version.
-      notGranted: version === 0 ? undefined : notGrantedIn(skipped, history.definitionVersion(prefix, version)),
-      documentDate,
-    }),
+    ) =>
+      resendOf !== undefined
+        ? undefined
+        : {
+            period,
+            epoch,
+            scopeKey,
+            oldValue,
+            newValue,
+            reason,
+            // Reports read `force` as a warning that numbers may repeat.
+            force: force && isNewSeries !== true,
+            skipped,
+            // The oldest resets have no version.
+            notGranted: version === 0 ? undefined : notGrantedIn(skipped, history.definitionVersion(prefix, version)),
+            documentDate,
+          },
   },
 };

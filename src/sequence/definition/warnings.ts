@@ -86,6 +86,22 @@ export function floorWarning(definition: Definition, floor?: { counter: number; 
   return `counters of ${prefix}${until} won't start at ${start}: they continue above ${floor.counter}, so that no number is issued twice`;
 }
 
+/** Says what a change of reset rule or scope does to a counter that a reset has moved; "" if there is none. */
+export function resetWarning(
+  definition: Definition,
+  reset?: { counter: number; lastDay: number; isCarried: boolean },
+): string {
+  const { prefix, start } = definition;
+  if (reset === undefined || reset.counter < start) return "";
+  const moved = `a counter of ${prefix} was reset and stands at ${reset.counter}`;
+  if (!reset.isCarried) {
+    return `${moved}, but new counters won't continue from there until all nodes are upgraded: reset them before their first draw, or they can issue the skipped numbers`;
+  }
+  const period = periodOf(civilFromDays(reset.lastDay), definition);
+  const until = period === "" ? "" : ` up to and including ${period}`;
+  return `${moved}, so new counters${until} continue from there unless you reset them`;
+}
+
 /**
  * Warns when a year is about to end in the default time zone; otherwise "". Elsewhere the year begins hours earlier or
  * later, and documents of those hours would get numbers of the wrong year.

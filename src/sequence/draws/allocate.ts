@@ -37,6 +37,7 @@ import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf, withTenant } from "../tenants.js";
+import { carriedCounter } from "./carried-counters.js";
 import { mayReuseOn, rangeToDrawFrom } from "./ranges.js";
 import {
   backdatingRefusal,
@@ -122,7 +123,8 @@ export function planInSequence(
   const found = state.series(wanted.prefix, place.period, place.scopeKey);
   const backdated = backdatingRefusal(definition, found, place.day);
   if (backdated !== undefined) return backdated;
-  const floor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
+  const issuedFloor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
+  const floor = Math.max(issuedFloor, carriedCounter(sequence, found, place.date));
   const pending = skipBeforeDraw(state, definition, place, found, floor, context.time);
   const mayReuse = !wanted.contiguous && definition.gapPolicy === "reuse" && pending === undefined;
   const reuse =
@@ -146,7 +148,8 @@ export function planInSequence(
     pending,
     skipped: pending?.range,
   };
-  if (reuse?.count === count) return allocation;
+  // Reusing numbers doesn't take the series past a carried counter, so that must not become its guard.
+  if (reuse?.count === count) return Object.assign(allocation, { floor: issuedFloor });
   const fresh =
     definition.ranges.length === 0 ? freshNumbers(allocation, wanted) : freshInRange(allocation, wanted, context.time);
   if (isRefused(fresh)) return fresh;

@@ -15,6 +15,7 @@ import { currentCounter, nextCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { type Allocation, planAllocation, planInSequence, rangesOf } from "./allocate.js";
+import { carriedCounter } from "./carried-counters.js";
 import { mayReuseOn, nextGranted, rangeToDrawFrom } from "./ranges.js";
 import { type RangeUse, rangeUse } from "./remaining.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "./select-series.js";
@@ -55,7 +56,10 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
   const scope = normalizedScope(given, rules);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const series = state.series(definition.prefix, period, scopeKey);
-  const floor = seriesFloor(state, sequence, { place: { date, period }, scope, found: series }, given, rules);
+  const floor = Math.max(
+    seriesFloor(state, sequence, { place: { date, period }, scope, found: series }, given, rules),
+    carriedCounter(sequence, series, date),
+  );
   const pending = skipBeforeDraw(state, definition, { period, scopeKey }, series, floor, time);
   const fresh = nextCounter(definition, pending?.range?.last ?? series?.current, floor);
   const mayReuse = pending === undefined && series !== undefined && mayReuseOn(definition, series, date);

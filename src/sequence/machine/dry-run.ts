@@ -3,10 +3,12 @@ import type { CommandContext } from "../apply-context.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/correct-date.js";
 import { IMPORT, type Import, type Imported } from "../commands/import.js";
+import { covering, readingPoint } from "../draws/carried-counters.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun } from "../queries/dry-runs.js";
 import { type Refused, refused } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
+import { identityText } from "../state/series-identity.js";
 import { SequenceTables } from "./tables/tables.js";
 
 type Rows = Pick<StateStore, "get" | "put" | "delete">;
@@ -28,15 +30,23 @@ export function dryRun(
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
   return commands.map((command, ordinal) => {
-    const { prefix } = command;
+    const { prefix, resetCounters } = command;
     const before = tables.sequence(prefix)?.definition;
     const generation = tables.sequence(prefix)?.ledger.floor.generation;
-    const result = CONFIGURE.apply(tables, command, { ...entry, ordinal });
+    // A real change would read outdated counters again, so they are no reason to predict a rejection.
+    const counters = resetCounters && { ...resetCounters, ...readingPoint(tables.sequence(prefix)) };
+    const read = { prefix, before, ...(resetCounters && { resetCounters }) };
+    const result = CONFIGURE.apply(tables, { ...command, resetCounters: counters }, { ...entry, ordinal });
     const after = result.kind === "refused" ? undefined : tables.sequence(prefix);
-    if (after === undefined) return { prefix, before, result, nextNumbers: [] };
+    if (after === undefined) return { ...read, result, nextNumbers: [] };
     const { floor } = after.ledger;
     const isNewFloor = generation !== undefined && floor.generation > generation;
-    return { prefix, before, result, nextNumbers: nextNumbers(tables, after), ...(isNewFloor && { floor }) };
+    const outcome = { ...read, result, nextNumbers: nextNumbers(tables, after), ...(isNewFloor && { floor }) };
+    if (before === undefined || identityText(before) === identityText(after.definition)) return outcome;
+    const isCarried = context.rules.carriesResets;
+    const moved = isCarried ? after.ledger.carried.filter(({ isDormant }) => !isDormant) : (counters?.counters ?? []);
+    const beyondFloor = moved.filter(({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay);
+    return beyondFloor.length === 0 ? outcome : { ...outcome, reset: { ...beyondFloor.reduce(covering), isCarried } };
   });
 }
 

@@ -3,9 +3,10 @@ import type { CorrectDate, DateCorrected } from "../commands/correct-date.js";
 import type { Import, Imported } from "../commands/import.js";
 import type { Definition } from "../definition/definition.js";
 import type { SharedNumber } from "../definition/overlap-index.js";
+import type { ResetCounters } from "../draws/carried-counters.js";
 import type { Absent, Kind } from "../query-kind.js";
 import type { Refused } from "../refusal.js";
-import type { Floor } from "../state/ledger.js";
+import type { DatedCounter, Floor } from "../state/ledger.js";
 import type { FoundNumber } from "./numbers.js";
 
 /** What a command would do, without proposing it. */
@@ -64,6 +65,10 @@ export interface ConfigureDryRun {
   readonly nextNumbers: readonly string[];
   /** Present if the change would set a new floor. */
   readonly floor?: Floor;
+  /** For the real command, if it names the reset rule, the scope or the fiscal year. */
+  readonly resetCounters?: ResetCounters;
+  /** The highest counter that a reset set under other settings, and whether the cluster's level carries it over. */
+  readonly reset?: DatedCounter & { readonly isCarried: boolean };
 }
 
 /** Two texts for one slot. */

@@ -36,6 +36,26 @@ export interface Ledger {
    * none.
    */
   overlapAllowedIndex: number;
+  /** The entry of the last reset; 0 if there was none since the rule `carriesResets` (levels.ts). */
+  resetIndex: number;
+  carried: readonly CarriedCounter[];
+}
+
+/** A counter's value, and the days that it stood for, in days since 1970-01-01. */
+export interface DatedCounter {
+  readonly counter: number;
+  readonly firstDay: number;
+  readonly lastDay: number;
+}
+
+/** Where a reset had left a counter when the reset rule or scope changed (draws/carried-counters.ts). */
+export interface CarriedCounter extends DatedCounter {
+  /** The `identityText` of the settings that the counter belongs to; "" if several counters were merged. */
+  readonly identity: string;
+  /** The version of the definition that ended those settings. */
+  readonly version: number;
+  /** It doesn't apply to the current format. */
+  readonly isDormant: boolean;
 }
 
 /** What a later sequence of the same name needs from a deleted one. */
@@ -102,6 +122,7 @@ export const BEFORE_ALL_DAYS = -1_000_000;
 /** Most sequences have no closings, past forms or floor. They share these values, which saves memory. */
 export const NO_CLOSINGS: readonly Closing[] = [];
 export const NO_PAST_FORMS: readonly FormUse[] = [];
+export const NOTHING_CARRIED: readonly CarriedCounter[] = [];
 const UNSET_FLOOR: Floor = { counter: NO_FLOOR, latestDay: BEFORE_ALL_DAYS, generation: 0 };
 
 export function sharedFloor(floor: Floor): Floor {
@@ -127,6 +148,8 @@ export function emptyLedger(prefix: string, width: number, former?: FormerSequen
     hasEqualTexts: false,
     createdIndex: 0,
     overlapAllowedIndex: 0,
+    resetIndex: 0,
+    carried: NOTHING_CARRIED,
   };
 }
 

@@ -16,6 +16,8 @@ import { phrase } from "../refusal.js";
  */
 type Identity = PeriodRule & Pick<Definition, "scope">;
 
+export const IDENTITY_SETTINGS = ["resetRule", "scope", "fiscalYearStart", "fiscalYearStartDay"] as const;
+
 const SCOPE_FIELDS: Readonly<Record<Exclude<NumberingScope, "global">, ScopeField>> = {
   site: "site",
   partition: "partition",

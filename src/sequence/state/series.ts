@@ -84,6 +84,8 @@ export interface Series {
   restoredIndex: number;
   /** Set by an import that hasn't reached the end of its list (draws/list-ends.ts). */
   listEnd: ListEnd | undefined;
+  /** The definition's version when a reset last went below a carried counter (draws/carried-counters.ts); 0 if none did. */
+  loweredVersion: number;
 }
 
 /** Where the list of an unfinished import ends in a series. */
@@ -186,6 +188,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     firstAfterRestore: undefined,
     restoredIndex: 0,
     listEnd: undefined,
+    loweredVersion: 0,
   };
 }
 

@@ -4,6 +4,7 @@ import type { KeyRing } from "./api-keys.js";
 import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency-record.js";
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
+import type { KeyedReset } from "./reset-record.js";
 import type { ListEnd, NumberRange, Run, Series } from "./series.js";
 import type { Settings } from "./settings.js";
 import type { ChangePosition, Pool, SlotDates, SlotMark } from "./slot-mark.js";
@@ -154,6 +155,9 @@ export interface SequenceState {
   /** Can return an expired record. Nodes delete those at different times, so apply must treat one as absent. */
   keyedDraw(scope: KeyScope): IdempotencyRecord | undefined;
   putKeyedDraw(scope: KeyScope, record: IdempotencyRecord): void;
+  /** Can return a reset of a deleted sequence. */
+  keyedReset(prefix: string, key: string): KeyedReset | undefined;
+  putKeyedReset(prefix: string, key: string, reset: KeyedReset): void;
   readonly lanes: Lanes;
   keyUsage(): KeyUsage;
   putKeyUsage(usage: KeyUsage): void;

@@ -75,3 +75,15 @@ t.test("a forced deletion warns that the numbers can repeat, if there are any", 
   t.match(await script("config delete A --force --reason typo"), { code: 0, stderr: /can repeat the numbers/ });
   t.has(await script("config delete INV --force --reason typo"), { code: 0, stderr: "" });
 });
+
+t.test("a reset that is run again with its key changes nothing, and an older cluster gets no key", async (t) => {
+  const { world, script, draw } = await threeInvoices(t);
+  const line = "reset A 0 --force --reason test";
+  for (const [document, number] of Object.entries({ d: "260001", e: "260002" })) {
+    t.match(await script(`${line} --reset-key k`), { code: 0, stdout: /from 3 to 0/ });
+    t.equal(await draw(document), number);
+  }
+  world.level = 14;
+  t.match(await script(`${line} --reset-key other`), { code: 2, stderr: /reset_key .*level 15/ });
+  t.match(await script(line), { code: 0, stdout: /from 2 to 0/ });
+});

@@ -99,6 +99,7 @@ function familyOf(bug: string): Family {
   if (bug.startsWith("disaster-")) return "restores";
   if (bug.startsWith("settings-")) return "settings";
   if (bug.startsWith("letters-")) return "letters";
+  if (bug.startsWith("resets-")) return "resets";
   if (RARE.includes(bug)) return "rare";
   return FOCUSED.includes(bug) ? "focused" : "general";
 }

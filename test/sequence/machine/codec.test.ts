@@ -105,6 +105,7 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     scope,
     period: text,
     mayBeIssued: optional(fc.constant(true)),
+    resetKey: optional(text),
   }),
   configure: fc.record({
     prefix,
@@ -118,6 +119,9 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     formatChanges: fc.option(fc.nat(), { nil: undefined }),
     onlyCopy: optional(flag),
     keepsDeleted: optional(flag),
+    resetCounters: optional(
+      fc.constant({ version: 2, resetIndex: 9, counters: [{ counter: 4710, firstDay: -5, lastDay: 20_000 }] }),
+    ),
   }),
   delete: fc.record({ prefix, reason: text, force: flag, expectedVersion: optional(number) }),
   changeSettings: fc.record({ autoCreate: optional(flag), idempotencyKeysMax: optional(number), reason: text }),

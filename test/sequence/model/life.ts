@@ -7,7 +7,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import { beyond, readReaches } from "../../../src/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
 import { skipAhead } from "../../../src/recovery/rebuild/safety-distance.js";
-import { type Command, type CommandResult, levelOf } from "../../../src/sequence/command.js";
+import { type Command, type CommandResult, type Configure, levelOf } from "../../../src/sequence/command.js";
 import type { QueryKind } from "../../../src/sequence/query.js";
 import { ExportCheck } from "../../../src/verify/export.js";
 import { configure, NOBODY, NumberingWorld } from "../world.js";
@@ -19,6 +19,7 @@ import { judgeReconciliation } from "./reference/lists.js";
 import { judgePreview, judgeStatus } from "./reference/predictions.js";
 import { QUERY_JUDGES } from "./reference/queries.js";
 import type { Folio } from "./reference/reader.js";
+import { RESETS_LEVEL, withResetKey } from "./reset-lives.js";
 import { type Request, type RestDriver, toRequest } from "./rest.js";
 import type { RestoreLife } from "./restore-lives.js";
 import { type Disaster, lossSince, RestoreProcedure } from "./restore-procedure.js";
@@ -140,11 +141,18 @@ export class LifeRun {
     const tenants = this.world.level >= TENANTS_LEVEL ? ["acme:A", "acme:B", "globex:A"] : [];
     const prefixes = ["A", "B", "A1", ...tenants] as const;
     const scene: Scene = { books: this.books, sent: this.#sent, prefixes, year: YEAR, usesRest };
-    const command = toCommand({ ...step, isJoined }, scene);
+    const command = withResetKey(step, toCommand({ ...step, isJoined }, scene), scene);
     const { allowsOverlap } = step.fields;
     const request = command && usesRest ? toRequest(command, this.books, allowsOverlap) : undefined;
-    if (request === undefined) this.#send(command);
+    if (request === undefined) this.#send(command, await this.#resetCounters(command));
     else await this.#request(request, allowsOverlap);
+  }
+
+  /** Reads what the API adds to a change of the definition. Earlier commands of the same entry would outdate it. */
+  async #resetCounters(command: Command | undefined): Promise<Configure["resetCounters"]> {
+    const { level } = this.world;
+    if (command?.kind !== "configure" || this.#entry.length > 0 || level < RESETS_LEVEL) return undefined;
+    return (await this.world.query({ kind: "dryRun", commands: [command], level })).outcomes[0]?.resetCounters;
   }
 
   async #read(kind: QueryKind | undefined): Promise<void> {
@@ -238,9 +246,9 @@ export class LifeRun {
   }
 
   /** Like the API, sends only what the cluster's level supports. */
-  #send(command: Command | undefined): void {
+  #send(command: Command | undefined, resetCounters?: Configure["resetCounters"]): void {
     if (command === undefined || levelOf(command) > this.world.level) return;
-    this.#entry.push(command);
+    this.#entry.push(command.kind === "configure" ? { ...command, resetCounters } : command);
     this.#sent.push(command);
   }
 

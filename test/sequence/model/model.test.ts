@@ -17,6 +17,7 @@ const FOCUSED_LIVES = 16;
 const SETTINGS_LIVES = 6;
 const RARE_LIVES = 12;
 const LETTER_LIVES = 12;
+const RESET_LIVES = 24;
 const LIVES_MAX = 500;
 
 /** The kinds of commands and queries that succeeded in any life (random history), plus "REST" and "direct". */
@@ -73,6 +74,10 @@ t.test("short histories of voids, gaps, tenants and format changes lost in a res
 
 t.test("histories of counters with letters match the reference model", async (t) => {
   t.equal(await playLives({ seed: 1, count: LETTER_LIVES, family: "letters", shrinks: true }), undefined);
+});
+
+t.test("no number that a reset skipped is issued after a change of the reset rule or scope", async (t) => {
+  t.equal(await playLives({ seed: 1, count: RESET_LIVES, family: "resets", shrinks: true }), undefined);
 });
 
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {

@@ -17,6 +17,15 @@ function withoutRule(bug: string, name: string, flag: string, ...inReference: Mu
  * have. The model-based test must detect each one.
  */
 export const RULE_MUTANTS: readonly Mutant[] = [
+  {
+    bug: "resets-forgotten",
+    name: "a new reset rule or scope forgets a reset, and the reference expects that",
+    patches: [
+      { file: "src/sequence/machine/queries/reset-counters.js", find: "[...byPeriod.values()]", replace: "[]" },
+      { file: "test/sequence/model/reference/carried.js", find: 'last !== ""', replace: "false" },
+    ],
+  },
+  mutant("resets-twice", "a resent reset is applied again", "commands/reset", "!context.rules.resetKeys", "true"),
   mutant(
     "settings-no-room",
     "the maximum of keys is lowered to the number in use",

@@ -98,7 +98,14 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
     }
     case "reset": {
       const { prefix, newValue, reason, force, expectedVersion, period, scope, mayBeIssued } = command;
-      const fields = { new_value: newValue, reason, force, expected_version: expectedVersion, period };
+      const fields = {
+        new_value: newValue,
+        reason,
+        force,
+        expected_version: expectedVersion,
+        period,
+        reset_key: command.resetKey,
+      };
       return mayBeIssued ? undefined : post(`/reset/${prefix}`, { ...fields, ...scopeFields(scope) });
     }
     case "closePeriod":

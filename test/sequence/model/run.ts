@@ -6,6 +6,7 @@ import { letterLives } from "./letter-lives.js";
 import { LifeRun } from "./life.js";
 import { rangeLives } from "./range-lives.js";
 import { rareLives } from "./rare-lives.js";
+import { resetLives } from "./reset-lives.js";
 import { RestDriver } from "./rest.js";
 import { type RestoreLife, restoreLives } from "./restore-lives.js";
 import { settingsLives } from "./settings-lives.js";
@@ -28,6 +29,7 @@ const FAMILIES = {
   restores: restoreLives,
   rare: rareLives,
   letters: letterLives,
+  resets: resetLives,
 };
 export type Family = keyof typeof FAMILIES;
 

@@ -69,6 +69,9 @@ class ResetOptions(CallOptions, total=False):
     expected_version: Optional[int]
     client_id: Optional[str]
     correlation_id: Optional[str]
+    #: Makes the call safe to resend: a later reset of this sequence with the same key changes nothing, and returns the
+    #: first result.
+    reset_key: Optional[str]
 
 
 class ReserveOptions(CallOptions, total=False):

@@ -33,6 +33,7 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/k//call/principal/key | StoredMemo under an idempotency key; before `keyPerCall` m1/k/prefix/operation/principal/key |
  * | m1/k//lane/principal/lane | StoredMemo of a lane's newest draw |
  * | m1/r/prefix/document | StoredMemo of a document, forever |
+ * | m1/resets/prefix/key | StoredKeyedReset, forever |
  * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before `auditChain` |
  * | m1/h/prefix | StoredAuditHead |
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
@@ -328,6 +329,10 @@ export const allKeyedDraws: RowRange = { gte: "m1/k/", lt: "m1/k0" };
 /** All idempotency keys after the given row; "" for the first. */
 export function keyedDrawRange(after: string): RowRange {
   return after === "" ? allKeyedDraws : { gte: `${after}!`, lt: allKeyedDraws.lt };
+}
+
+export function keyedResetKey(prefix: string, key: string): string {
+  return `m1/resets/${prefix}/${escapePart(key)}`;
 }
 
 export function documentKey(prefix: string, documentRef: string): string {

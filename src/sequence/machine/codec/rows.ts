@@ -21,7 +21,15 @@ import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";
 import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { IdempotencyRecord, KeyUsage, LaneTurn } from "../../state/idempotency-record.js";
-import { type FormUse, type Ledger, NO_CLOSINGS, NO_PAST_FORMS, sharedFloor } from "../../state/ledger.js";
+import {
+  type CarriedCounter,
+  type FormUse,
+  type Ledger,
+  NO_CLOSINGS,
+  NO_PAST_FORMS,
+  NOTHING_CARRIED,
+  sharedFloor,
+} from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { type DayCount, NO_DAYS, type Series } from "../../state/series.js";
 import { MARKED_STATES } from "../../state/slot-states.js";
@@ -71,7 +79,7 @@ export function decodeFormat(bytes: Uint8Array): NumberFormat {
 
 export function encodeLedger(ledger: Ledger, writer?: BinaryWriter): Uint8Array {
   // The cast is safe, because encoding doesn't modify it.
-  return StoredLedger.encode(ledger as Ledger & { pastForms: FormUse[] }, writer).finish();
+  return StoredLedger.encode(ledger as Ledger & { pastForms: FormUse[]; carried: CarriedCounter[] }, writer).finish();
 }
 
 export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
@@ -95,6 +103,8 @@ export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
     hasEqualTexts: stored.hasEqualTexts,
     createdIndex: stored.createdIndex,
     overlapAllowedIndex: stored.overlapAllowedIndex,
+    resetIndex: stored.resetIndex,
+    carried: stored.carried.length === 0 ? NOTHING_CARRIED : stored.carried,
   };
 }
 
@@ -151,6 +161,7 @@ export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">
     firstAfterRestore: stored.firstAfterRestore,
     restoredIndex: stored.restoredIndex,
     listEnd: stored.listEnd,
+    loweredVersion: stored.loweredVersion,
   };
 }
 

@@ -7,6 +7,7 @@ import {
   type StateStore,
 } from "../../../raft/machine.js";
 import type { CommandContext } from "../../apply-context.js";
+import type { Configure } from "../../command.js";
 import { periodOf } from "../../definition/period.js";
 import { localDate } from "../../definition/time-zone.js";
 import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
@@ -43,6 +44,7 @@ import { OverlapSearch } from "./overlaps.js";
 import { listPendingSkips } from "./pending-skips.js";
 import { PeriodEntries } from "./period-entries.js";
 import { PeriodQueries } from "./period-report.js";
+import { readResetCounters } from "./reset-counters.js";
 import { SlotHistory } from "./slot-history.js";
 import { StopScan } from "./stop-scan.js";
 import { listTenants } from "./tenant-list.js";
@@ -176,7 +178,7 @@ export class SequenceQueries {
       this.#wasUsed(query.prefix) ? this.#export.page(query, pause) : this.#absent(query.prefix, now),
     checkpoints: (query, { now, rules }) => this.#checkpoints(query, now, rules),
     events: (query, { rules, pause }) => this.#events.page(query, rules, pause),
-    dryRun: (query, { now }) => this.#dryRun(query, now),
+    dryRun: (query, reading) => this.#dryRun(query, reading),
     importDryRun: this.#ofSequence((_, query, { now }) => this.#importDryRun(query, now)),
     otherText: this.#ofSequence(async (sequence, query, { now, pause }) => ({
       kind: "otherText",
@@ -352,8 +354,15 @@ export class SequenceQueries {
     return link === undefined ? undefined : { prefix: "", record: index, link };
   }
 
-  #dryRun({ commands, level }: Query<"dryRun">, time: number): Found<"dryRun"> {
-    const rules = rulesAt(level);
+  async #dryRun(query: Query<"dryRun">, reading: Reading): Promise<Found<"dryRun">> {
+    const [rules, time] = [rulesAt(query.level), reading.now];
+    const commands: Configure[] = [];
+    for (const command of query.commands) {
+      commands.push({
+        ...command,
+        resetCounters: await readResetCounters(this.#state, this.#tables, command, reading),
+      });
+    }
     // Frequently changed state only becomes rows when it is written back.
     this.#tables.writeBack();
     const steadyTime = this.#steadyTime(time);

@@ -3,6 +3,7 @@ import {
   StoredFormat,
   StoredFormatChanges,
   StoredFormerSequence,
+  StoredKeyedReset,
   StoredListEnd,
   StoredMemo,
   StoredPrefix,
@@ -31,6 +32,7 @@ import {
 } from "../../state/idempotency-record.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
+import type { KeyedReset } from "../../state/reset-record.js";
 import { type ListEnd, type NumberRange, newSeries, type Run, type Series } from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
@@ -52,6 +54,7 @@ import {
   KEY_RING_KEY,
   KEY_USAGE_KEY,
   keyedDrawKey,
+  keyedResetKey,
   ledgerKey,
   leftOutKey,
   letterCaseKey,
@@ -442,6 +445,15 @@ export class SequenceTables implements SequenceState {
 
   putKeyedDraw(scope: KeyScope, record: IdempotencyRecord): void {
     this.#state.put(keyedDrawKey(scope), encodeIdempotencyRecord(record, this.#writer));
+  }
+
+  keyedReset(prefix: string, key: string): KeyedReset | undefined {
+    const bytes = this.#state.get(keyedResetKey(prefix, key));
+    return bytes && StoredKeyedReset.decode(bytes);
+  }
+
+  putKeyedReset(prefix: string, key: string, reset: KeyedReset): void {
+    this.#state.put(keyedResetKey(prefix, key), StoredKeyedReset.encode(reset).finish());
   }
 
   keyUsage(): KeyUsage {

@@ -24,6 +24,7 @@ import {
   startSeries,
 } from "./books.js";
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
+import { noteReset } from "./carried.js";
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve, keysInUse } from "./draws.js";
 import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
@@ -36,6 +37,7 @@ import {
   lostNames,
   noteRestored,
   passOver,
+  scopeText,
   type Target,
   useSeries,
 } from "./numbers.js";
@@ -65,7 +67,7 @@ const JUDGES: { readonly [Kind in Command["kind"]]: (books: Books, call: CallOf<
     const sequence = books.sequence(call.command.prefix);
     if (sequence && JSON.stringify(sequence.settings.ranges) !== before) listUnused(books, call, sequence);
   },
-  reset: judgeReset,
+  reset: judgeKeyedReset,
   delete: judgeDelete,
   closePeriod: judgeClosePeriod,
   seedSettings: judgeSeed,
@@ -181,13 +183,36 @@ function judgeKey(books: Books, call: CallOf<"changeKey">): void {
   if (books.wasAccepted(call, { "CONFLICT: it has a key": books.keyHolders.has(name) })) books.keyHolders.add(name);
 }
 
+/** A resend gets the first result, whatever has happened since, unless the sequence was deleted. */
+function judgeKeyedReset(books: Books, call: Call<Reset>): void {
+  const { prefix, resetKey } = call.command;
+  const earlier = books.calls.slice(0, -1).filter(({ command }) => "prefix" in command && command.prefix === prefix);
+  const first = earlier
+    .slice(earlier.findLastIndex(({ result }) => result.kind === "deleted") + 1)
+    .find((one): one is Call<Reset> => one.result.kind === "reset" && Object(one.command).resetKey === resetKey);
+  if (resetKey === undefined || first === undefined) {
+    judgeReset(books, call);
+    return;
+  }
+  const request = ({ newValue, force, period, scope }: Reset) => [newValue, force, period, scopeText(scope)].join();
+  const must: Reasons = {
+    "IDEMPOTENCY_MISMATCH: another reset had the key": request(first.command) !== request(call.command),
+  };
+  const shown = (result: object) =>
+    Object.entries(result)
+      .filter(([name]) => name !== "resendOf")
+      .sort();
+  if (books.wasAccepted(call, must)) expectSame(call, "a resend's result", shown(call.result), shown(first.result));
+}
+
 function judgeReset(books: Books, call: Call<Reset>): void {
   const { command, result } = call;
   const { prefix, scope, newValue, force, mayBeIssued = false } = command;
   const { settings } = books.sequenceOrNew(prefix);
   const named = command.period.replace(/-FY\d+$/, "");
   const { first: firstDay } = daysOfPeriod(named, settings);
-  const target = findTarget(books, { prefix, scope, documentDate: named === "" ? "" : firstDay });
+  const found = findTarget(books, { prefix, scope, documentDate: named === "" ? "" : firstDay });
+  const target = mayBeIssued ? { ...found, guard: Math.max(found.guard, found.carried) } : found;
   const { sequence, series: known, days, floor, guard } = target;
   const startsOver = newValue < guard;
   const isNewSeries =
@@ -242,7 +267,18 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   const oldCounter = series.current ?? 0;
   series.current = newValue;
-  if (!mayBeIssued) return;
+  noteReset(
+    books,
+    series,
+    days,
+    skipped.filter((counter) => counter > oldValue),
+  );
+  if (mayBeIssued) noteSafetyDistance(call, series, oldCounter, days);
+}
+
+function noteSafetyDistance(call: Call<Reset>, series: Series, oldCounter: number, days: Days): void {
+  const { newValue } = call.command;
+  const { settings } = series.sequence;
   if (call.level >= 9) series.firstAfterRestore = Math.min(oldCounter, newValue) + 1;
   series.guard = newValue;
   series.restoredAt = call.level;

@@ -11,11 +11,13 @@ import {
   expectSame,
   type Form,
   insist,
+  periodOf,
   type Reasons,
   type Sequence,
   type Settings,
 } from "./books.js";
-import { dateAt, dateTokens, fiscalStart } from "./calendar.js";
+import { dateAt, dateTokens, daysOfPeriod, fiscalStart } from "./calendar.js";
+import { carryOver, resetNotes } from "./carried.js";
 import {
   COUNTER_DIGITS_MAX,
   localName,
@@ -211,7 +213,9 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   expectSame(call, "version", result.definition.version, sequence.version);
   if (rest?.allowsOverlap) sequence.mayOverlap = books.living;
   if (!isChanged) return;
+  const { datedYears } = sequence;
   changeForm(sequence, next, call.level);
+  carryResets(books, call, sequence, { next, datedYears });
   if (next.step !== before.step) for (const series of sequence.series.values()) series.hasKnownGaps = false;
   if (books.skips.length > 0) skipAgainAfterChange(books, sequence, next);
   existing?.earlierSettings.push(before);
@@ -220,6 +224,35 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   sequence.hasChosenZone ||= choosesZone;
   sequence.largestStep = Math.max(sequence.largestStep, next.step);
   books.sequences.set(prefix, sequence);
+}
+
+/** Runs while the sequence still has its old settings. @param datedYears as it was before the change */
+function carryResets(
+  books: Books,
+  { command, rest }: Call<Configure>,
+  sequence: Sequence,
+  { next, datedYears }: { readonly next: Settings; readonly datedYears: number },
+): void {
+  const { prefix, settings } = sequence;
+  const notes = resetNotes(sequence);
+  const [origin, target] = [countersName({ settings, datedYears }), countersName({ ...sequence, settings: next })];
+  if (origin !== target) {
+    notes.carried = notes.carried.filter((one) => one.origin !== target);
+    const inUse = [...sequence.series.values()].filter(
+      ({ period, scopeKey }) =>
+        (scopeKey.split("=")[0] || "global") === settings.scope &&
+        periodOf(daysOfPeriod(period, settings).first, settings, datedYears) === period,
+    );
+    // Only a command that the API has prepared brings the counters along.
+    if (rest !== undefined || command.resetCounters !== undefined) carryOver(books, sequence, inUse, origin);
+    else notes.skipped = [];
+  }
+  if (isSameSpelling(prefix, settings, next)) return;
+  notes.skipped = [];
+  const isNewFormat = !usedForms(sequence).some((form) => isSameSpelling(prefix, form.settings, next));
+  for (const one of notes.carried) {
+    one.isDormant = isNewFormat && sequence.highest >= one.counter && sequence.lastDate >= one.days.first;
+  }
 }
 
 /**

@@ -264,7 +264,7 @@ function hasSameEnds(books: Books, { prefix, documentRef, first, count }: Import
 function holeBeside(target: Target, { first, count }: Import): number[] {
   const { series, sequence } = target;
   const { step } = sequence.settings;
-  const next = nextCounter(target);
+  const next = nextCounter({ ...target, carried: -1 });
   if (next < first || series === undefined) return countersBetween(next, first - 1, step);
   const { slots, skipped, passed, current = 0 } = series;
   const knownFrom = Math.min(current + 1, ...slots.keys(), ...skipped, ...passed.map((range) => range.first));

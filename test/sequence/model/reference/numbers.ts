@@ -21,6 +21,7 @@ import {
   startSeries,
 } from "./books.js";
 import { type Days, daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
+import { carriedTo, insistNotSkipped } from "./carried.js";
 import {
   lacksCentury,
   lacksScope,
@@ -48,6 +49,8 @@ export interface Target {
   readonly floor: number;
   /** New numbers are above this counter. */
   readonly guard: number;
+  /** Draws also stay above this counter, which a reset set under other settings. Imports and resets needn't. */
+  readonly carried: number;
 }
 
 export function findTarget(books: Books, wanted: Pick<Wanted, "prefix" | "scope" | "documentDate">): Target {
@@ -60,7 +63,18 @@ export function findTarget(books: Books, wanted: Pick<Wanted, "prefix" | "scope"
   const series = findSeries(sequence, period, scopeKey);
   const floor = days.first > sequence.floor.lastDate ? -1 : sequence.floor.counter;
   const guard = Math.max(series?.guard ?? -1, series?.floor === sequence.floor ? -1 : floor);
-  return { sequence, date, scope, period, scopeKey, days, series, floor, guard };
+  return {
+    sequence,
+    date,
+    scope,
+    period,
+    scopeKey,
+    days,
+    series,
+    floor,
+    guard,
+    carried: carriedTo({ sequence, series, days }),
+  };
 }
 
 /** The target's series, after a call that uses it was accepted. */
@@ -196,9 +210,9 @@ export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, 
 }
 
 /** The first counter that was never reached. */
-export function nextCounter({ sequence, series, guard }: Target): number {
+export function nextCounter({ sequence, series, guard, carried }: Target): number {
   const { start, step } = sequence.settings;
-  return firstAbove(guard, series?.current === undefined ? start : series.current + step, step);
+  return firstAbove(Math.max(guard, carried), series?.current === undefined ? start : series.current + step, step);
 }
 
 export function listEndOf({ sequence, period, scopeKey }: Target) {
@@ -282,6 +296,7 @@ export function issueNext(
   const counters = call.numbers.map(({ counter }) => counter);
   const fresh = counters.filter((counter) => !target.series?.slots.has(counter));
   insist(counters.length === wanted.count, `${counters.length} numbers instead of ${wanted.count}`);
+  insistNotSkipped(target, fresh);
   if (isReuseOpen(target, wanted)) {
     if (call.level >= MANUAL_LEVEL) books.verdicts.open.push("an older level may have lost released numbers");
     expectSame(call, "new counters", fresh, nextCounters(books, target, { count: fresh.length, contiguous: true }));

@@ -101,7 +101,8 @@ export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence
     released: count("released").length,
     reserved: count("reserved").length,
     ...((series !== undefined || next !== undefined) && {
-      currentCounter: series?.current ?? firstAbove(guard, settings.start, settings.step) - settings.step,
+      currentCounter:
+        series?.current ?? firstAbove(Math.max(guard, target.carried), settings.start, settings.step) - settings.step,
     }),
     ...(isKnown && { nextCounter: next, nextFullNumber: texts[0] }),
     ...(isKnown && hasText && { remaining: countRemaining(books, target) }),

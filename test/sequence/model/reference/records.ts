@@ -11,7 +11,8 @@ import { exportLines, type Folio, read } from "./reader.js";
 function hasRecord({ result }: Call): boolean {
   if (result.kind === "dateCorrected") return result.earlier.length > 0;
   if (result.kind === "takenOver" && result.notedEnds !== undefined) return true;
-  const isRetry = ("replayed" in result && result.replayed) || ("repeated" in result && result.repeated);
+  const isRetry =
+    "resendOf" in result || ("replayed" in result && result.replayed) || ("repeated" in result && result.repeated);
   return result.kind !== "refused" && !isRetry && !("changed" in result && result.changed === false);
 }
 

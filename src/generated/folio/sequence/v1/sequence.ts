@@ -103,7 +103,11 @@ export interface Reset {
   mayBeIssued: boolean;
   /** As in a draw. */
   composed: Texts | undefined;
-  decomposed: Texts | undefined;
+  decomposed:
+    | Texts
+    | undefined;
+  /** Level 15. A later reset with this key returns this one's result. */
+  resetKey?: string | undefined;
 }
 
 export interface ZoneTransition {
@@ -171,7 +175,26 @@ export interface Configure {
     | boolean
     | undefined;
   /** Level 12. Absent: unchanged. */
-  ranges?: GrantedRanges | undefined;
+  ranges?:
+    | GrantedRanges
+    | undefined;
+  /** Level 15. Sent with a change of the reset rule, scope or fiscal year. */
+  resetCounters?: ResetCounters | undefined;
+}
+
+/** Where resets have left a sequence's counters. */
+export interface ResetCounters {
+  /** The definition's version and the entry of the last reset, when the counters were read. */
+  version: number;
+  resetIndex: number;
+  counters: DatedCounter[];
+}
+
+export interface DatedCounter {
+  counter: number;
+  /** Days since 1970-01-01. */
+  firstDay: number;
+  lastDay: number;
 }
 
 export interface GrantedRanges {
@@ -646,7 +669,16 @@ export interface ResetDone {
     | string
     | undefined;
   /** It began a new series: the numbers of the previous epoch stay valid. */
-  isNewSeries?: boolean | undefined;
+  isNewSeries?:
+    | boolean
+    | undefined;
+  /** Only set for a resend, which changed nothing: the request id of the reset that first used the key. */
+  resendOf?: string | undefined;
+}
+
+export interface StoredKeyedReset {
+  fingerprint: string;
+  result: ResetDone | undefined;
 }
 
 export interface Configured {
@@ -807,6 +839,18 @@ export interface StoredLedger {
   hasEqualTexts: boolean;
   createdIndex: number;
   overlapAllowedIndex: number;
+  resetIndex: number;
+  carried: CarriedCounter[];
+}
+
+export interface CarriedCounter {
+  counter: number;
+  /** Days since 1970-01-01. */
+  firstDay: number;
+  lastDay: number;
+  identity: string;
+  version: number;
+  isDormant: boolean;
 }
 
 export interface StoredPrefix {
@@ -882,6 +926,7 @@ export interface StoredSeries {
   restoredIndex: number;
   /** Level 11. */
   listEnd: ListEnd | undefined;
+  loweredVersion: number;
 }
 
 /** Level 13: what happened to a series since a restore, while the cluster was skipping. */
@@ -1982,6 +2027,7 @@ function createBaseReset(): Reset {
     mayBeIssued: false,
     composed: undefined,
     decomposed: undefined,
+    resetKey: undefined,
   };
 }
 
@@ -2016,6 +2062,9 @@ export const Reset: MessageFns<Reset> = {
     }
     if (message.decomposed !== undefined) {
       Texts.encode(message.decomposed, writer.uint32(82).fork()).join();
+    }
+    if (message.resetKey !== undefined) {
+      writer.uint32(90).string(message.resetKey);
     }
     return writer;
   },
@@ -2111,6 +2160,14 @@ export const Reset: MessageFns<Reset> = {
             }
 
             message.decomposed = Texts.decode(reader, reader.uint32());
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.resetKey = reader.string();
             continue;
           }
         }
@@ -2220,6 +2277,7 @@ function createBaseConfigure(): Configure {
     onlyCopy: undefined,
     keepsDeleted: undefined,
     ranges: undefined,
+    resetCounters: undefined,
   };
 }
 
@@ -2329,6 +2387,9 @@ export const Configure: MessageFns<Configure> = {
     }
     if (message.ranges !== undefined) {
       GrantedRanges.encode(message.ranges, writer.uint32(562).fork()).join();
+    }
+    if (message.resetCounters !== undefined) {
+      ResetCounters.encode(message.resetCounters, writer.uint32(642).fork()).join();
     }
     return writer;
   },
@@ -2624,6 +2685,150 @@ export const Configure: MessageFns<Configure> = {
             }
 
             message.ranges = GrantedRanges.decode(reader, reader.uint32());
+            continue;
+          }
+          case 80: {
+            if (tag !== 642) {
+              break;
+            }
+
+            message.resetCounters = ResetCounters.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseResetCounters(): ResetCounters {
+  return { version: 0, resetIndex: 0, counters: [] };
+}
+
+export const ResetCounters: MessageFns<ResetCounters> = {
+  encode(message: ResetCounters, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== 0) {
+      writer.uint32(8).uint64(message.version);
+    }
+    if (message.resetIndex !== 0) {
+      writer.uint32(16).uint64(message.resetIndex);
+    }
+    for (const v of message.counters) {
+      DatedCounter.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ResetCounters {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseResetCounters();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.version = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.resetIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.counters.push(DatedCounter.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDatedCounter(): DatedCounter {
+  return { counter: 0, firstDay: 0, lastDay: 0 };
+}
+
+export const DatedCounter: MessageFns<DatedCounter> = {
+  encode(message: DatedCounter, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.counter !== 0) {
+      writer.uint32(8).uint64(message.counter);
+    }
+    if (message.firstDay !== 0) {
+      writer.uint32(16).sint32(message.firstDay);
+    }
+    if (message.lastDay !== 0) {
+      writer.uint32(24).sint32(message.lastDay);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DatedCounter {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDatedCounter();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.counter = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.firstDay = reader.sint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.lastDay = reader.sint32();
             continue;
           }
         }
@@ -6440,6 +6645,7 @@ function createBaseResetDone(): ResetDone {
     skipped: undefined,
     documentDate: undefined,
     isNewSeries: undefined,
+    resendOf: undefined,
   };
 }
 
@@ -6471,6 +6677,9 @@ export const ResetDone: MessageFns<ResetDone> = {
     }
     if (message.isNewSeries !== undefined) {
       writer.uint32(168).bool(message.isNewSeries);
+    }
+    if (message.resendOf !== undefined) {
+      writer.uint32(178).string(message.resendOf);
     }
     return writer;
   },
@@ -6558,6 +6767,71 @@ export const ResetDone: MessageFns<ResetDone> = {
             }
 
             message.isNewSeries = reader.bool();
+            continue;
+          }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.resendOf = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStoredKeyedReset(): StoredKeyedReset {
+  return { fingerprint: "", result: undefined };
+}
+
+export const StoredKeyedReset: MessageFns<StoredKeyedReset> = {
+  encode(message: StoredKeyedReset, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.fingerprint !== "") {
+      writer.uint32(10).string(message.fingerprint);
+    }
+    if (message.result !== undefined) {
+      ResetDone.encode(message.result, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StoredKeyedReset {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStoredKeyedReset();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.fingerprint = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.result = ResetDone.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -7942,6 +8216,8 @@ function createBaseStoredLedger(): StoredLedger {
     hasEqualTexts: false,
     createdIndex: 0,
     overlapAllowedIndex: 0,
+    resetIndex: 0,
+    carried: [],
   };
 }
 
@@ -7982,6 +8258,12 @@ export const StoredLedger: MessageFns<StoredLedger> = {
     }
     if (message.overlapAllowedIndex !== 0) {
       writer.uint32(96).uint64(message.overlapAllowedIndex);
+    }
+    if (message.resetIndex !== 0) {
+      writer.uint32(160).uint64(message.resetIndex);
+    }
+    for (const v of message.carried) {
+      CarriedCounter.encode(v!, writer.uint32(170).fork()).join();
     }
     return writer;
   },
@@ -8093,6 +8375,123 @@ export const StoredLedger: MessageFns<StoredLedger> = {
             }
 
             message.overlapAllowedIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.resetIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.carried.push(CarriedCounter.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCarriedCounter(): CarriedCounter {
+  return { counter: 0, firstDay: 0, lastDay: 0, identity: "", version: 0, isDormant: false };
+}
+
+export const CarriedCounter: MessageFns<CarriedCounter> = {
+  encode(message: CarriedCounter, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.counter !== 0) {
+      writer.uint32(8).uint64(message.counter);
+    }
+    if (message.firstDay !== 0) {
+      writer.uint32(16).sint32(message.firstDay);
+    }
+    if (message.lastDay !== 0) {
+      writer.uint32(24).sint32(message.lastDay);
+    }
+    if (message.identity !== "") {
+      writer.uint32(34).string(message.identity);
+    }
+    if (message.version !== 0) {
+      writer.uint32(40).uint64(message.version);
+    }
+    if (message.isDormant !== false) {
+      writer.uint32(48).bool(message.isDormant);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CarriedCounter {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCarriedCounter();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.counter = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.firstDay = reader.sint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.lastDay = reader.sint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.identity = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.version = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.isDormant = reader.bool();
             continue;
           }
         }
@@ -8418,6 +8817,7 @@ function createBaseStoredSeries(): StoredSeries {
     firstAfterRestore: undefined,
     restoredIndex: 0,
     listEnd: undefined,
+    loweredVersion: 0,
   };
 }
 
@@ -8497,6 +8897,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.listEnd !== undefined) {
       ListEnd.encode(message.listEnd, writer.uint32(1042).fork()).join();
+    }
+    if (message.loweredVersion !== 0) {
+      writer.uint32(1200).uint64(message.loweredVersion);
     }
     return writer;
   },
@@ -8712,6 +9115,14 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.listEnd = ListEnd.decode(reader, reader.uint32());
+            continue;
+          }
+          case 150: {
+            if (tag !== 1200) {
+              break;
+            }
+
+            message.loweredVersion = longToNumber(reader.uint64());
             continue;
           }
         }

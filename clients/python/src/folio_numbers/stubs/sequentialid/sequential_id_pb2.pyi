@@ -1044,7 +1044,7 @@ class ReserveResponse(_message.Message):
     def __init__(self, reservation_id: _Optional[str] = ..., prefix: _Optional[str] = ..., binding: _Optional[str] = ..., count: _Optional[int] = ..., counter: _Optional[int] = ..., full_number: _Optional[str] = ..., full_numbers: _Optional[_Iterable[str]] = ..., period: _Optional[str] = ..., expires_at: _Optional[str] = ..., created: bool = ..., replayed: bool = ...) -> None: ...
 
 class ResetCounterRequest(_message.Message):
-    __slots__ = ["client_id", "correlation_id", "expected_version", "force", "new_value", "prefix", "reason", "scope"]
+    __slots__ = ["client_id", "correlation_id", "expected_version", "force", "new_value", "prefix", "reason", "reset_key", "scope"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
     EXPECTED_VERSION_FIELD_NUMBER: _ClassVar[int]
@@ -1052,6 +1052,7 @@ class ResetCounterRequest(_message.Message):
     NEW_VALUE_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    RESET_KEY_FIELD_NUMBER: _ClassVar[int]
     SCOPE_FIELD_NUMBER: _ClassVar[int]
     client_id: str
     correlation_id: str
@@ -1060,8 +1061,9 @@ class ResetCounterRequest(_message.Message):
     new_value: int
     prefix: str
     reason: str
+    reset_key: str
     scope: Scope
-    def __init__(self, prefix: _Optional[str] = ..., new_value: _Optional[int] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., force: bool = ..., expected_version: _Optional[int] = ..., scope: _Optional[_Union[Scope, _Mapping]] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., new_value: _Optional[int] = ..., reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., force: bool = ..., expected_version: _Optional[int] = ..., scope: _Optional[_Union[Scope, _Mapping]] = ..., reset_key: _Optional[str] = ...) -> None: ...
 
 class ResetCounterResponse(_message.Message):
     __slots__ = ["message", "new_value", "old_value", "success"]

@@ -1,0 +1,111 @@
+import type { CivilDate } from "../definition/civil-date.js";
+import type { Days } from "../definition/closed-periods.js";
+import type { Definition } from "../definition/definition.js";
+import { templateOf } from "../definition/definition-template.js";
+import { periodEndDays, periodStartDays } from "../definition/period.js";
+import { spellingOf } from "../definition-checks/uniqueness.js";
+import { type CarriedCounter, type DatedCounter, NOTHING_ISSUED, type Sequence } from "../state/ledger.js";
+import { NO_FLOOR, type Series } from "../state/series.js";
+import { identityText } from "../state/series-identity.js";
+
+// A reset to 4710 usually means that a previous system issued the numbers up to 4710. A new reset rule or scope has new
+// series, which would issue them again. So the change *carries* the counter over: draws for its days continue above it.
+// Unlike a floor, it binds only draws. Folio hasn't issued those numbers, so an import may list them, and a reset may go
+// back over them without `force`.
+
+/** Where resets have left a sequence's counters. Apply can't scan the series, so the command brings this along. */
+export interface ResetCounters {
+  /** The definition's version and the ledger's `resetIndex` when they were read; 0 if the sequence didn't exist. */
+  readonly version: number;
+  readonly resetIndex: number;
+  readonly counters: readonly DatedCounter[];
+}
+
+/** Limits the counters of a command and of a ledger. It affects stored rows, so changing it needs a new level. */
+const CARRIED_MAX = 32;
+
+export function readingPoint(sequence: Sequence | undefined): Omit<ResetCounters, "counters"> {
+  return { version: sequence?.definition.version ?? 0, resetIndex: sequence?.ledger.resetIndex ?? 0 };
+}
+
+/** Whether a reset or another change has been applied since the counters were read. */
+export function isOutdated({ version, resetIndex }: ResetCounters, { definition, ledger }: Sequence): boolean {
+  return version !== definition.version || resetIndex !== ledger.resetIndex;
+}
+
+/** One counter that covers both. */
+export function covering(a: DatedCounter, b: DatedCounter): DatedCounter {
+  return {
+    counter: Math.max(a.counter, b.counter),
+    firstDay: Math.min(a.firstDay, b.firstDay),
+    lastDay: Math.max(a.lastDay, b.lastDay),
+  };
+}
+
+/** Merges the first counters of a list that is too long. */
+export function withinLimit<Item>(counters: readonly Item[], merge: (a: Item, b: Item) => Item): readonly Item[] {
+  if (counters.length <= CARRIED_MAX) return counters;
+  return [counters.slice(0, 1 - CARRIED_MAX).reduce(merge), ...counters.slice(1 - CARRIED_MAX)];
+}
+
+/** Updates the carried counters of a sequence whose definition has just replaced `before`. */
+export function carryCounters(
+  { definition, ledger }: Sequence,
+  before: Definition,
+  counters: readonly DatedCounter[],
+  versions: (version: number) => Definition,
+): void {
+  if (ledger.carried.length + counters.length === 0) return;
+  const [identity, nextIdentity] = [identityText(before), identityText(definition)];
+  if (identity !== nextIdentity) {
+    // A return to earlier settings finds their series as it left them.
+    const kept = ledger.carried.filter((one) => one.identity !== nextIdentity);
+    const added = counters.map((one) => ({ ...one, identity, version: definition.version, isDormant: false }));
+    const merge = (a: CarriedCounter, b: CarriedCounter) => ({
+      ...b,
+      ...covering(a, b),
+      identity: "",
+      isDormant: false,
+    });
+    ledger.carried = withinLimit([...kept, ...added], merge);
+    // Reports only look for jumps in a sequence whose floor has changed.
+    if (added.length > 0) ledger.floor = { ...ledger.floor, generation: ledger.floor.generation + 1 };
+  }
+  const spelling = spellingOf(definition, templateOf(definition));
+  const isSpeltAlike = (other: Definition) => spellingOf(other, templateOf(other)) === spelling;
+  if (isSpeltAlike(before)) return;
+  // Once Folio has issued numbers beyond a counter, a new format starts over, as it does after any other numbers. Until
+  // then, the new format may just be a correction that matches the previous system's.
+  const isNewFormat =
+    ledger.form.highest === NOTHING_ISSUED && !ledger.pastForms.some(({ version }) => isSpeltAlike(versions(version)));
+  ledger.carried = ledger.carried.map((one) => ({
+    ...one,
+    isDormant: isNewFormat && ledger.highest >= one.counter && ledger.latestDay >= one.firstDay,
+  }));
+}
+
+/** The carried counter that a draw for this date must stay above; NO_FLOOR if there is none. */
+export function carriedCounter({ definition, ledger }: Sequence, series: Series | undefined, date: CivilDate): number {
+  if (ledger.carried.length === 0) return NO_FLOOR;
+  const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
+  let highest = NO_FLOOR;
+  for (const one of ledger.carried) if (binds(one, series, days)) highest = Math.max(highest, one.counter);
+  return highest;
+}
+
+function binds(carried: CarriedCounter, series: Series | undefined, days: Days): boolean {
+  const isLowered = series !== undefined && series.loweredVersion >= carried.version;
+  return !carried.isDormant && !isLowered && carried.firstDay <= days.last && days.first <= carried.lastDay;
+}
+
+/** Frees a series that was just reset from the carried counters above its new value. */
+export function goBelowCarried({ definition, ledger }: Sequence, series: Series, days: Days): void {
+  const undone = ledger.carried.filter((one) => one.counter > series.current && binds(one, series, days));
+  if (undone.length === 0) return;
+  series.loweredVersion = definition.version;
+  if (definition.scope !== "global") return;
+  // No other series has these days, so the next change of settings must not bring the counter back for them.
+  ledger.carried = ledger.carried
+    .map((one) => (undone.includes(one) && one.lastDay <= days.last ? { ...one, lastDay: days.first - 1 } : one))
+    .filter(({ firstDay, lastDay }) => firstDay <= lastDay);
+}

@@ -1,0 +1,29 @@
+import type { NumberRange } from "./series.js";
+
+/** What a reset did. */
+export interface ResetRecord {
+  readonly period: string;
+  readonly epoch: number;
+  readonly oldValue: number;
+  readonly newValue: number;
+  /** The slots that a forward reset skipped. */
+  readonly skipped: NumberRange | undefined;
+  /** The series' scope key, such as "site=HQ"; "" if the scope is global. */
+  readonly scopeKey?: string;
+  /** The version of the definition in force. */
+  readonly version?: number;
+  /** The day under which reports list the skipped slots, YYYY-MM-DD. Only set if the usual day is hard-closed. */
+  readonly documentDate?: string | undefined;
+  /** The counter started again in a new format, and the earlier numbers stay valid. */
+  readonly isNewSeries?: boolean | undefined;
+  /** Only set for a resend, which changed nothing: the request id of the reset that first used the key. */
+  readonly resendOf?: string | undefined;
+}
+
+/** What is stored under a reset's key. */
+export interface KeyedReset {
+  /** The fields that a resend must repeat. */
+  readonly fingerprint: string;
+  /** The result for a resend. */
+  readonly result: (ResetRecord & { readonly scopeKey: string; readonly version: number }) | undefined;
+}

@@ -1,0 +1,169 @@
+import { Metadata } from "@grpc/grpc-js";
+import t, { type Test } from "tap";
+import type { Backend } from "../../../src/api/backend.js";
+import { ResetCounterRequest } from "../../../src/generated/sequentialid/sequential_id.js";
+import { ExportCheck } from "../../../src/verify/export.js";
+import { NumberingWorld, reset as resetCommand } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+
+const [YEARLY, MONTHLY] = [{ reset_rule: "yearly" }, { reset_rule: "monthly" }];
+const FORMAT = { format_template: "{PREFIX}/{SITE}/{YYYY}{MM}-{SEQ:4}" };
+
+async function start(t: Test, level?: number) {
+  const world = new NumberingWorld();
+  world.level = level ?? world.level;
+  const domain = await domainBackend(t, world);
+  const beforeProposal: (() => unknown)[] = [];
+  const backend: Backend = {
+    ...domain,
+    propose: (command) => {
+      beforeProposal.shift()?.();
+      return domain.propose(command);
+    },
+  };
+  const { app } = await startTestServer(t, { backend });
+  const post = async (url: string, payload: object) =>
+    (await call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload })).body;
+  const define = async (prefix: string, settings: object = {}) => {
+    const set = (change: object) => post(`/config/${prefix}`, change);
+    await set({ ...FORMAT, ...settings });
+    return {
+      set,
+      reset: (value: number, more = {}) =>
+        post("/reset", { prefix, new_value: value, reason: "old", site: "HQ", ...more }),
+      next: async (more = {}) => (await post("/next", { prefix, site: "HQ", ...more }))["counter"],
+    };
+  };
+  return { world, backend, app, post, define, beforeProposal };
+}
+
+t.test("a change of the reset rule or scope continues from a reset", async (t) => {
+  const { world, app, post, define, beforeProposal } = await start(t);
+  const changes = [YEARLY, { scope: "site" }, { ...YEARLY, format_template: "RE{YYYY}-{SEQ:4}" }];
+  for (const [index, change] of changes.entries()) {
+    const { set, reset, next } = await define(`R${index}`);
+    await reset(4710);
+    const plan = await post("/sequences/plan", { sequences: [{ prefix: `R${index}`, ...change }] });
+    t.match(plan, { sequences: [{ next_full_numbers: [/4711$/, /4712$/, /4713$/], warning: /stands at 4710/ }] });
+    t.match(await set(change), { notice: /stands at 4710, so new counters .*continue from there/ });
+    t.equal(await next(), 4711);
+    t.equal(await next({ document_date: "2027-01-01" }), "scope" in change ? 4712 : 1);
+  }
+
+  await t.test("also through a second change, and after a backdated draw", async (t) => {
+    const { set, reset, next } = await define("TWICE");
+    await reset(4710);
+    await next({ document_date: "2025-12-31" });
+    await set(YEARLY);
+    await set(MONTHLY);
+    t.equal(await next(), 4712);
+  });
+
+  await t.test("a reset can be undone without force, before or after the change", async (t) => {
+    for (const isBefore of [true, false]) {
+      const { set, reset, next } = await define(`UNDO${isBefore}`);
+      await reset(47_100);
+      if (!isBefore) await set(YEARLY);
+      t.has(await reset(0), { success: true });
+      await set(MONTHLY);
+      t.equal(await next(), 1);
+    }
+  });
+
+  await t.test("a change that is taken back moves no counter", async (t) => {
+    const { set, reset, next } = await define("BACK", { scope: "site" });
+    await reset(4710);
+    await set({ scope: "global" });
+    await set({ scope: "site" });
+    t.same([await next(), await next({ site: "NY" })], [4711, 1]);
+  });
+
+  await t.test("a new format starts over once numbers were drawn beyond the reset", async (t) => {
+    const { set, reset, next } = await define("NEW");
+    await reset(4710);
+    await set(YEARLY);
+    await next();
+    await set({ ...MONTHLY, format_template: "N{YYYY}{MM}-{SEQ:4}" });
+    t.equal(await next(), 1);
+  });
+
+  await t.test("skipped numbers can still be imported, and the export verifies", async (t) => {
+    const { set, reset, next } = await define("LIST");
+    await reset(4710);
+    await set(YEARLY);
+    t.has(await post("/import/LIST", { numbers: [{ full_number: "LIST/HQ/202611-0001" }], reason: "old" }), {
+      taken_over: 1,
+    });
+    t.equal(await next(), 4711);
+    const check = new ExportCheck([], false);
+    const { body } = await app.inject({ url: "/api/v1/export/LIST", headers: ADMIN });
+    for (const line of body.trimEnd().split("\n")) check.read(line);
+    t.match(check.end(), { faults: [], accounts: [{ missing: [] }, { missing: [] }] });
+  });
+
+  await t.test("a reset that overtakes the change counts", async (t) => {
+    const { set, next } = await define("RACE");
+    beforeProposal.push(() => world.apply(resetCommand("RACE", 4710)));
+    t.has(await set(YEARLY), YEARLY);
+    t.equal(await next(), 4711);
+  });
+
+  await t.test("resets in more periods than a ledger keeps apart all count", async (t) => {
+    const { set, reset, next } = await define("MANY", MONTHLY);
+    const months = Array.from({ length: 40 }, (_, at) => new Date(Date.UTC(2023, at)).toISOString().slice(0, 7));
+    for (const period of months) await reset(100, { period });
+    await set({ scope: "site" });
+    const counters = await Promise.all(months.map((month) => next({ document_date: `${month}-15` })));
+    t.same([...new Set(counters), await next()], [101, 1]);
+  });
+});
+
+t.test("level 14 warns and has no reset keys, and its resets count after the upgrade", async (t) => {
+  const { world, define } = await start(t, 14);
+  const [early, late] = [await define("EARLY"), await define("LATE")];
+  for (const { reset } of [early, late]) await reset(4710);
+  t.match(await early.set(YEARLY), { notice: /stands at 4710, but new counters won't continue from there/ });
+  t.equal(await early.next(), 1);
+  t.has(await early.reset(50, { reset_key: "k" }), { code: "VALIDATION_ERROR", errors: [{ field: "reset_key" }] });
+  world.level = 15;
+  await late.set(YEARLY);
+  t.equal(await late.next(), 4711);
+});
+
+t.test("a reset with a key takes effect once", async (t) => {
+  const { world, backend, app, define } = await start(t);
+  const { set, reset, next } = await define("A");
+  await next();
+  const keyed = { reset_key: "k", force: true, expected_version: 1 };
+  t.has(await reset(0, { reset_key: "k" }), { code: "CONFLICT" }, "a rejection doesn't use the key up");
+  const first = await reset(0, keyed);
+  t.equal(await next(), 1);
+  await reset(0, { force: true });
+  await next();
+  await set({ description: "another version" });
+  await world.restart();
+  t.strictSame(await reset(0, keyed), first);
+
+  const { client } = await startGrpcTestServer(t, { backend });
+  const metadata = new Metadata();
+  metadata.set("x-api-key", "admin-key");
+  const request = ResetCounterRequest.fromPartial({
+    prefix: "A",
+    reason: "old",
+    force: true,
+    resetKey: "k",
+    scope: { site: "HQ" },
+  });
+  t.has(await responseOf((done) => client.resetCounter(request, metadata, done)), { message: first["message"] });
+  t.equal(await next(), 2);
+  t.match(await reset(9, keyed), { code: "IDEMPOTENCY_MISMATCH", errors: [{ field: "reset_key" }] });
+  const { body } = await call(app, { url: "/api/v1/audit/A?kind=reset", headers: ADMIN });
+  t.match(body, { records: [{ request_id: first["reset_id"] }, { kind: "reset" }] });
+
+  await call(app, { method: "DELETE", url: "/api/v1/sequences/A?force=true&reason=test", headers: ADMIN });
+  await set(FORMAT);
+  await reset(9, { reset_key: "k" });
+  t.equal(await next(), 10, "a deleted sequence's keys are free again");
+});
