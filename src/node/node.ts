@@ -146,7 +146,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   logSecurityWarnings(servers.safety(), config, logger);
   const seeder = new Seeder({ initial, seed, backend: inner, logger });
   if (isFounder) seeder.run().catch(fatal);
-  const keySweep = startKeySweep(sequence, replica, logger);
+  const keySweep = startKeySweep(sequence, logger);
   const stopping = new AbortController();
   watchCpuWait(metrics.registry, stopping.signal);
   const watchers = watchSequences(inner, metrics, logger, stopping.signal);

@@ -27,6 +27,7 @@ import { decodeCommand, describeCommand } from "./codec/commands.js";
 import { decodeResult, encodeResult, outcomeOf, recordOf, storedText } from "./codec/results.js";
 import { allKeyedDraws } from "./codec/row-keys.js";
 import { scratchOver } from "./dry-run.js";
+import { ChangedSequences } from "./tables/changed-sequences.js";
 import { KeySweep, type Swept } from "./tables/idempotency-sweep.js";
 import { KnownNumbers } from "./tables/overlap-cache.js";
 import { SEQUENCES_KEPT } from "./tables/sequence-cache.js";
@@ -53,6 +54,7 @@ export class SequenceMachine implements Machine {
   /** The newest applied state, for queries. */
   readonly tables: SequenceTables;
   readonly chain: AuditChain;
+  readonly changed = new ChangedSequences();
   /** The formats of all sequences, for queries about overlaps. */
   readonly knownNumbers: KnownNumbers;
   /** Looks up earlier definitions while the journal is read. */
@@ -123,6 +125,8 @@ export class SequenceMachine implements Machine {
     const command = decodeCommand(payload);
     const applyContext = withRules(context);
     const decided = applyCommand(this.tables, command, applyContext);
+    if ("prefix" in command && command.prefix !== CLUSTER) this.changed.add(command.prefix);
+    else this.changed.addAll();
     const journaled = recordOf(decided, command, applyContext.rules);
     // Rebuild a rejection from its journal record, so that the caller and any retry get the same wording.
     const result = decided.kind === "refused" ? outcomeOf(command, journaled, context, this.history) : decided;
@@ -190,6 +194,8 @@ export class SequenceMachine implements Machine {
     this.tables.reload();
     this.chain.reload();
     this.knownNumbers.reload();
+    this.changed.addAll();
+    this.#sweep.reload();
     this.#steadyTime = 0;
     // A command that threw may have left half a record.
     this.#writer.finish();
@@ -197,6 +203,11 @@ export class SequenceMachine implements Machine {
 
   outcomeOf(payload: Uint8Array, record: Uint8Array, place: CommandPlace): CommandResult {
     return outcomeOf(decodeCommand(payload), decodeResult(record), place, this.history);
+  }
+
+  /** Whether enough keys may have expired for `sweep` to be worth its reads. */
+  get isSweepDue(): boolean {
+    return this.#sweep.isDue(this.#steadyTime, (this.tables.settings() ?? DEFAULT_SETTINGS).idempotencyRetentionMs);
   }
 
   /**

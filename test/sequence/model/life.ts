@@ -64,6 +64,7 @@ export class LifeRun {
   async play(
     { level, usesRest, definition, skipped, steps }: RestoreLife,
     inspect?: () => Promise<void>,
+    afterStep?: () => Promise<void>,
   ): Promise<string | undefined> {
     const { world } = this;
     world.time = Date.UTC(YEAR, 11, 31, 8);
@@ -74,7 +75,10 @@ export class LifeRun {
     this.#transcript.push(() => `level ${level}`);
     try {
       this.#send(configure("A", definition));
-      for (const step of steps) if (!skipped.includes(step.does)) await this.#take(step);
+      for (const step of steps.filter(({ does }) => !skipped.includes(does))) {
+        await this.#take(step);
+        await afterStep?.();
+      }
       await this.#take({ does: "raiseLevel" });
       for (const kind of QUERY_KINDS) await this.#read(kind);
       await judgeReconciliation(this.books, this.#folio());

@@ -44,15 +44,17 @@ export interface LivesOptions {
   readonly shrinks: boolean;
   /** Called after each life that passes, but not while a failure is being shrunk. */
   readonly onLife?: (run: LifeRun) => void;
+  /** Called before each life. The function that it returns is awaited after each step. */
+  readonly watch?: (run: LifeRun) => () => Promise<void>;
 }
 
 /** Plays random lives. Returns the calls and the error of the first that fails, or undefined if all pass. */
 export async function playLives(options: LivesOptions): Promise<string | undefined> {
-  const { seed, count, from = 0, family = "general", shrinks, onLife } = options;
+  const { seed, count, from = 0, family = "general", shrinks } = options;
   let failure: Failure | undefined;
   const chosen: fc.Arbitrary<RestoreLife> = FAMILIES[family](LEVELS);
   const property = fc.asyncProperty(chosen, async (life) => {
-    failure = await findFailure(life, onLife);
+    failure = await findFailure(life, options);
     return failure === undefined;
   });
   const outcome = await fc.check(property, {
@@ -71,9 +73,12 @@ interface Failure {
   readonly text: string;
 }
 
-async function findFailure(life: RestoreLife, onLife?: LivesOptions["onLife"]): Promise<Failure | undefined> {
+async function findFailure(
+  life: RestoreLife,
+  { onLife, watch }: Partial<LivesOptions> = {},
+): Promise<Failure | undefined> {
   const run = new LifeRun(REST);
-  const text = await run.play(life);
+  const text = await run.play(life, undefined, watch?.(run));
   if (text !== undefined) return { life, text };
   onLife?.(run);
   return undefined;

@@ -92,7 +92,7 @@ export class SequenceQueries {
     this.#events = new EventPages(state, machine, node, this.#audit);
     this.#periods = new PeriodQueries(state, machine, months);
     this.#periodEntries = new PeriodEntries(state, machine, node, months);
-    this.#stops = new StopScan(state, machine.tables, node.pause);
+    this.#stops = new StopScan(state, machine, node.pause);
     this.#numbers = new NumberSearch(state, machine, node);
     this.#machine = machine;
   }
@@ -130,8 +130,7 @@ export class SequenceQueries {
       const period = periodOf(date ?? localDate(reading.now, sequence.definition.zoneTransitions), sequence.definition);
       return { kind, ...upcoming, period };
     }),
-    upcomingLimits: (_query, reading) =>
-      this.#stops.read({ ...this.#entry(reading), index: this.#node.appliedIndex() }),
+    upcomingLimits: (_query, reading) => this.#stops.read(this.#entry(reading)),
     definition: this.#ofSequence((sequence, { version }) => this.#definition(sequence, version)),
     definitions: (query, { pause }) => this.#definitions(query, pause),
     tenants: (query, { pause }) => {

@@ -110,11 +110,9 @@ export class SlotHistory {
   async of(prefix: string, slot: NumberSlot, most = Number.POSITIVE_INFINITY): Promise<readonly SlotUse[]> {
     await this.#pace();
     const uses: SlotUse[] = [];
-    for (const index of await this.#entriesOf(prefix, slot)) {
-      for (const first of await this.#firstDraws(index, prefix, slot)) {
-        const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking, most);
-        uses.push(...groupByUse([first, ...events], freeAt));
-      }
+    for (const first of await this.#allFirstDraws(prefix, slot)) {
+      const { events, freeAt } = await this.#laterEvents(prefix, slot, first.taking, most);
+      uses.push(...groupByUse([first, ...events], freeAt));
     }
     return uses.slice(-most);
   }
@@ -273,6 +271,19 @@ export class SlotHistory {
     const [row] = await scanRows(this.#state, range);
     this.#unindexed = { prefix, mayHaveResets: row?.value.length === 0 };
     return this.#unindexed.mayHaveResets;
+  }
+
+  /** Lists the slot's first draw in each epoch. */
+  async #allFirstDraws(prefix: string, slot: NumberSlot) {
+    const { tables } = this.#machine;
+    const series = tables.series(prefix, slot.period, slot.scopeKey);
+    // With only one epoch, there is only one such draw, so finding it in a recent entry saves the scan.
+    const likely = series?.epoch === 0 ? tables.recentSlots.likelyEntry(series, slot.counter) : undefined;
+    const draws = likely === undefined ? [] : await this.#firstDraws(likely, prefix, slot);
+    if (draws.length > 0) return draws;
+    for (const index of await this.#entriesOf(prefix, slot))
+      draws.push(...(await this.#firstDraws(index, prefix, slot)));
+    return draws;
   }
 
   /**

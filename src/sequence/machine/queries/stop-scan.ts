@@ -6,47 +6,41 @@ import { dayOfPeriod, periodOf } from "../../definition/period.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { type Prospect, type Standing, standingOf } from "../../draws/next-draw.js";
-import {
-  futureDateLimit,
-  isNear,
-  type Limit,
-  mayStop,
-  rangeLimit,
-  type Stop,
-  urgency,
-  validityLimit,
-} from "../../draws/stops.js";
+import { futureDateLimit, mayStop, rangeLimit, validityLimit } from "../../draws/stops.js";
 import type { Found } from "../../query.js";
 import type { Sequence } from "../../state/ledger.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
-import { localName, tenantOf } from "../../tenants.js";
+import { tenantOf } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
-import { definitionRange, type SeriesRef, seriesRangeFrom } from "../codec/row-keys.js";
+import { definitionKey, definitionRange, type SeriesRef, seriesRangeFrom } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 import { scratchOver } from "../dry-run.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import { CHANGED_MAX, type ChangedSequences } from "../tables/changed-sequences.js";
 import { SequenceTables } from "../tables/tables.js";
 import { SharedZones } from "../tables/zone-cache.js";
+import { StopFindings } from "./stop-findings.js";
 
 /** The scan yields to the event loop after this many sequences or series. */
 const ROWS_PER_SLICE = 100;
 const SLICES_PER_CALL = 10;
 /** In every time zone, midnight falls on a quarter hour of UTC. So no sequence's date changes within one such step. */
 const ZONE_STEP_MS = 15 * 60_000;
-/** The most limits that a result lists as near or reached. */
-const NEAR_MAX = 1000;
-/** The most sequence names in `nearestByName`. Each becomes a label of a metric. */
-const NAMES_MAX = 100;
 
+type ScannedMachine = Pick<SequenceMachine, "tables" | "changed">;
+/** `value` is undefined if the sequence doesn't exist. */
+type DefinitionRow = { readonly value: Uint8Array | undefined };
 type Result = Omit<Found<"upcomingLimits">, "kind" | "isScanning">;
 
 /**
  * Scans all sequences and counters for limits that will stop their draws (draws/stops.ts). Each call advances the scan
  * by a bounded amount, and returns the result of the last complete scan. In a small cluster one call completes a scan,
  * so the result is current. In a large one it is older, but no caller has to wait for a whole scan.
+ * Until a date may have changed, a scan only rereads the sequences that have changed since the last one.
  */
 export class StopScan {
   readonly #state: StateStore;
-  readonly #tables: SequenceTables;
+  readonly #machine: ScannedMachine;
   readonly #pause: Pause;
   #latest: Result = { time: undefined, near: [], isComplete: false, nearestByName: [] };
   #finished: Scan | undefined;
@@ -54,13 +48,12 @@ export class StopScan {
   #advancing: Promise<void> | undefined;
 
   /** @param pause the node's own, not a request's, which throws on a disconnect: several callers share one scan */
-  constructor(state: StateStore, tables: SequenceTables, pause: Pause) {
+  constructor(state: StateStore, machine: ScannedMachine, pause: Pause) {
     this.#state = state;
-    this.#tables = tables;
+    this.#machine = machine;
     this.#pause = pause;
   }
 
-  /** @param context its index is that of the last applied entry */
   async read(context: CommandContext): Promise<Found<"upcomingLimits">> {
     this.#advancing ??= this.#advance(context).finally(() => {
       this.#advancing = undefined;
@@ -70,11 +63,7 @@ export class StopScan {
   }
 
   async #advance(context: CommandContext): Promise<void> {
-    if (this.#running === undefined && this.#finished?.holdsAt(context) === true) {
-      this.#latest = { ...this.#latest, time: context.time };
-      return;
-    }
-    const scan = this.#running ?? new Scan(this.#state, this.#tables, context);
+    const scan = this.#running ?? new Scan(this.#state, this.#machine, context, this.#finished);
     // If a slice throws, the next call starts over.
     this.#running = undefined;
     for (let slice = 0; slice < SLICES_PER_CALL; slice++) {
@@ -89,46 +78,56 @@ export class StopScan {
 }
 
 class Scan {
-  readonly slices = this.#walk();
+  readonly slices: AsyncGenerator<void, void, undefined>;
   readonly #state: StateStore;
   readonly #tables: SequenceTables;
   readonly #context: CommandContext;
-  readonly #near = new MostUrgent<Stop>(NEAR_MAX);
-  readonly #byName = { range: new MostUrgent(NAMES_MAX), validity: new MostUrgent(NAMES_MAX) };
-  #nearCount = 0;
-  /**
-   * Some series has reusable numbers. Reservations expire without a log entry, so the result can change at any time.
-   */
-  #hasPools = false;
+  /** The version of `ChangedSequences` when the scan began. */
+  readonly #version: number;
+  #findings = new StopFindings();
+  /** The sequences with reusable numbers. Reservations expire without a log entry, so these can change at any time. */
+  readonly #pooled = new Set<string>();
 
-  constructor(state: StateStore, tables: SequenceTables, context: CommandContext) {
+  constructor(state: StateStore, { tables, changed }: ScannedMachine, context: CommandContext, last: Scan | undefined) {
     this.#state = state;
     this.#tables = tables;
     this.#context = context;
+    this.#version = changed.version;
+    const outdated = last === undefined ? undefined : last.#outdatedAt(context, changed);
+    this.slices = last && outdated ? this.#update(last.#findings, outdated) : this.#walkAll();
   }
 
-  /** Whether a new scan would find the same. */
-  holdsAt({ index, time }: CommandContext): boolean {
+  /** The sequences for which a new scan might find something else; undefined: all. */
+  #outdatedAt({ time, rules }: CommandContext, changed: ChangedSequences): ReadonlySet<string> | undefined {
     const isSameDay = Math.floor(time / ZONE_STEP_MS) === Math.floor(this.#context.time / ZONE_STEP_MS);
-    return index === this.#context.index && isSameDay && !this.#hasPools;
+    if (!isSameDay || rules !== this.#context.rules || this.#pooled.size >= CHANGED_MAX) return undefined;
+    const prefixes = changed.since(this.#version);
+    return prefixes && new Set([...prefixes, ...this.#pooled]);
   }
 
   result(): Result {
-    return {
-      time: this.#context.time,
-      near: this.#near.list(),
-      isComplete: this.#nearCount <= NEAR_MAX,
-      nearestByName: [...this.#byName.range.list(), ...this.#byName.validity.list()],
-    };
+    return { time: this.#context.time, ...this.#findings.result() };
   }
 
-  async *#walk(): AsyncGenerator<void, void, undefined> {
+  async *#update(last: StopFindings, outdated: ReadonlySet<string>): AsyncGenerator<void, void, undefined> {
+    this.#findings = outdated.size === 0 ? last : last.without(outdated);
+    yield* this.#walk(definitionRows(this.#state, outdated));
+    if (!this.#findings.mayLackStops) return;
+    this.#findings = new StopFindings();
+    yield* this.#walkAll();
+  }
+
+  #walkAll(): AsyncGenerator<void, void, undefined> {
+    return this.#walk(eachRow(this.#state, definitionRange("")));
+  }
+
+  async *#walk(stored: AsyncIterable<DefinitionRow> | Iterable<DefinitionRow>): AsyncGenerator<void, void, undefined> {
     const zones = new SharedZones();
     const definitions: Definition[] = [];
     let rows = 0;
-    for await (const { value } of eachRow(this.#state, definitionRange(""))) {
-      const definition = zones.decode(value);
-      if (mayStop(definition, this.#today(definition))) definitions.push(definition);
+    for await (const { value } of stored) {
+      const definition = value && zones.decode(value);
+      if (definition && mayStop(definition, this.#today(definition))) definitions.push(definition);
       if (++rows % ROWS_PER_SLICE !== 0) continue;
       yield* this.#walkSeries(definitions.splice(0));
       yield;
@@ -173,8 +172,8 @@ class Scan {
     const { definition } = sequence;
     const standing = this.#standing(tables, { sequence, scope: EMPTY_SCOPE });
     if (definition.scope === "global") this.#noteFutureDate(definition, standing);
-    this.#note(validityLimit(definition, standing, this.#today(definition)));
-    this.#note(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }, this.#context.time));
+    this.#findings.add(validityLimit(definition, standing, this.#today(definition)));
+    this.#findings.add(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }, this.#context.time));
   }
 
   #checkSeries(tables: SequenceTables, sequence: Sequence, { period, scopeKey }: SeriesRef): void {
@@ -187,12 +186,15 @@ class Scan {
     // The row may be from an earlier reset rule, or from a deleted sequence of this name.
     if (standing.period !== period || standing.series === undefined) return;
     if (!isLater) this.#noteFutureDate(definition, standing);
-    this.#note(rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }, this.#context.time));
+    this.#findings.add(
+      rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }, this.#context.time),
+    );
   }
 
   #standing(tables: SequenceTables, prospect: Prospect): Standing {
     const standing = standingOf(tables, prospect, this.#context);
-    if (prospect.sequence.definition.gapPolicy === "reuse" && standing.series?.pooled) this.#hasPools = true;
+    const { prefix, gapPolicy } = prospect.sequence.definition;
+    if (gapPolicy === "reuse" && standing.series?.pooled && this.#pooled.size < CHANGED_MAX) this.#pooled.add(prefix);
     return standing;
   }
 
@@ -201,15 +203,12 @@ class Scan {
   }
 
   #noteFutureDate(definition: Definition, { series }: Standing): void {
-    const limit = futureDateLimit(definition, series, this.#today(definition));
-    if (limit !== undefined) this.#near.add(String(this.#nearCount++), limit);
+    this.#findings.add(futureDateLimit(definition, series, this.#today(definition)));
   }
+}
 
-  #note(limit: Limit | undefined): void {
-    if (limit === undefined) return;
-    this.#byName[limit.kind].add(localName(limit.definition.prefix), limit);
-    if (isNear(limit)) this.#near.add(String(this.#nearCount++), limit);
-  }
+function* definitionRows(state: StateStore, prefixes: ReadonlySet<string>): Generator<DefinitionRow> {
+  for (const key of [...prefixes].map(definitionKey).sort()) yield { value: state.get(key) };
 }
 
 /**
@@ -229,29 +228,5 @@ async function* eachRowIn(state: StateStore, ranges: readonly RowRange[]): Async
       after = row.key;
     }
     if (rows.length < limit) return;
-  }
-}
-
-/** Keeps the most urgent limit of each key, for the most urgent keys. */
-class MostUrgent<Item extends Stop = Limit> {
-  readonly #keysMax: number;
-  #limits = new Map<string, Item>();
-
-  constructor(keysMax: number) {
-    this.#keysMax = keysMax;
-  }
-
-  add(key: string, limit: Item): void {
-    const known = this.#limits.get(key);
-    if (known === undefined || urgency(limit) > urgency(known)) this.#limits.set(key, limit);
-    if (this.#limits.size >= 2 * this.#keysMax) this.#limits = new Map(this.#ranked());
-  }
-
-  list(): Item[] {
-    return this.#ranked().map(([, limit]) => limit);
-  }
-
-  #ranked(): [string, Item][] {
-    return [...this.#limits].sort(([, a], [, b]) => urgency(b) - urgency(a)).slice(0, this.#keysMax);
   }
 }

@@ -27,15 +27,21 @@ export async function listUnfinishedImports(
   query: Query<"unfinishedImports">,
   pause: Pause,
 ): Promise<Found<"unfinishedImports">> {
-  const { kind, prefix, fullNumber } = query;
+  const { kind, prefix, fullNumber, seriesMax } = query;
+  // Every status read asks this, and most sequences never have a list end.
+  const search = prefix === undefined || isPattern(prefix) ? undefined : tables.listEndSearches.get(prefix);
+  if (search?.emptyWithin === seriesMax) return { kind, imports: [], isMore: false };
+  let hasCandidates = false;
   const found = new Map<string, UnfinishedImport>();
   for await (const name of candidates(state, tables, query, pause)) {
+    hasCandidates = true;
     if (prefix !== undefined && !selects(prefix, name.prefix)) continue;
     const unfinished = importIn(tables, name, query.period);
     if (unfinished === undefined || (fullNumber !== undefined && unfinished.fullNumber !== fullNumber)) continue;
     found.set(seriesKey(name), unfinished);
     if (found.size > IMPORTS_MAX) break;
   }
+  if (search !== undefined && !hasCandidates) search.emptyWithin = seriesMax;
   const imports = [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, unfinished]) => unfinished);
   return { kind, imports: imports.slice(0, IMPORTS_MAX), isMore: imports.length > IMPORTS_MAX };
 }

@@ -5,7 +5,6 @@ import {
   StoredFormerSequence,
   StoredKeyedReset,
   StoredListEnd,
-  StoredMemo,
   StoredPrefix,
   StoredRestore,
   Segment as StoredRun,
@@ -23,13 +22,7 @@ import type { Template } from "../../definition/template/template.js";
 import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";
 import type { KeyRing } from "../../state/api-keys.js";
-import {
-  emptyKeyUsage,
-  type IdempotencyRecord,
-  type KeyScope,
-  type KeyUsage,
-  type Lane,
-} from "../../state/idempotency-record.js";
+import { emptyKeyUsage, type IdempotencyRecord, type KeyScope, type KeyUsage } from "../../state/idempotency-record.js";
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import type { KeyedReset } from "../../state/reset-record.js";
@@ -95,6 +88,8 @@ import {
   encodeReservation,
   encodeSeries,
 } from "../codec/rows.js";
+import { LaneTable } from "./lanes.js";
+import { RecentSlots } from "./recent-slots.js";
 import { SEQUENCES_KEPT, SequenceCache, type StoredSequence } from "./sequence-cache.js";
 import { DateTable, FillTable, SeriesTable } from "./series.js";
 import { SharedZones } from "./zone-cache.js";
@@ -106,6 +101,11 @@ const POOLS_KEPT = 200;
 /** The size of the ring buffer of recent formats. It affects stored rows, so changing it needs a new level. */
 const FORMATS_KEPT = 256;
 const NOTHING = new Uint8Array(0);
+
+interface ListEndSearch {
+  /** The `seriesMax` of a search that found no list end. */
+  emptyWithin?: number;
+}
 
 type Rows = Pick<StateStore, "get" | "put" | "delete" | "mayHaveCapitalUuids">;
 
@@ -121,6 +121,12 @@ export class SequenceTables implements SequenceState {
   readonly lanes: LaneTable;
   readonly fills: FillTable;
   readonly dates: DateTable;
+  readonly recentSlots = new RecentSlots();
+  /**
+   * By prefix: what the search for unfinished imports has found out. Storing a list end drops the sequence's entry, so
+   * a search that was running then writes to an object that is no longer used.
+   */
+  readonly listEndSearches: Table<ListEndSearch>;
   readonly #state: Rows;
   readonly #listener: DefinitionListener | undefined;
   readonly #sequences: SequenceCache;
@@ -165,6 +171,7 @@ export class SequenceTables implements SequenceState {
       store: (tenant, { isSuspended }) =>
         isSuspended ? state.put(suspensionKey(tenant), NOTHING) : state.delete(suspensionKey(tenant)),
     });
+    this.listEndSearches = new Table({ capacity: sequencesKept, load: () => ({}), store: () => undefined });
     this.lanes = new LaneTable(state, this.#writer);
     this.#loadSingletons();
   }
@@ -178,6 +185,7 @@ export class SequenceTables implements SequenceState {
     this.#pools.clear();
     this.#tenants.clear();
     this.lanes.clear();
+    this.listEndSearches.clear();
     this.fills.clear();
     this.dates.clear();
     // A command that threw may have stopped halfway.
@@ -373,6 +381,7 @@ export class SequenceTables implements SequenceState {
   putListEnd(series: SeriesRef, end: ListEnd | undefined): void {
     const generation = this.#sequences.get(series.prefix)?.ledger.firstGeneration;
     invariant(generation !== undefined, "a list's end must belong to a sequence");
+    this.listEndSearches.remove(series.prefix);
     if (end === undefined) this.#state.delete(listEndKey(series));
     else this.#state.put(listEndKey(series), StoredListEnd.encode({ end, generation }, this.#writer).finish());
   }
@@ -391,6 +400,7 @@ export class SequenceTables implements SequenceState {
   }
 
   putSeries(series: Series): void {
+    if (series.listEnd !== undefined) this.listEndSearches.remove(series.prefix);
     if (series.hasEnded) this.#state.put(endedEpochKey(series, series.epoch), encodeSeries(series, this.#writer));
     else this.#series.put(series);
   }
@@ -541,6 +551,7 @@ export class SequenceTables implements SequenceState {
   }
 
   indexSlot(series: Series, first: number, index: number, isDated?: true): void {
+    this.recentSlots.add(series, first, index);
     this.#state.put(slotKey(series, first), StoredSlotIndex.encode({ index, isDated }, this.#writer).finish());
   }
 
@@ -561,32 +572,4 @@ export class SequenceTables implements SequenceState {
     const ledger = decodeLedger(prefix, ledgerBytes);
     return { definition, ledger, closings, series: undefined };
   }
-}
-
-const LANES_KEPT = 10_000;
-
-/** Lanes stay decoded, so a busy one costs a row for each flush instead of each draw. */
-class LaneTable extends Table<Lane> {
-  constructor(state: Pick<StateStore, "get" | "put">, writer: WireWriter) {
-    super({
-      capacity: LANES_KEPT,
-      load: (id) => {
-        const bytes = state.get(rowKey(id));
-        return bytes && decodeLane(id, bytes);
-      },
-      store: (id, { record, newest }) => state.put(rowKey(id), encodeIdempotencyRecord(record, writer, newest)),
-    });
-  }
-}
-
-/** A lane's row is stored among the idempotency keys, so that their sweep also deletes expired lanes. */
-function rowKey(id: string): string {
-  const space = id.indexOf(" ");
-  return keyedDrawKey({ prefix: "", operation: "lane", principal: id.slice(space + 1), key: id.slice(0, space) });
-}
-
-function decodeLane(id: string, bytes: Uint8Array): Lane {
-  const { newest } = StoredMemo.decode(bytes);
-  invariant(newest !== undefined, "a stored idempotency lane must have at least one entry");
-  return { id, newest, record: decodeIdempotencyRecord(bytes) };
 }

@@ -1,0 +1,90 @@
+import { deepStrictEqual } from "node:assert";
+import t from "tap";
+import type { Command } from "../../../src/sequence/command.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import type { Query } from "../../../src/sequence/query.js";
+import type { LifeRun } from "../../sequence/model/life.js";
+import { playLives } from "../../sequence/model/run.js";
+import { NOWHERE, NumberingWorld } from "../../sequence/world.js";
+
+// A node remembers recent slots, fruitless searches for imports and its last scan for limits. After every step of a
+// random history, it must answer like a new machine on the same rows, which remembers nothing.
+
+const LIVES = { general: 6, focused: 16, ranges: 4, restores: 3 } as const;
+const LAG_ENTRIES = 3;
+const STEPS_PER_SNAPSHOT = 30;
+
+const pause = () => Promise.resolve();
+const seen = { numbers: 0, imports: 0, limits: 0 };
+const runningQueries = new WeakMap<SequenceMachine, SequenceQueries>();
+
+/** Statuses, limits, and the lookups that decide what a confirm does. */
+function questions({ books }: LifeRun, step: number): Query[] {
+  const ofSequences = [...books.sequences.keys()].flatMap((prefix): Query[] => {
+    const holdings = books.holdings(prefix);
+    const lookups = [holdings.at(-1), holdings[step % holdings.length]]
+      .filter((holding) => holding !== undefined)
+      .flatMap(({ counter, text }): Query[] => [
+        { kind: "number", prefix, fullNumber: text, maxDraws: 2 },
+        { kind: "counter", prefix, counter: counter + 1, period: "", scope: NOWHERE },
+      ]);
+    return [{ kind: "status", prefix, scope: NOWHERE, importSeriesMax: 100 }, ...lookups];
+  });
+  return [{ kind: "upcomingLimits" }, ...ofSequences];
+}
+
+async function compare(world: NumberingWorld, queries: readonly Query[]): Promise<void> {
+  const { machine, state, time, level } = world;
+  const running = runningQueries.get(machine) ?? world.queries(pause);
+  runningQueries.set(machine, running);
+  const answers = await Promise.all(queries.map((query) => running.run(query, time, level)));
+  machine.writeBack();
+  const node = { pause, appliedIndex: () => world.index, setBackMs: () => world.steadyTime - time };
+  const fresh = new SequenceQueries(state, new SequenceMachine(state), node);
+  const expected = await Promise.all(queries.map((query) => fresh.run(query, time, level)));
+  deepStrictEqual(JSON.parse(JSON.stringify(answers)), JSON.parse(JSON.stringify(expected)));
+  for (const answer of answers) {
+    if (answer.kind === "number") seen.numbers += answer.numbers.length;
+    if (answer.kind === "status") seen.imports += answer.unfinishedImports?.length ?? 0;
+    if (answer.kind === "upcomingLimits") seen.limits += answer.nearestByName.length;
+  }
+}
+
+/** Compares on the life's node, and on a follower that lags behind it and sometimes installs its snapshot. */
+function watch(run: LifeRun, differences: string[]): () => Promise<void> {
+  const { world } = run;
+  const follower = new NumberingWorld();
+  const unapplied: (Pick<NumberingWorld, "time" | "level"> & { commands: readonly Command[] })[] = [];
+  const apply = world.entry.bind(world);
+  world.entry = (commands) => {
+    unapplied.push({ commands, time: world.time, level: world.level });
+    return apply(commands);
+  };
+  let step = 0;
+  return async () => {
+    const wasRestored = follower.index + unapplied.length !== world.index;
+    if (step++ % STEPS_PER_SNAPSHOT === 0 || wasRestored) {
+      await follower.install(world);
+      follower.level = world.level;
+      unapplied.length = 0;
+    }
+    for (const { commands, time, level } of unapplied.splice(0, unapplied.length - LAG_ENTRIES)) {
+      Object.assign(follower, { time: Math.max(time, follower.time), level }).entry(commands);
+    }
+    // Collected here, because a life at an old level ends silently at an error.
+    for (const node of [world, follower]) {
+      await compare(node, questions(run, step)).catch((error: Error) => differences.push(error.message));
+    }
+  };
+}
+
+t.test("what a node remembers changes no status, number lookup or limit", async (t) => {
+  for (const family of Object.keys(LIVES) as (keyof typeof LIVES)[]) {
+    const differences: string[] = [];
+    const lives = { seed: 1, count: LIVES[family], family, shrinks: false };
+    t.equal(await playLives({ ...lives, watch: (run) => watch(run, differences) }), undefined);
+    t.equal(differences[0], undefined, family);
+  }
+  for (const [name, count] of Object.entries(seen)) t.ok(count > 20, `${count} ${name} were compared`);
+});
