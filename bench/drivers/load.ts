@@ -124,3 +124,13 @@ export function disagreement(
   const most = acknowledged + unknownMax;
   return generated > most ? `TOO MANY: at most ${most} asked for, ${generated} generated` : "";
 }
+
+/** With more failures than this, a load's figures describe its errors rather than its work. */
+const FAILED_SHARE_MAX = 0.01;
+
+/** @returns "" if nearly all requests succeeded */
+export function tooManyFailed({ acknowledged, failed }: Pick<LoadOutcome, "acknowledged" | "failed">): string {
+  const sent = acknowledged + failed;
+  if (sent === 0) return "FAILED: no request got a response";
+  return failed > FAILED_SHARE_MAX * sent ? `FAILED: ${failed} of ${sent} requests` : "";
+}

@@ -1,15 +1,17 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { freePorts } from "../../cluster/free-ports.js";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { nodeCommand } from "../../src/cli/launcher/node-process.js";
+import { builtProgram } from "../chaos/systems/local-folio.js";
 import { autocannonLoad } from "../drivers/autocannon-load.js";
 import { buildGoClient, type GoClient, type GoSystem } from "../drivers/go-load.js";
 import { getNext } from "../drivers/grpc-frame.js";
 import { h2loadLoad } from "../drivers/h2load-load.js";
 import { http2Load } from "../drivers/http2-load.js";
-import { type LoadGenerator, medianRun, type Protocol, WORK_MS, withWork } from "../drivers/load.js";
+import { type LoadGenerator, medianRun, type Protocol, tooManyFailed, WORK_MS, withWork } from "../drivers/load.js";
 import { streamLoad } from "../drivers/stream-load.js";
 import { wrkLoad } from "../drivers/wrk-load.js";
 import { isInstalled } from "../lib/child.js";
@@ -36,10 +38,12 @@ import {
   type StockChanges,
   withGoClient,
 } from "./report.js";
-import { measureServer } from "./running-cluster.js";
+import { LoadFailure, measureServer } from "./running-cluster.js";
 import { changeStock, STOCK_KEY } from "./stock-changes.js";
+import { etcdSystem, folioSystem, measureWorkload, type WorkloadCost, type WorkloadSystem } from "./workload-costs.js";
 
 const host = "127.0.0.1";
+const NO_RESULTS: Results = { rows: [], compared: [], steady: [], warm: [], spread: [], stock: [], kills: [] };
 
 function generatorFor(protocol: Protocol, { builtIn, guard }: BenchOptions): LoadGenerator {
   if (protocol === "stream") return streamLoad;
@@ -194,13 +198,14 @@ function show(results: Results, { json, page, ...run }: BenchOptions): void {
 }
 
 /** Starts a cluster that archives to a folder, as the one in docker-compose.yml does. */
-async function startFolio(folder: string, { nodes }: BenchOptions): Promise<LocalCluster> {
+async function startFolio(folder: string, { nodes }: BenchOptions, checkout?: string): Promise<LocalCluster> {
   const archive = join(folder, "archive");
   mkdirSync(archive);
   const cluster = new LocalCluster({
     nodes,
     dataDir: join(folder, "data"),
     ports: await freePorts(nodes, host),
+    command: nodeCommand(checkout && builtProgram(checkout)),
     env: { LOG_LEVEL: "warn", ADMIN_API_KEYS: STOCK_KEY, BACKUP_TO: archive },
   });
   await cluster.start().catch(async (error: unknown) => {
@@ -236,8 +241,6 @@ function freshSystems(
 async function measureOwnCluster(options: BenchOptions): Promise<Results> {
   const top = mkdtempSync(join(tmpdir(), "folio-bench-"));
   const newFolder = () => mkdtempSync(join(top, "cluster-"));
-  // Ctrl-C ends this process, and with it the nodes.
-  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
   const others = new Others();
   let cluster: LocalCluster | undefined;
   try {
@@ -259,16 +262,68 @@ async function measureRunningCluster(server: URL, options: BenchOptions): Promis
   say(`drawing at ${server.origin} for ${options.inFlight.length * options.runs * options.seconds} s ...`);
   const generator = generatorFor("rest", options);
   const compared = await measureServer(server, generator, options, process.env["FOLIO_API_KEY"]);
-  return { rows: [], compared, steady: [], warm: [], spread: [], stock: [], kills: [] };
+  return { ...NO_RESULTS, compared };
 }
 
-/** @returns the exit code: 1 if a sequence's status disagrees with what was acknowledged, or a load got no answer */
+async function measureWorkloads(options: BenchOptions): Promise<Results> {
+  const { baseline, against } = options;
+  if (baseline !== undefined && !existsSync(builtProgram(baseline))) {
+    throw new UsageError(`--baseline takes a built checkout, but ${builtProgram(baseline)} is missing`);
+  }
+  const top = mkdtempSync(join(tmpdir(), "folio-bench-"));
+  const newFolder = () => mkdtempSync(join(top, "cluster-"));
+  const systems: WorkloadSystem[] = [];
+  try {
+    for (const checkout of new Set([undefined, baseline])) {
+      systems.push(await folioSystem(await startFolio(newFolder(), options, checkout), STOCK_KEY, checkout));
+    }
+    const hasRival = against.includes("etcd") && options.workloads.includes("status");
+    if (hasRival && installedSystems({ ...options, against: ["etcd"] }).length > 0) {
+      systems.push(etcdSystem(await etcdFor(options).start(newFolder())));
+    }
+    const workloads: WorkloadCost[] = [];
+    for (const workload of options.workloads) {
+      say(`${workload} ...`);
+      workloads.push(
+        ...(await measureWorkload(workload, systems, { ...options, warmUpSeconds: FIRST_WARM_UP_SECONDS })),
+      );
+    }
+    return { ...NO_RESULTS, workloads };
+  } finally {
+    await Promise.all(systems.map((system) => system.stop()));
+    rmSync(top, { recursive: true, force: true });
+  }
+}
+
+/** Creates the output files' folders before the run, so that a bad path doesn't lose its results. */
+function prepareOutputs({ json, page }: BenchOptions): void {
+  for (const [option, path] of Object.entries({ json, page })) {
+    if (path === undefined) continue;
+    try {
+      mkdirSync(dirname(path), { recursive: true });
+      const isNew = !existsSync(path);
+      appendFileSync(path, "");
+      if (isNew) rmSync(path);
+    } catch (error) {
+      throw new UsageError(`--${option} takes a file that can be written: ${(error as Error).message}`);
+    }
+  }
+}
+
+/** @returns the exit code: 1 if a sequence's status disagrees with what was acknowledged, or too many requests failed */
 async function bench(options: BenchOptions): Promise<number> {
   const { server } = options;
-  const results = await (server === undefined ? measureOwnCluster(options) : measureRunningCluster(server, options));
+  prepareOutputs(options);
+  // Ctrl-C ends this process, and with it the nodes.
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
+  const measureOwn = options.workloads.length > 0 ? measureWorkloads : measureOwnCluster;
+  const results = await (server === undefined ? measureOwn(options) : measureRunningCluster(server, options));
   show(results, options);
+  if (results.workloads !== undefined) return results.workloads.every((row) => row.disagreement === "") ? 0 : 1;
   const counted = [...results.compared, ...results.stock, ...results.kills];
-  const isRight = counted.every((row) => row.disagreement === "" && row.outcome.acknowledged > 0);
+  const failures = [...counted, ...results.spread].flatMap(({ outcome }) => tooManyFailed(outcome) || []);
+  for (const failure of failures) say(`bench: a load ${failure}`);
+  const isRight = failures.length === 0 && counted.every((row) => row.disagreement === "");
   const areArrivalsRight = [...results.steady, ...results.warm].every(
     (row) => row.disagreement === "" && row.answered > 0,
   );
@@ -280,7 +335,7 @@ try {
   if (options === undefined) process.stdout.write(help);
   else process.exitCode = await bench(options);
 } catch (error) {
-  if (!(error instanceof UsageError || error instanceof LaunchError)) throw error;
+  if (!(error instanceof UsageError || error instanceof LaunchError || error instanceof LoadFailure)) throw error;
   process.stderr.write(`bench: ${error.message}${error instanceof UsageError ? "; --help says more" : ""}\n`);
   process.exitCode = error instanceof UsageError ? 2 : 1;
 }

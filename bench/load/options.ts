@@ -34,6 +34,10 @@ export interface BenchOptions {
   readonly guard: "document" | "none";
   /** Whether to also measure changes of stock. */
   readonly stock: boolean;
+  /** If there are any, only these are measured. */
+  readonly workloads: readonly WorkloadName[];
+  /** Another built checkout that runs the workloads too. */
+  readonly baseline: string | undefined;
   /** Where to write the results as JSON. */
   readonly json: string | undefined;
   /** Where to write the page with plots. */
@@ -47,6 +51,9 @@ export type SystemName = (typeof systemNames)[number];
 export const SERVER_PREFIX = "FOLIO-BENCH";
 /** The options that can be combined with --server. All others concern servers that the benchmark starts itself. */
 const SERVER_OPTIONS = ["server", "quick", "seconds", "runs", "in-flight", "built-in", "no-documents", "page", "json"];
+const WORKLOAD_OPTIONS = ["workloads", "baseline", "quick", "seconds", "runs", "nodes", "against", "page", "json"];
+export const WORKLOAD_NAMES = ["draw", "confirm", "confirm-batch", "reserve", "status", "daily-status"] as const;
+export type WorkloadName = (typeof WORKLOAD_NAMES)[number];
 const LOADS = [...PROTOCOLS, "go"] as const;
 
 export const help = `Usage: npm run bench [-- OPTIONS]
@@ -59,6 +66,9 @@ Options:
   --server ADDRESS     measure a running cluster instead, at a node's REST port, such as http://10.0.0.1:8080.
                        Draws from the sequence ${SERVER_PREFIX}, whose records stay; define it first if AUTO_CREATE
                        is off. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
+  --workloads LIST     measure confirms and status reads beside the plain draw instead, with 64 callers:
+                       ${WORKLOAD_NAMES.join(",")}, or all
+  --baseline FOLDER    with --workloads: take turns with another built checkout, such as the last release
   --quick              one short run per load, and no draws from many sequences unless you ask for them
   --seconds N          seconds per run (default 10, and 30 for --rates)
   --runs N             runs per load, of which the median is reported (default 3)
@@ -116,8 +126,12 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
   const long = (list: string): string => (values.quick === true ? "none" : list);
   const loads = values.only.split(",").map((text) => oneOf("only", text, LOADS));
   const given = tokens.flatMap((token) => (token.kind === "option" ? token.name : []));
-  const unused = values.server === undefined ? undefined : given.find((name) => !SERVER_OPTIONS.includes(name));
-  if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --server`);
+  for (const [mode, allowed] of Object.entries({ server: SERVER_OPTIONS, workloads: WORKLOAD_OPTIONS })) {
+    const unused = mode in values ? given.find((name) => !allowed.includes(name)) : undefined;
+    if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --${mode}`);
+  }
+  const workloads = values.workloads === "all" ? WORKLOAD_NAMES : (values.workloads?.split(",") ?? []);
+  if (values.baseline !== undefined && workloads.length === 0) throw new UsageError("--baseline needs --workloads");
   if (values.kills !== undefined && values.nodes === "1") throw new UsageError("--kills needs 3 or 5 nodes");
   return {
     seconds,
@@ -138,6 +152,8 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     sequences: listOf(values.sequences ?? long("1,1000,10000"), (text) => wholeNumber("sequences", text, 999_999)),
     guard: values["no-documents"] === true ? "none" : "document",
     stock: values["no-stock"] !== true,
+    workloads: [...new Set(workloads)].map((text) => oneOf("workloads", text, WORKLOAD_NAMES)),
+    baseline: values.baseline,
     json: values.json,
     page: values.page,
   };
@@ -165,6 +181,8 @@ function readParameters(parameters: readonly string[]) {
         rates: { type: "string" },
         "warm-after": { type: "string", default: "30000" },
         sequences: { type: "string" },
+        workloads: { type: "string" },
+        baseline: { type: "string" },
         json: { type: "string" },
         page: { type: "string", default: "dist/bench.html" },
         help: { type: "boolean", short: "h" },

@@ -8,6 +8,7 @@ import type { Compared } from "./comparison.js";
 import type { Kill } from "./leader-kills.js";
 import type { Spread } from "./many-sequences.js";
 import type { Arrivals } from "./random-arrivals.js";
+import type { WorkloadCost } from "./workload-costs.js";
 
 /** One measurement of the cluster, and of the baseline server (echo.ts) under the same load. */
 export interface Row extends Sharing {
@@ -51,6 +52,7 @@ export interface Results {
   readonly spread: readonly Spread[];
   readonly stock: readonly StockChanges[];
   readonly kills: readonly Kill[];
+  readonly workloads?: readonly WorkloadCost[];
 }
 
 export const GUARANTEE =
@@ -226,8 +228,29 @@ function killTable(kills: readonly Kill[]): string {
   return plainTable(["leader killed", "longest wait ms", "failed", "count"], rows);
 }
 
+function workloadTable(costs: readonly WorkloadCost[]): string {
+  const rows = costs.map(({ workload, system, perSecond, processorUs, ratio, disagreement }) => [
+    workload,
+    system,
+    Math.round(perSecond),
+    decimal(processorUs, 0),
+    decimal(ratio, 2),
+    disagreement || "passed",
+  ]);
+  return plainTable(["workload", "system", "per second", "CPU µs each", "Folio's CPU ÷ this", "check"], rows);
+}
+
 /** The tables of what was measured. */
-export function formatTables({ rows, compared, steady, warm, spread, stock, kills }: Results): string[] {
+export function formatTables({
+  rows,
+  compared,
+  steady,
+  warm,
+  spread,
+  stock,
+  kills,
+  workloads = [],
+}: Results): string[] {
   const shown = <One>(list: readonly One[], write: (list: readonly One[]) => string) =>
     list.length > 0 ? [write(list)] : [];
   return [
@@ -241,6 +264,7 @@ export function formatTables({ rows, compared, steady, warm, spread, stock, kill
     shown(stock, stockTable),
     shown(stock, listingTable),
     shown(kills, killTable),
+    shown(workloads, workloadTable),
   ].flat();
 }
 

@@ -1,4 +1,4 @@
-import { clientId, disagreement, type LoadGenerator, medianRun } from "../drivers/load.js";
+import { clientId, disagreement, type LoadGenerator, medianRun, tooManyFailed } from "../drivers/load.js";
 import { generatedAt } from "../lib/measured-cluster.js";
 import type { Compared } from "./comparison.js";
 import { type BenchOptions, SERVER_PREFIX as prefix, UsageError } from "./options.js";
@@ -6,10 +6,12 @@ import { GUARANTEE } from "./report.js";
 
 type Headers = Readonly<Record<string, string>>;
 
-/**
- * Makes one draw before the load, to report a bad key or certificate. The load generators wouldn't say why calls
- * fail.
- */
+/** So many requests failed that there is nothing to measure. */
+export class LoadFailure extends Error {
+  override readonly name = "LoadFailure";
+}
+
+/** Makes one draw, to report a bad key, certificate or rate limit. The load generators don't say why calls fail. */
 async function tryDraw(origin: string, headers: Headers): Promise<void> {
   const response = await fetch(`${origin}/api/v1/next`, {
     method: "POST",
@@ -44,6 +46,14 @@ export async function measureServer(
     const measured: Compared[] = [];
     while (measured.length < runs) {
       const outcome = await generator.run({ ...plan, inFlight });
+      const failure = tooManyFailed(outcome);
+      if (failure !== "") {
+        const why = await tryDraw(origin, headers).then(
+          () => "A single draw succeeds now, so check the rate limits and the node's log",
+          (error: Error) => error.message,
+        );
+        throw new LoadFailure(`${failure}, with ${inFlight} in flight. ${why}`);
+      }
       sent.acknowledged += outcome.acknowledged;
       sent.unknownMax += outcome.unknownMax;
       const generated = (await generatedAt(origin, prefix, headers)) - before;

@@ -64,6 +64,11 @@ export function drawCall(counter: string, guard: Guard): GrpcCall {
     : { path: "/etcdserverpb.KV/Put", frame: frameOf(encode(increment(counter))) };
 }
 
+/** A read of one key, which is linearizable by default. */
+export function getCall(key: string): GrpcCall {
+  return { path: "/etcdserverpb.KV/Range", frame: frameOf(encode([[KEY, key]])) };
+}
+
 /** Calls etcd's JSON gateway, which it serves on its client port. */
 export async function callEtcd<Response>(url: string, path: string, body: object): Promise<Response> {
   const request = { method: "POST", body: JSON.stringify(body), signal: AbortSignal.timeout(CALL_MS) };
@@ -107,7 +112,7 @@ export function spawnEtcd(
   return new ServerProcess("etcd", parameters, { detached: true });
 }
 
-class EtcdCluster implements RunningSystem {
+export class EtcdCluster implements RunningSystem {
   readonly goClient;
   readonly #servers: readonly ServerProcess[];
   readonly #leader: string;
@@ -122,6 +127,11 @@ class EtcdCluster implements RunningSystem {
 
   get pids(): readonly number[] {
     return this.#servers.map(({ pid }) => pid);
+  }
+
+  /** A follower's client URL. */
+  get follower(): string {
+    return this.goClient.addresses.find((url) => url !== this.#leader) ?? this.#leader;
   }
 
   get grpc() {

@@ -1,0 +1,126 @@
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { build } from "esbuild";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { tooManyFailed } from "../drivers/load.js";
+import { median } from "../endurance/pauses.js";
+import { pidsOf } from "../lib/measured-cluster.js";
+import { processorSeconds } from "../lib/processor-time.js";
+import { callEtcd, type EtcdCluster, getCall } from "../systems/etcd.js";
+import type { BenchOptions, WorkloadName } from "./options.js";
+import { type Prepared, reading, WORKLOADS } from "./workloads.js";
+
+/** One system's medians under one workload. */
+export interface WorkloadCost {
+  readonly workload: WorkloadName;
+  readonly system: string;
+  readonly perSecond: number;
+  /** The CPU time of all its nodes per operation; NaN if unknown. */
+  readonly processorUs: number;
+  /** This build's CPU time as a share of the system's, in the same round. */
+  readonly ratio: number;
+  /** What went wrong; "" if nothing did. */
+  readonly disagreement: string;
+}
+
+export interface WorkloadSystem {
+  readonly name: string;
+  readonly pids: readonly number[];
+  /** Returns undefined if the system has no such work. */
+  prepare(workload: WorkloadName): Promise<Prepared | undefined>;
+  stop(): Promise<void>;
+}
+
+/** Loads another checkout's client from its source, because the builds in dist/earlier only have the program. */
+async function clientOf(checkout: string): Promise<typeof FolioClient> {
+  const outfile = resolve(checkout, "dist/bench-client.mjs");
+  const entryPoints = [resolve(checkout, "src/client/folio-client.ts")];
+  await build({ entryPoints, outfile, bundle: true, packages: "external", platform: "node", format: "esm" });
+  return (await import(pathToFileURL(outfile).href)).FolioClient;
+}
+
+/** @param checkout another build. Its own client calls it, because the client chooses the nodes */
+export async function folioSystem(cluster: LocalCluster, apiKey: string, checkout?: string): Promise<WorkloadSystem> {
+  const Client = checkout === undefined ? FolioClient : await clientOf(checkout);
+  let client: FolioClient | undefined;
+  return {
+    name: checkout === undefined ? "Folio" : "baseline",
+    pids: pidsOf(cluster),
+    async prepare(workload) {
+      // A new client, because one that has drawn knows the leader.
+      client?.close();
+      client = new Client({ addresses: cluster.ids.map((id) => cluster.grpc(id)), apiKey });
+      return WORKLOADS[workload]({ cluster, client, prefix: workload.toUpperCase() });
+    },
+    async stop() {
+      client?.close();
+      await cluster.stop();
+    },
+  };
+}
+
+export function etcdSystem(cluster: EtcdCluster): WorkloadSystem {
+  return {
+    name: "etcd, linearizable get",
+    pids: cluster.pids,
+    async prepare(workload) {
+      if (workload !== "status") return undefined;
+      await callEtcd(cluster.follower, "/v3/kv/put", { key: btoa(workload), value: btoa("1") });
+      return reading(new URL(cluster.follower).host, getCall(workload));
+    },
+    stop: () => cluster.stop(),
+  };
+}
+
+/** The runs of one workload on one system. */
+class Runs {
+  readonly rates: number[] = [];
+  readonly costsUs: number[] = [];
+  readonly total = { acknowledged: 0, failed: 0 };
+
+  constructor(
+    readonly system: WorkloadSystem,
+    readonly load: Prepared,
+  ) {}
+
+  async run(seconds: number) {
+    const counts = await this.load.run(seconds);
+    this.total.acknowledged += counts.acknowledged;
+    this.total.failed += counts.failed;
+    return counts;
+  }
+
+  async measure(seconds: number): Promise<void> {
+    const before = processorSeconds(this.system.pids);
+    const counts = await this.run(seconds);
+    this.costsUs.push(((processorSeconds(this.system.pids) - before) / counts.acknowledged) * 1e6);
+    this.rates.push(counts.acknowledged / counts.seconds);
+  }
+}
+
+/** The systems take turns, because the machine's own speed changes within minutes. @param systems this build first */
+export async function measureWorkload(
+  workload: WorkloadName,
+  systems: readonly WorkloadSystem[],
+  { runs, seconds, warmUpSeconds }: Pick<BenchOptions, "runs" | "seconds" | "warmUpSeconds">,
+): Promise<WorkloadCost[]> {
+  const all: Runs[] = [];
+  for (const system of systems) {
+    const load = await system.prepare(workload);
+    if (load !== undefined) all.push(new Runs(system, load));
+  }
+  for (const one of all) await one.run(warmUpSeconds);
+  for (let round = 0; round < runs; round++) for (const one of all) await one.measure(seconds);
+  const ownCostsUs = all[0]?.costsUs ?? [];
+  return Promise.all(
+    all.map(async ({ system, load, rates, costsUs, total }) => ({
+      workload,
+      system: system.name,
+      perSecond: median(rates),
+      processorUs: median(costsUs),
+      ratio: median(costsUs.map((costUs, round) => (ownCostsUs[round] ?? Number.NaN) / costUs)),
+      disagreement: tooManyFailed(total) || ((await load.check?.(total.acknowledged)) ?? ""),
+    })),
+  );
+}

@@ -1,0 +1,48 @@
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import t from "tap";
+import { WORKLOAD_NAMES } from "../../../bench/load/options.js";
+import { folioSystem } from "../../../bench/load/workload-costs.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { compiledOf } from "../../runner/files.js";
+import { openClient } from "../../support/client.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+
+function bench(cwd: string, server: string, ...more: string[]) {
+  const options = ["--server", server, "--seconds", "1", "--runs", "1", "--in-flight", "4", ...more];
+  return promisify(execFile)(process.execPath, [compiledOf("bench/load/main.ts"), ...options], { cwd });
+}
+
+t.test("the benchmark creates its files' folders, and rejects a bad path before it runs", async (t) => {
+  const [cluster, folder] = [await inProcessCluster(t, { nodes: 1 }), temporaryFolder(t)];
+  await bench(folder, cluster.rest(1), "--json", "results/a.json");
+  t.has(JSON.parse(readFileSync(join(folder, "results/a.json"), "utf8")), { compared: [{ disagreement: "" }] });
+  await t.rejects(bench(folder, cluster.rest(1), "--json", "results"), {
+    code: 2,
+    stderr: /^bench: --json takes a file/,
+  });
+});
+
+t.test("the benchmark fails if its draws hit a rate limit, and says so", async (t) => {
+  const cluster = await inProcessCluster(t, {
+    nodes: 1,
+    env: { RATE_LIMIT_ENABLED: "true", RATE_LIMIT_MAX: "10", RATE_LIMIT_WINDOW_MS: "600000" },
+  });
+  await t.rejects(bench(temporaryFolder(t), cluster.rest(1)), { code: 1, stderr: /FAILED: \d+ of \d+ .*rate limit/ });
+});
+
+t.test("every workload runs, and a number that stays unconfirmed fails its check", async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const system = await folioSystem(cluster, ADMIN_KEY);
+  t.teardown(() => system.stop());
+  for (const name of WORKLOAD_NAMES) {
+    const load = await system.prepare(name);
+    const { acknowledged = 0, failed } = (await load?.run(name === "daily-status" ? 1 : 0.2)) ?? {};
+    t.same([acknowledged > 0, failed, (await load?.check?.(acknowledged)) ?? ""], [true, 0, ""], name);
+    if (name !== "confirm") continue;
+    await openClient(t, { addresses: [cluster.grpc(1)] }).next("CONFIRM");
+    t.match(await load?.check?.(acknowledged + 1), /^UNCONFIRMED/);
+  }
+});
