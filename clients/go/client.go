@@ -17,7 +17,7 @@ import (
 
 // Options configures a Client. Only Addresses is required.
 type Options struct {
-	// Addresses are the gRPC addresses of the nodes, host:port. Draws go to the leader, other calls to each in turn; all
+	// Addresses are the gRPC addresses of the nodes, host:port. Draws and confirms go to the leader, reads to each in turn; all
 	// fail over.
 	Addresses []string
 	APIKey    string

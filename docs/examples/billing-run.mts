@@ -15,11 +15,15 @@ const AT_ONCE = 250;
 /** After an error or a crash, run it again with the same invoices. */
 export async function billingRun(folio: FolioClient, invoices: readonly Invoice[], save: Save): Promise<void> {
   const issue = async (invoice: Invoice) => {
-    const { fullNumber } = await folio.next("INV", { documentRef: invoice.id, documentDate: invoice.date });
-    await save(invoice, fullNumber);
+    const drawn = await folio.next("INV", { documentRef: invoice.id, documentDate: invoice.date });
+    await save(invoice, drawn.fullNumber);
+    return drawn;
   };
   for (const date of new Set(invoices.map((invoice) => invoice.date).sort())) {
     const due = invoices.filter((invoice) => invoice.date === date);
-    while (due.length > 0) await Promise.all(due.splice(0, AT_ONCE).map(issue));
+    while (due.length > 0) {
+      const saved = await Promise.all(due.splice(0, AT_ONCE).map(issue));
+      await folio.confirmBatch(saved);
+    }
   }
 }

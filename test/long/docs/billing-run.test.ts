@@ -53,5 +53,7 @@ t.test(
       dates.map((date, at) => `${at + 1} ${date}`),
     );
     t.same(changed, [], "the rerun returned the same numbers");
+    const unconfirmed = await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z" });
+    t.same(unconfirmed.numbers, []);
   },
 );
