@@ -118,6 +118,15 @@ function listOf<Value>(text: string, read: (part: string) => Value): Value[] {
   return text === "none" ? [] : text.split(",").map(read);
 }
 
+/** Rejects options that would have no effect beside the others. */
+function requireOneMode(given: readonly string[]): void {
+  for (const [mode, allowed] of Object.entries({ server: SERVER_OPTIONS, workloads: WORKLOAD_OPTIONS })) {
+    const unused = given.includes(mode) ? given.find((name) => !allowed.includes(name)) : undefined;
+    if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --${mode}`);
+  }
+  if (given.includes("baseline") && !given.includes("workloads")) throw new UsageError("--baseline needs --workloads");
+}
+
 /** @returns undefined when only help was asked for; @throws UsageError */
 export function parseOptions(parameters: readonly string[]): BenchOptions | undefined {
   const { values, tokens } = readParameters(parameters);
@@ -126,12 +135,8 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
   const long = (list: string): string => (values.quick === true ? "none" : list);
   const loads = values.only.split(",").map((text) => oneOf("only", text, LOADS));
   const given = tokens.flatMap((token) => (token.kind === "option" ? token.name : []));
-  for (const [mode, allowed] of Object.entries({ server: SERVER_OPTIONS, workloads: WORKLOAD_OPTIONS })) {
-    const unused = mode in values ? given.find((name) => !allowed.includes(name)) : undefined;
-    if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --${mode}`);
-  }
+  requireOneMode(given);
   const workloads = values.workloads === "all" ? WORKLOAD_NAMES : (values.workloads?.split(",") ?? []);
-  if (values.baseline !== undefined && workloads.length === 0) throw new UsageError("--baseline needs --workloads");
   if (values.kills !== undefined && values.nodes === "1") throw new UsageError("--kills needs 3 or 5 nodes");
   return {
     seconds,
