@@ -26,9 +26,10 @@ export interface Protocol {
   readonly errors: FileRegistry;
 }
 
-/** The .proto files of a release, and the standard health service. */
-export function protocolOf(commit: string): Protocol {
+/** The .proto files of a release or, by default, of this checkout, and the standard health service. */
+export function protocolOf(commit?: string): Protocol {
   const released = (folder: string) => {
+    if (commit === undefined) return createFileRegistry(compileProtocols(folder));
     const archive = execFileSync("git", ["archive", `${commit}:${folder}`], { cwd: ROOT, timeout: WAIT_MS });
     return createFileRegistry(compileProtocols("-#format=tar", archive));
   };
