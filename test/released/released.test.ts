@@ -1,5 +1,6 @@
 import t from "tap";
 import { IS_RELEASE, release, releasedSurface } from "./frozen-files.js";
+import { adoptedOptions } from "./shared-options.js";
 import { breaksOf, read, type Surface, written } from "./surface.js";
 import { surfaces } from "./surfaces.js";
 
@@ -25,7 +26,9 @@ function corrected(surface: Surface): Surface {
 for (const [name, surfaceNow] of Object.entries(surfaces)) {
   t.test(`the public API is backward compatible with the last release: ${name}`, async (t) => {
     const now = await surfaceNow(t);
-    const breaks = breaksOf(corrected(releasedSurface(name)), now);
+    const before = corrected(releasedSurface(name));
+    // The fetch client takes the same options.
+    const breaks = [...breaksOf(before, now), ...(name === "typescript" ? adoptedOptions(before, now) : [])];
     t.same(breaks, []);
     // When a release is being made, record today's surface as the baseline for the next one.
     if (IS_RELEASE && breaks.length === 0) release(name, now);
@@ -100,4 +103,14 @@ t.test("additions and relaxed limits aren't reported as breaking changes", async
     ["json.prefix\ttakes=string\trequired", "json.prefix\ttakes=string"],
   ];
   for (const [from, to] of harmless) t.same(breaksOf(released, changed(from, to)), [], to);
+});
+
+t.test("a TypeScript call can't start to read another call's option", async (t) => {
+  const frozen = releasedSurface("typescript");
+  const adding = (...lines: string[]) => adoptedOptions(frozen, new Map([...frozen, ...surfaceOf(...lines)]));
+  t.match(adding("ExplainOptions.idempotencyKey")[0], /explain ignored idempotencyKey, an option of \w+\.next/);
+  const ownType = ["FolioCalls.closings options\ttakes=CallOptions | NewOptions", "NewOptions.period"];
+  t.match(adding(...ownType), [/closings ignored period/], "nor through a new type");
+  t.same(adding("ExplainOptions.colour"), [], "a new name is fine");
+  t.same(adding("FolioCalls.newCall options\ttakes=DrawOptions"), [], "a new call may use any name");
 });
