@@ -3,8 +3,8 @@ import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { items } from "../../api-calls/pages.js";
 import type { AuditEntry } from "../../api-calls/responses.js";
 import type { Definition } from "../../sequence/definition/definition.js";
+import { withoutNull } from "../../sequence/format/database-null.js";
 import { rendererAt } from "../match-numbers.js";
-import { withoutNull } from "../number-lists/cell-text.js";
 import { isRoundingOf } from "../spreadsheet/long-digits.js";
 import type { ImportPlan } from "./plan.js";
 

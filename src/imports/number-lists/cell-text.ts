@@ -1,5 +1,6 @@
 import type { Definition } from "../../sequence/definition/definition.js";
 import { lettersOf, numberHead } from "../../sequence/definition/definition-template.js";
+import { withoutNull } from "../../sequence/format/database-null.js";
 import { numberReader } from "../../sequence/format/parse.js";
 
 /** Whether a cell could be a number, unlike a total's label or a remark. */
@@ -21,9 +22,4 @@ export function numberTest(formats: readonly Definition[] = []): NumberTest {
     return (text: string) => isLike(text) || isLike(text.toUpperCase()) || counter.test(withoutNull(text));
   });
   return (text = "") => /\p{N}/u.test(text) || lettered.some((test) => test(text));
-}
-
-/** A cell's text, or "" if it is a database's way of writing "no value". */
-export function withoutNull(text = ""): string {
-  return /^null$/i.test(text) || text === "\\N" ? "" : text;
 }

@@ -1,5 +1,6 @@
 import { lettersOf } from "../../sequence/definition/definition-template.js";
-import { type NumberTest, numberTest, withoutNull } from "./cell-text.js";
+import { withoutNull } from "../../sequence/format/database-null.js";
+import { type NumberTest, numberTest } from "./cell-text.js";
 import {
   findRange,
   hintsAtDocument,

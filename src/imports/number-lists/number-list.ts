@@ -1,9 +1,10 @@
+import { withoutNull } from "../../sequence/format/database-null.js";
 import { isUnreadable } from "../spreadsheet/cell-check.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { ListError, lineInSheet } from "../spreadsheet/errors.js";
 import { type FileOptions, openSheets, withoutDatevHeader } from "../spreadsheet/open-sheets.js";
 import { abridge, type Line, type Sheet } from "../spreadsheet/rows.js";
-import { type NumberTest, numberTest, withoutNull } from "./cell-text.js";
+import { type NumberTest, numberTest } from "./cell-text.js";
 import { type ColumnRole, namesUtc } from "./column-names.js";
 import { AmbiguousDates, DateColumn, type DateReading } from "./date-column.js";
 import {

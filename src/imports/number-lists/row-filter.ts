@@ -1,6 +1,6 @@
+import { withoutNull } from "../../sequence/format/database-null.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { abridge } from "../spreadsheet/rows.js";
-import { withoutNull } from "./cell-text.js";
 import { plainName } from "./column-names.js";
 import type { NumberTable } from "./number-column.js";
 import { answerFlags } from "./question.js";

@@ -4,6 +4,7 @@ import { DIGITS, PADDING_MAX, writeCounter } from "../definition/template/counte
 import { readLetters } from "../definition/template/letters.js";
 import { readNotation } from "../definition/template/parser.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
+import { withoutNull } from "./database-null.js";
 import { type NumberSlot, readNumber, wrongCheckTest } from "./parse.js";
 import { numberRenderer } from "./render.js";
 
@@ -32,7 +33,7 @@ export function plainCounter(text: string): number | undefined {
 /** @param definition may be a draft with an invalid format */
 export function readTypedCounter(definition: Definition, text: string, target: TargetSeries): CounterReading {
   const counter = plainCounter(text);
-  if (counter === undefined) return readText(definition, text, target);
+  if (counter === undefined) return unlessNull(definition, text, readText(definition, text, target));
   // A value for all periods may have been copied from a number of any of them.
   const written = readText(definition, text, target.period ? { period: target.period } : {});
   // The highest integer stands for "no maximum".
@@ -41,6 +42,13 @@ export function readTypedCounter(definition: Definition, text: string, target: T
   const [keep, change] = [counter, written.counter].map((one) => unambiguousCounter(definition, one));
   const warning = `${text} is read as the counter ${taken}, but it is also the text of the counter ${other}. Write ${keep} for the first, or ${change} for the second`;
   return { counter, warning };
+}
+
+/** A script may pass on the result of an empty query, and NULL fits a counter with four letters. */
+function unlessNull(definition: Definition, text: string, reading: CounterReading): CounterReading {
+  if ("problem" in reading || withoutNull(text) !== "") return reading;
+  const instead = unambiguousCounter(definition, reading.counter);
+  return { problem: `is ${text}, which databases print for no value. If you mean that counter, write ${instead}` };
 }
 
 function readText(definition: Definition, text: string, target: TargetSeries): CounterReading {
@@ -82,7 +90,7 @@ export function unambiguousCounter(definition: Definition, counter: number): str
     const read = readText(definition, text, {});
     return "problem" in read ? undefined : read.counter;
   };
-  const text = counterText(definition, counter);
+  const text = withoutNull(counterText(definition, counter));
   if (lettersOf(definition) !== undefined && !DIGITS.test(text) && readAsText(text) === counter) return text;
   if (counter === Number.MAX_SAFE_INTEGER) return String(counter);
   // With enough leading zeros, digits are too long to be a text.

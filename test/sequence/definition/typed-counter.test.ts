@@ -37,3 +37,14 @@ t.test("plain digits keep their value in any format, even an invalid one", (t) =
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }));
   t.end();
 });
+
+t.test("a query's NULL isn't read as a counter, and the error says how to type that counter", async (t) => {
+  const ways = { "T-{SEQ:0000..ZZZZ}": "T-NULL", "{YYYY}-{SEQ:0000..ZZZZ}": "1112745", "{SEQ:0000..ZZZZ}": "1112745" };
+  for (const [template, way] of Object.entries(ways)) {
+    const read = (text: string) => readTypedCounter({ ...defaultDefinition("T", 0), template }, text, {});
+    t.match(read("NULL"), { problem: new RegExp(`no value.* write ${way}$`) });
+    for (const text of ["null", "\\N", ""]) t.ok("problem" in read(text));
+    t.has(read(way), { counter: 1_112_745 });
+    t.has(read("NULM"), { counter: 1_112_746 });
+  }
+});
