@@ -18,5 +18,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-      # The bundled libraries are devDependencies.
+      # Every library that ships.
+      - run: npm run audit
+      # The build tools.
       - run: npm audit --package-lock-only --include=dev
