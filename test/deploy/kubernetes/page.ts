@@ -36,9 +36,9 @@ class Release {
     this.namespace = namespace;
     const folder = mkdtempSync(join(tmpdir(), "folio-helm-"));
     cpSync(join(root, "cluster"), join(folder, "cluster"), { recursive: true });
-    // Halve the CPU requests, or the pods of three Helm releases wouldn't fit on a machine with two cores.
+    // Three Helm releases run up to 12 pods, and on a machine with two cores, Kubernetes' own pods leave about 1000m.
     const helpers = join(folder, "cluster/kubernetes/chart/templates/_helpers.tpl");
-    writeFileSync(helpers, readFileSync(helpers, "utf8").replace("cpu: 250m", "cpu: 125m"));
+    writeFileSync(helpers, readFileSync(helpers, "utf8").replace("cpu: 250m", "cpu: 50m"));
     const preamble = `export HELM_NAMESPACE=${namespace}
       kubectl() { command kubectl --namespace ${namespace} "$@"; }
       folio() { '${process.execPath}' '${cliEntry}' "$@"; }`;
