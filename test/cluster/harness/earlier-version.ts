@@ -12,7 +12,7 @@ export const SOURCES = ["package.json", "src", "cluster"];
 const BUNDLE = "dist/bin/folio";
 
 /** Every release, oldest first. Consecutive releases may have the same level. `npm run freeze` adds the next one. */
-export const RELEASES: readonly { readonly level: number; readonly commit: string }[] = JSON.parse(
+export const RELEASES: readonly { readonly level: number; readonly version: string; readonly commit: string }[] = JSON.parse(
   readFileSync(join(ROOT, "test/released/releases.json"), "utf8"),
 );
 

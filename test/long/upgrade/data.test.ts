@@ -9,10 +9,11 @@ import { createBills, readBills } from "./stored/bills.js";
 import { storedAt } from "./stored/levels.js";
 
 // A single node takes only seconds, so unlike a rolling upgrade, this runs for every release in every run of CI.
-for (const { commit, level } of RELEASES) {
+for (const release of RELEASES) {
+  const { commit } = release;
   t.test(`this version opens all the data that ${commit} stored`, { skip: skipWithout(commit) }, async (t) => {
     const { cluster, restart } = await clusterOfRelease(t, commit, { nodes: 1 });
-    const stored = storedAt(level);
+    const stored = storedAt(release);
     await createBills(cluster);
     for (const each of stored) await each.create(cluster);
     const bills = await readBills(cluster);

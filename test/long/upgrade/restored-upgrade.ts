@@ -51,7 +51,7 @@ export function testRestoredUpgrades(t: Test, choose: Choice): void {
         // Older releases don't record that a restored cluster is still skipping. `stored` lists the kinds of state that
         // this release can hold, each with functions that create it and check it after the upgrade.
         const notesSkipping = level >= SKIPPING.level;
-        const stored = notesSkipping ? [SKIPPING, ...storedAt(level)] : storedAt(level);
+        const stored = notesSkipping ? [SKIPPING, ...storedAt(release)] : storedAt(release);
         await createBills(cluster);
         for (const each of stored) await each.create(cluster);
         t.same(await archiveProblems(cluster), [""]);

@@ -115,11 +115,11 @@ export async function upgradeUnderLoad(
 /** Adds a test for each chosen release. */
 export function testUpgrades(t: Test, choose: Choice): void {
   for (const release of choose(RELEASES)) {
-    const { commit, level } = release;
+    const { commit } = release;
     const title = `a cluster running ${commit} is upgraded node by node under load, and keeps all its data`;
     t.test(title, { skip: skipWithout(commit) }, async (t) => {
       const running = await clusterOfRelease(t, commit);
-      const stored = storedAt(level);
+      const stored = storedAt(release);
       await createBills(running.cluster);
       for (const each of stored) await each.create(running.cluster);
       await upgradeUnderLoad(t, running, release, stored);

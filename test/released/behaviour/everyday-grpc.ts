@@ -89,6 +89,9 @@ Release {"reservation_id":"$reservation_id","reason":"unused",${WHO}}
 ! Confirm {"reservation_id":"$reservation_id"}
 Reserve {"prefix":"GA","ttl_seconds":600,"binding":"late"}
 Reserve {"prefix":"GRESERVED","ttl_seconds":600}
+Reserve {"prefix":"GRESERVED","ttl_seconds":600,"idempotency_key":"r1"}
+Reserve {"prefix":"GRESERVED","ttl_seconds":900,"idempotency_key":"r1"}
+! Reserve {"prefix":"GRESERVED","ttl_seconds":600,"count":2,"idempotency_key":"r1"}
 ! Reserve {"prefix":"GA"}
 Confirm {"prefix":"GA","full_number":"GA2026-0002"}
 Confirm {"prefix":"GC","counter":1,"site":"SIN"}
@@ -132,11 +135,13 @@ ListClosings {"prefix":"GA"}
 ListGaps {"prefix":"GA","limit":1}
 ListGaps {"prefix":"GA","after":"$next"}
 ListGaps {"prefix":"GC","state":"skipped"}
+ListGaps {"prefix":"GA","period":"2025"}
 ListGaps {"prefix":"*:SALE"}
 ! ListGaps {"prefix":"GA","state":"nothing"}
 ListUnconfirmed {"prefix":"GA","drawn_before":"2027-01-01T00:00:00Z","limit":1}
 ListUnconfirmed {"prefix":"GA","drawn_before":"2027-01-01T00:00:00Z","after":"$next"}
 ListUnconfirmed {"prefix":"*:SALE","drawn_before":"2027-01-01T00:00:00Z"}
+ListUnconfirmed {"prefix":"GA","drawn_before":"2027-01-01T00:00:00Z","with_owned":true}
 ! ListUnconfirmed {"prefix":"GA"}
 Validate {"prefix":"GA"}
 Validate {"prefix":"NEW","issued_twice":true}

@@ -45,6 +45,7 @@ const FILES = {
   "edited.zip": zipSync({ "a.ndjson": EXPORT, "b.ndjson": EDITED_EXPORT }),
   "empty.zip": zipSync({}),
   "waybills.csv": "Number\nWB-CA001\nWB-CA003\n",
+  "copies.yaml": "sequences:\n  SALE: { description: receipts }\n",
   "granted.csv": "Invoice\nFG1\nFG2\nFG12\n",
 };
 
@@ -492,6 +493,34 @@ GET /ready
 GET /metrics
 `;
 
+const TYPED_COUNTERS = `
+folio config set TC --template TC-{SEQ:0000..ZZZZ} --start 000A -o json
+folio batch TC 3 -o json
+folio confirm TC --counter 000A --yes -o json
+folio release TC --counter TC-000B --reason unused --yes -o json
+folio void TC --counter 000C --reason spoilt --yes -o json
+folio reset TC TC-00ZZ --reason new-book -o json
+! folio reset TC other --reason new-book
+folio gaps TC -o *
+folio gaps INV --period 2026 -o json
+! GET gaps/INV?period=never
+folio reserve TC --ttl 600 --idempotency-key cart -o json
+folio reserve TC --ttl 900 --idempotency-key cart -o json
+! folio reserve TC --ttl 600 --count 2 --idempotency-key cart
+folio unconfirmed TC --before 2027-01-01T00:00:00Z --with-owned -o json
+`;
+
+const APPLIED_FILES = `
+folio config export TC -o json
+folio config export TC
+! folio apply copies.yaml --check -o json
+folio apply copies.yaml --update-copies --yes -o json
+folio apply copies.yaml --check -o json
+DELETE sequences/TC?reason=mistake&force=true
+POST sequences/plan {"sequences":[{"prefix":"TC"}]}
+POST sequences/TC {"format_template":"TC-%Y-{SEQ}"}
+`;
+
 const LINES = [
   LISTS,
   DOCUMENT_IDS,
@@ -505,6 +534,8 @@ const LINES = [
   READS,
   TENANTS,
   LETTERS,
+  TYPED_COUNTERS,
+  APPLIED_FILES,
   MULTI_SITE,
   SETTINGS,
   RPC_LINES,

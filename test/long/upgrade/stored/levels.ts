@@ -1,11 +1,15 @@
+import type { RELEASES } from "../../../cluster/harness/earlier-version.js";
 import { LETTERS } from "./letters.js";
 import { LIST_ENDS } from "./list-ends.js";
 import { RANGES_AND_CHECKS } from "./ranges.js";
+import { RESERVATION_KEYS } from "./reservation-keys.js";
 import { SETTINGS } from "./settings.js";
 import type { Stored } from "./stored.js";
 import { TENANTS } from "./tenants.js";
 
-/** What a release of this level stores besides the bills. Add a new level's kinds of state here. */
-export function storedAt(level: number): readonly Stored[] {
-  return [TENANTS, LIST_ENDS, RANGES_AND_CHECKS, SETTINGS, LETTERS].filter((stored) => stored.level <= level);
+/** What a release stores besides the bills. Add a new release's kinds of state here. */
+export function storedAt({ level, version }: (typeof RELEASES)[number]): readonly Stored[] {
+  return [TENANTS, LIST_ENDS, RANGES_AND_CHECKS, SETTINGS, LETTERS, RESERVATION_KEYS].filter(
+    ({ level: first, since = "" }) => first <= level && since.localeCompare(version, "en", { numeric: true }) <= 0,
+  );
 }

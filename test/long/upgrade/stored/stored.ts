@@ -8,6 +8,8 @@ import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
 export interface Stored {
   /** The first level that can store this state. */
   readonly level: number;
+  /** The first version that can, if earlier ones of that level can't. */
+  readonly since?: string;
   create(cluster: LocalCluster): Promise<void>;
   /** Checks that every node still has the state. This runs after each restart, so it must be repeatable. */
   check(t: Test, cluster: LocalCluster, skipped: number): Promise<void>;
