@@ -20,6 +20,7 @@ import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.
 import { GrpcCaller, protocolOf } from "../../released/behaviour/grpc-caller.js";
 import { startStockServer, stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";
+import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
 import { stopClock } from "../../support/clock.js";
 import { post } from "../upgrade/requests.js";
 import { WITHOUT_COMMAND, WRITING_CALLS } from "./writing-calls.js";
@@ -118,7 +119,9 @@ t.test("no call reports NOT_EXECUTED after its commit, and none fails because of
   stopClock(t, replica.time);
   const main = await startTestServer(t, { backend, plugins: [shopRoutes(node)], access: new ApiKeys(KEYS) });
   const rest = await restPort(main.app, "/api/v1");
-  const inventory = await restPort((await startStockServer(t, { replica, access: new StockAccess(KEYS) })).app, "");
+  // This port takes updates only from clients.
+  const access = new StockAccess({ ...KEYS, clients: KEYS.admins });
+  const inventory = await restPort((await startStockServer(t, { replica, access })).app, "");
   const grpc = await grpcPort(t, node);
 
   const tried = new Set(WITHOUT_COMMAND);
@@ -137,6 +140,20 @@ t.test("no call reports NOT_EXECUTED after its commit, and none fails because of
 
   const { outcome } = await rest.send(["POST", "/audit/A", '{"reason":"test"}']);
   t.match(outcome, /^NOT_EXECUTED/, "a call that fails before its commit is still safe to retry");
+});
+
+t.test("a store's batch that fails after its first sale doesn't claim that nothing changed", async (t) => {
+  const store = await openStore(t, await centralNodeWith(5), t.testdir());
+  t.match(await store.sell(1, 2, "online"), { status: 200 });
+  store.line.cut();
+  const add = store.journal.add.bind(store.journal);
+  const full = new OperatingFailure("NOT_EXECUTED", "The journal is full.");
+  store.journal.add = (...sale) => (store.backend.unsettledSales === 0 ? add(...sale) : Promise.reject(full));
+  const updates = [3, 4].map((version) => ({ productId: "A", delta: -1, version, idempotencyKey: `at-${version}` }));
+  const { body } = await store.call("POST", "/v1/store/inventory/batch-updates", { updates });
+  t.match(JSON.stringify(body), "some updates may have been applied");
+  t.equal(store.backend.unsettledSales, 1);
+  await store.stop();
 });
 
 t.test("lookups after a commit don't count as long reads", async (t) => {

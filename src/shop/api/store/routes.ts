@@ -1,5 +1,6 @@
 import type { FastifyRequest } from "fastify";
 import { Type } from "typebox";
+import { afterCommit } from "../../../api/endpoint/after-commit.js";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { OperatingFailure } from "../../../lib/errors.js";
@@ -114,11 +115,14 @@ function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
         const { updates = [] } = request.body;
         const storeId = storeOfList(request.body);
         await rejectLostChanges(updates, NOT_UPDATED, (productId) => store.product(productId));
-        const outcomes = await update(updates, request).catch((error: unknown) => {
+        const updating = update(updates, request);
+        // The updates are independent, so others may have been applied when one fails.
+        const outcomes = await (updates.length > 1 ? afterCommit(updating) : updating).catch((error: unknown) => {
           if (!(error instanceof OperatingFailure)) throw error;
           const details = { storeId, updateCount: updates.length, error: error.message };
           const older = { status: 500, code: "batch_update_failed", details };
-          throw new Problem(error.code, "nothing was changed", { older });
+          const partly = "some updates may have been applied: retry with the same keys";
+          throw new Problem(error.code, error.code === "NOT_EXECUTED" ? "nothing was changed" : partly, { older });
         });
         const successCount = outcomes.filter(({ refusal }) => refusal === "").length;
         return sendResults(reply, {
