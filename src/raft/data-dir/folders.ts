@@ -53,7 +53,7 @@ export async function requireStores(dataDir: string): Promise<void> {
   throw new ChoiceNeeded(`${dataDir} is not a node's data folder: it has no Raft log`);
 }
 
-/** Whether a process has the stores open. It only tests LevelDB's lock, so that damaged files stay untouched. */
+/** Whether a process has the stores open. It only tests their locks, so that damaged files stay untouched. */
 export async function isInUse(dataDir: string): Promise<boolean> {
   for (const name of (await listEntries(dataDir)).filter(isStoreName)) {
     const directory = join(dataDir, name);

@@ -21,6 +21,7 @@ import { readFlag, removeFlag, writeFlag } from "./flag.js";
 import { lockOutOtherProcesses } from "./lock.js";
 import { claimForProcess, type ProcessClaim, removeOldClaims } from "./process-lock.js";
 import { confirmReplay, type KeptLog, keepLog, restoreOrRemoveKeptLogs } from "./replay.js";
+import { type SocketLock, takeSocketLock } from "./socket-lock.js";
 import { verifyLevel } from "./verify/verify.js";
 import { LevelView } from "./view.js";
 
@@ -58,14 +59,16 @@ export class LevelDisk implements Disk {
   readonly #level: Database;
   /** Keeps other threads of this process from opening the directory (process-lock.ts). */
   readonly #claim: ProcessClaim;
+  readonly #socketLock: SocketLock;
   readonly #pending = new Set<Promise<unknown>>();
   #isWriting = false;
   #openViews = 0;
   #onLastViewClosed: (() => void) | undefined;
 
-  private constructor(level: Database, claim: ProcessClaim) {
+  private constructor(level: Database, claim: ProcessClaim, socketLock: SocketLock) {
     this.#level = level;
     this.#claim = claim;
+    this.#socketLock = socketLock;
     this.location = level.location;
   }
 
@@ -73,12 +76,16 @@ export class LevelDisk implements Disk {
   static async open(options: LevelDiskOptions): Promise<LevelDisk> {
     const { directory } = options;
     let claim: ProcessClaim | undefined;
+    let socketLock: SocketLock | undefined;
     try {
       await makeDirectory(directory);
       claim = await claimForProcess(directory);
       if (claim === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} is already open in this process.`);
-      return new LevelDisk(await openChecked(options), claim);
+      socketLock = await takeSocketLock(directory);
+      if (socketLock === undefined) throw lockedFailure(directory);
+      return new LevelDisk(await openChecked(options), claim, socketLock);
     } catch (error) {
+      await socketLock?.release();
       await claim?.release();
       throw openFailure(directory, asError(error));
     }
@@ -173,6 +180,7 @@ export class LevelDisk implements Disk {
   async close(): Promise<void> {
     await Promise.allSettled(this.#pending);
     await this.#level.close();
+    await this.#socketLock.release();
     await this.#claim.release();
   }
 
@@ -322,7 +330,7 @@ async function whileLocked<Result>(directory: string, run: (isLocked: boolean) =
     return "unavailable" as const;
   });
   if (lock === "unavailable") return run(false);
-  if (lock === undefined) throw new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${LOCKED}.`);
+  if (lock === undefined) throw lockedFailure(directory);
   try {
     return await run(true);
   } finally {
@@ -373,6 +381,10 @@ async function openLevel(
     await level.close();
     throw error;
   }
+}
+
+function lockedFailure(directory: string): StorageFailure {
+  return new StorageFailure("OPEN_FAILED", `${directory} cannot be opened: ${LOCKED}.`);
 }
 
 /** Names the directory and the system's error, which Level only gives as the cause of its own. */

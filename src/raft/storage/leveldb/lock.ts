@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import { Level } from "level";
 import { propertiesOf } from "../../../lib/properties.js";
 import { claimForProcess, isClaimedByProcess } from "./process-lock.js";
+import { takeSocketLock } from "./socket-lock.js";
 
 /** An operating system lock, held until it is released or the process ends. */
 export interface LevelLock {
@@ -22,16 +23,28 @@ export async function takeLevelLock(
 ): Promise<LevelLock | undefined> {
   if (platform === "win32") return openExclusively(join(directory, "LOCK"));
   // LevelDB's lock only excludes other processes. The claim excludes other threads of this one (process-lock.ts).
-  const claim = await claimForProcess(directory);
-  if (claim === undefined) return undefined;
+  return takeBoth(await claimForProcess(directory), () => takeWithSocket(directory, platform));
+}
+
+/** The socket comes first, because a process that holds it may have lost LevelDB's lock (socket-lock.ts). */
+async function takeWithSocket(directory: string, platform: NodeJS.Platform): Promise<LevelLock | undefined> {
+  return takeBoth(await takeSocketLock(directory), () => lockOutOtherProcesses(directory, platform));
+}
+
+/** Adds a second lock to the first. If that fails, it releases the first. */
+async function takeBoth(
+  first: LevelLock | undefined,
+  takeSecond: () => Promise<LevelLock | undefined>,
+): Promise<LevelLock | undefined> {
+  if (first === undefined) return undefined;
   try {
-    const lock = await takeByLevel(directory);
-    if (lock !== undefined) return { release: () => lock.release().finally(() => claim.release()) };
+    const second = await takeSecond();
+    if (second !== undefined) return { release: () => second.release().finally(() => first.release()) };
   } catch (error) {
-    await claim.release();
+    await first.release();
     throw error;
   }
-  await claim.release();
+  await first.release();
   return undefined;
 }
 
@@ -41,13 +54,13 @@ export async function takeLevelLock(
  */
 export async function isLevelLocked(directory: string, platform: NodeJS.Platform = process.platform): Promise<boolean> {
   if (platform !== "win32" && (await isClaimedByProcess(directory))) return true;
-  const lock = await lockOutOtherProcesses(directory, platform);
+  const lock = await takeWithSocket(directory, platform);
   await lock?.release();
   return lock === undefined;
 }
 
 /**
- * Like `takeLevelLock`, for a caller that knows that this process doesn't have the directory open.
+ * Takes only LevelDB's own lock, for a caller that knows that this process doesn't have the directory open.
  * @returns undefined if another process has
  */
 export function lockOutOtherProcesses(

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { readdir, writeFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Worker } from "node:worker_threads";
@@ -15,11 +15,11 @@ import { ALREADY_OPEN } from "./raw-level.js";
 
 const SIZES = { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 };
 
-/** Another process tries to take the lock. @returns whether it could */
-async function othersGetIn(directory: string): Promise<boolean> {
+/** Another process tries to take a lock, by default only LevelDB's. @returns whether it could */
+async function othersGetIn(directory: string, take = "lockOutOtherProcesses"): Promise<boolean> {
   const program = `
-    const { takeLevelLock } = await import(${JSON.stringify(new URL("../../../../src/raft/storage/leveldb/lock.js", import.meta.url))});
-    const lock = await takeLevelLock(${JSON.stringify(directory)});
+    const locks = await import(${JSON.stringify(new URL("../../../../src/raft/storage/leveldb/lock.js", import.meta.url))});
+    const lock = await locks.${take}(${JSON.stringify(directory)});
     console.log(lock !== undefined);
     await lock?.release();`;
   const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program]);
@@ -72,3 +72,17 @@ t.test("a lock taken by another thread is held until that thread exits", async (
   t.notOk(await othersGetIn(options.directory));
   await disks[0]?.close();
 });
+
+t.test(
+  "on Linux, a directory stays locked after its process has read the lock file",
+  { skip: process.platform !== "linux" && "only Linux has the second lock" },
+  async (t) => {
+    const directory = t.testdir();
+    const disk = await LevelDisk.open({ directory, ...SIZES });
+    await readFile(join(directory, "LOCK"));
+    t.ok(await othersGetIn(directory), "LevelDB's own lock is gone");
+    t.notOk(await othersGetIn(directory, "takeLevelLock"));
+    await disk.close();
+    t.ok(await othersGetIn(directory, "takeLevelLock"));
+  },
+);
