@@ -5,6 +5,7 @@ import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { Backend } from "../api/backend.js";
 import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
+import type { Administration } from "../lib/administration.js";
 import { systemClock, systemPause, systemTimers } from "../lib/system-clock.js";
 import { HOUR_MS } from "../lib/time.js";
 import { type Replica, ReplicaHost } from "../raft/host.js";
@@ -49,6 +50,9 @@ const RESTORED_WITHOUT_ARCHIVE =
 
 export interface RunningNode {
   readonly backend: Backend;
+  readonly administration: Administration;
+  /** Whether a plugin listens on its own port. */
+  readonly hasPluginPorts: boolean;
   /** Reads the key files now, as the node does every minute. */
   rereadKeys(): void;
   /**
@@ -152,6 +156,8 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   const watchers = watchSequences(inner, metrics, logger, stopping.signal);
   return {
     backend,
+    administration,
+    hasPluginPorts: servers.plugins.ports.length > 0,
     rereadKeys: () => servers.configuredKeys.reread(),
     stop: async (graceMs) => {
       await host.waitUntilDispensable(config.shutdownWaitMs);

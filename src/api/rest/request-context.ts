@@ -83,6 +83,8 @@ export function readOptionsFor({ raw, request }: FastifyReply): ProposeOptions {
 /** A signal that is aborted when the response is complete or the connection closes. */
 export function untilClosed({ raw }: FastifyReply): AbortSignal {
   const reading = new AbortController();
-  raw.once("close", () => reading.abort());
+  // The client may have left while its token was being checked.
+  if (raw.destroyed) reading.abort();
+  else raw.once("close", () => reading.abort());
   return reading.signal;
 }

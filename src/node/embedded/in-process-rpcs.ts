@@ -1,5 +1,6 @@
 import { isRole, mayActAs, type Role } from "../../api/auth/roles.js";
 import type { Backend, CheckpointSigner } from "../../api/backend.js";
+import { closeOnAbort } from "../../api/endpoint/close-on-abort.js";
 import type { Rpc, StreamingRpc } from "../../api/endpoint/rpc.js";
 import { EventFeed } from "../../api/events/feed.js";
 import { sequenceRpcs } from "../../api/grpc-service.js";
@@ -62,8 +63,12 @@ export class InProcessRpcs {
     }
   }
 
-  /** Throws a Failure. */
-  async *stream(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {
+  /** Throws a Failure. Aborting the signal frees the stream, even if it isn't read again. */
+  stream(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {
+    return closeOnAbort(this.#responses(rpc, request, signal), signal);
+  }
+
+  async *#responses(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {
     try {
       yield* this.#rpcs[rpc]?.stream?.(request, signal) ?? [];
     } catch (error) {
@@ -77,7 +82,7 @@ export class InProcessRpcs {
   }
 }
 
-function toFailure(error: unknown): Failure {
+export function toFailure(error: unknown): Failure {
   const { code, message, errors, retryAfterSeconds } = toProblem(error);
   const retryAfterMs = retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000;
   return { code, message, field: errors[0]?.field ?? "", retryAfterMs };

@@ -91,7 +91,7 @@ export class InProcessTransport implements Transport {
 }
 
 /** Converts a Failure, which is plain data, to the FolioError that the program sees. */
-function callerError(error: unknown, requestId: string): unknown {
+export function callerError(error: unknown, requestId = ""): unknown {
   if (error instanceof Error) return error;
   const { code, message, field, retryAfterMs } = error as Failure;
   return new FolioError(code, message, { field, requestId, retryAfterMs });

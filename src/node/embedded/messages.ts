@@ -15,10 +15,11 @@ export type ToNode =
   | { readonly kind: "more"; readonly id: number }
   /** The caller has stopped reading a stream. */
   | { readonly kind: "leave"; readonly id: number }
+  | { readonly kind: "backup"; readonly id: number; readonly path: string }
   | { readonly kind: "stop" };
 
 export type FromNode =
-  | { readonly kind: "started" }
+  | { readonly kind: "started"; readonly hasPorts: boolean }
   | { readonly kind: "answered"; readonly id: number; readonly response: unknown }
   /** The stream has ended. */
   | { readonly kind: "ended"; readonly id: number }

@@ -1,10 +1,11 @@
 import { createRequire } from "node:module";
 import { isAbsolute, resolve } from "node:path";
 import { Worker } from "node:worker_threads";
+import { invalid } from "../../client/arguments.js";
 import { FolioError } from "../../client/error.js";
 import { InProcessCalls } from "./in-process-calls.js";
 import type { Attempt } from "./in-process-rpcs.js";
-import { type Channel, InProcessTransport } from "./in-process-transport.js";
+import { type Channel, callerError, InProcessTransport } from "./in-process-transport.js";
 import type { FromNode, NodeStart, ToNode } from "./messages.js";
 
 // The entry point "folio-numbers/node".
@@ -74,6 +75,16 @@ export class FolioNode extends InProcessCalls {
     return new FolioNode(thread);
   }
 
+  /**
+   * Writes a backup for `folio restore`, without pausing draws. The file only appears once it is complete and verified.
+   * @throws FolioError CONFLICT if the file exists, VALIDATION_ERROR if its folder is missing or not writable
+   */
+  async backup(path: string): Promise<void> {
+    if (typeof path !== "string" || !/^[^\0]*[^\0/\\]$/.test(path))
+      throw invalid("path", "must be the path of a new file");
+    await this.#thread.backup(resolve(path)).catch((error: unknown) => Promise.reject(callerError(error)));
+  }
+
   /** Finishes calls in flight, and stops the node. Exiting without it loses no data. */
   override async close(): Promise<void> {
     super.close();
@@ -88,7 +99,10 @@ interface Waiting {
 
 const ENDED = Symbol("end of stream");
 
-/** The host's side of the node's thread (node-thread.ts). It keeps the process alive only while a call is in flight. */
+/**
+ * The host's side of the node's thread (node-thread.ts). It keeps the process alive while a call is in flight. A node
+ * with a port also does so until its first call, because the program may exist only to serve others.
+ */
 class NodeThread implements Channel {
   readonly started: Promise<void>;
   readonly ended: Promise<void>;
@@ -113,8 +127,10 @@ class NodeThread implements Channel {
     };
     this.#worker.on("message", (message: FromNode) => {
       if (message.kind === "log") log?.(message.line);
-      else if (message.kind === "started") begun.resolve();
-      else if (message.kind === "broken") fail(startError(message));
+      else if (message.kind === "started") {
+        if (!message.hasPorts) this.#worker.unref();
+        begun.resolve();
+      } else if (message.kind === "broken") fail(startError(message));
       else this.#settle(message);
     });
     this.#worker.on("error", (error) => fail(new FolioError("NOT_EXECUTED", error.message, { cause: error })));
@@ -130,6 +146,11 @@ class NodeThread implements Channel {
   run(rpc: string, request: unknown, attempt: Attempt): Promise<unknown> {
     const id = ++this.#calls;
     return this.#request(id, { kind: "run", id, rpc, request, attempt });
+  }
+
+  backup(path: string): Promise<unknown> {
+    const id = ++this.#calls;
+    return this.#request(id, { kind: "backup", id, path });
   }
 
   async *stream(rpc: string, request: unknown, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {

@@ -32,7 +32,7 @@ GET /next/A
 POST /batch {"prefix":"A","count":5}
 POST /batch/A {"count":5}
 POST /confirm {"prefix":"A","counter":1}
-POST /confirm/batch {"numbers":[{"prefix":"A","full_number":"A-4"},{"prefix":"A","full_number":"A-5"}]}
+? POST /confirm/batch {"numbers":[{"prefix":"A","full_number":"A-4"},{"prefix":"A","full_number":"A-5"}]}
 POST /release {"prefix":"A","counter":2,"reason":"test"}
 POST /void {"prefix":"A","counter":3,"reason":"test"}
 POST /reservations {"prefix":"A","ttl_seconds":60} cart
@@ -76,6 +76,7 @@ POST /users/1/restore {}
 POST /orders {"user_id":1,"product_id":"nut","quantity":1,"total_price":2}
 POST /orders {"user_id":1,"currency":"EUR","lines":[{"product_id":"nut","quantity":2}]}
 ? POST /orders/2/credit-notes {}
+? POST /orders/2/credit-notes/1/void {"reason":"test"}
 PUT /orders/1 {"status":"cancelled"}
 DELETE /orders/1
 POST /v1/admin/products/create {"products":[{"productId":"cog","name":"Cog","available":9,"price":1}]}
@@ -98,7 +99,7 @@ GetNextBatch {"prefix":"G","count":5}
 Reserve {"prefix":"G","ttl_seconds":60,"idempotency_key":"basket"}
 ? Reserve {"prefix":"G","ttl_seconds":60,"idempotency_key":"basket"}
 Confirm {"prefix":"G","counter":2}
-ConfirmBatch {"numbers":[{"prefix":"G","full_number":"G-5"},{"prefix":"G","full_number":"G-6"}]}
+? ConfirmBatch {"numbers":[{"prefix":"G","full_number":"G-5"},{"prefix":"G","full_number":"G-6"}]}
 Release {"prefix":"G","counter":3,"reason":"test"}
 Void {"prefix":"G","counter":4,"reason":"test"}
 CorrectDate {"prefix":"G","full_number":"G-2","document_date":"2026-11-17","reason":"test"}

@@ -1,10 +1,14 @@
 import { execFile, spawn, spawnSync } from "node:child_process";
-import { readFile, writeFile } from "node:fs/promises";
+import { cpSync } from "node:fs";
+import { readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/node/embedded/start-node.js";
-import { once, WAIT_MS } from "../../cluster/harness/wait.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { fetch, once, WAIT_MS } from "../../cluster/harness/wait.js";
+import { blocksOf } from "../../docs/page.js";
 
 const MODULE = JSON.stringify(new URL("../../../src/node/embedded/start-node.js", import.meta.url));
 
@@ -112,6 +116,12 @@ t.test(
 const hasPrlimit = spawnSync("prlimit", ["--version"], { timeout: WAIT_MS }).status === 0;
 const skip = hasPrlimit || process.env["FOLIO_TEST_ALL"] === "1" ? false : "prlimit(1) of util-linux is missing";
 
+/** Limits files to 64 blocks, and ignores SIGXFSZ, so that writes fail as on a full disk. */
+function runOnFullDisk(path: string) {
+  const script = `trap "" XFSZ; ulimit -S -f 64; exec "${process.execPath}" "${path}"`;
+  return promisify(execFile)("sh", ["-c", script], { timeout: WAIT_MS });
+}
+
 t.test("a node that can no longer write reports it, and the program can restart it", { skip }, async (t) => {
   const { path } = await program(
     t,
@@ -125,11 +135,86 @@ t.test("a node that can no longer write reports it, and the program can restart 
      const again = await startNode({ dataDir });
      console.log((await again.next("INV")).counter - drawn);`,
   );
-  // Limit files to 64 blocks, and ignore SIGXFSZ, so that writes fail as on a full disk.
-  const { stdout } = await promisify(execFile)(
-    "sh",
-    ["-c", `trap "" XFSZ; ulimit -S -f 64; exec "${process.execPath}" "${path}"`],
-    { timeout: WAIT_MS },
-  );
+  const { stdout } = await runOnFullDisk(path);
   t.match(stdout, /^failed: .+\nFolioError (OUTCOME_UNKNOWN|NOT_EXECUTED)\n[12]\n$/);
+});
+
+t.test("the recipe for Next.js starts a new node after a failed write", { skip }, async (t) => {
+  const recipe = blocksOf("docs/frameworks.md", "js").find((block) => block.startsWith("// lib/folio.js")) ?? "";
+  const { path } = await program(
+    t,
+    `${recipe.replace(/^import .*/m, "")}
+     process.env.FOLIO_DATA = dataDir;
+     const draw = () => getFolio().then((folio) => folio.next("INV", { clientId: "x".repeat(200) })).catch(() => undefined);
+     let drawn = 0;
+     while (await draw()) drawn++;
+     (await import("node:child_process")).execFileSync("prlimit", ["--pid=" + process.pid, "--fsize=unlimited"]);
+     let next;
+     while (!(next = await draw())) await new Promise(setImmediate);
+     console.log(drawn > 0, next.counter - drawn);`,
+  );
+  t.match((await runOnFullDisk(path)).stdout, /^true [12]\n$/);
+});
+
+const runNode = (...words: string[]) => promisify(execFile)(process.execPath, words, { timeout: WAIT_MS });
+
+t.test("a program that makes no call exits, unless its node has a port", async (t) => {
+  const { path } = await program(
+    t,
+    `await startNode({ dataDir, settings: JSON.parse(process.argv[2]) }); console.log("started");`,
+  );
+  t.equal((await runNode(path, "{}")).stdout, "started\n");
+  for (const name of ["PORT", "INVENTORY_PORT"]) {
+    const { rest } = (await freePorts(1, "127.0.0.1"))(1);
+    const child = spawn(process.execPath, [path, JSON.stringify({ [name]: rest })]);
+    t.teardown(() => child.kill());
+    await once(child.stdout, "data");
+    t.ok((await fetch(`http://127.0.0.1:${rest}/openapi.json`)).ok, `${name} is served`);
+    child.kill();
+    await once(child, "close");
+    t.equal(child.signalCode, "SIGTERM");
+  }
+});
+
+t.test(
+  "a node keeps its folder to itself after its program has copied it",
+  { skip: process.platform !== "linux" && "only Linux has the second lock" },
+  async (t) => {
+    const { path, dataDir } = await program(t, `await (await startNode({ dataDir: dataDir + "-link" })).next("INV");`);
+    const folio = await startNode({ dataDir });
+    await folio.next("INV");
+    await folio.backup(`${dataDir}.backup`);
+    await symlink(dataDir, `${dataDir}-link`);
+    cpSync(dataDir, `${dataDir}-copy`, { recursive: true });
+
+    await t.rejects(runNode(path), { message: /locked by another process/ });
+    const restore = ["restore", `${dataDir}.backup`, "--data-dir", dataDir, "--replace", "--safety-distance", "0"];
+    await t.rejects(runNode(cliEntry, ...restore), { message: /is in use/ });
+    t.has(await folio.next("INV"), { counter: 2 });
+    await folio.close();
+    await t.resolves(runNode(path), "closing frees the folder");
+  },
+);
+
+t.test("an embedded node writes a backup that folio restore reads", async (t) => {
+  const folder = t.testdir({ backups: {} });
+  const file = (name: string) => join(folder, "backups", name);
+  const folio = await startNode({ dataDir: join(folder, "numbers") });
+  await folio.backup(file("first"));
+  await folio.next("INV", { documentRef: "invoice-1" });
+  await t.rejects(folio.backup(file("first")), { code: "CONFLICT", field: "path" });
+  for (const path of [file("missing/file"), file("folder/"), "", undefined]) {
+    await t.rejects(folio.backup(path as string), { code: "VALIDATION_ERROR", field: "path" });
+  }
+  await Promise.all([folio.backup(file("second")), folio.close()]);
+  await t.rejects(folio.backup(file("third")), { code: "NOT_EXECUTED" });
+  t.same(await readdir(file("")), ["first", "second"], "close waits for a backup, and failed ones leave no file");
+
+  const dataDir = join(folder, "restored");
+  const options = ["--node-id", "1", "--address", "127.0.0.1:7070", "--safety-distance", "1000"];
+  await runNode(cliEntry, "restore", file("second"), "--data-dir", dataDir, ...options);
+  const restored = await startNode({ dataDir });
+  t.has(await restored.next("INV", { documentRef: "invoice-1" }), { counter: 1, replayed: true });
+  t.has(await restored.next("INV"), { counter: 1002 });
+  await restored.close();
 });
