@@ -8,6 +8,7 @@ import { eventJson, numberedRecordSchema } from "../audit/record-schema.js";
 import { callerKey } from "../auth/caller-key.js";
 import { type EventTickets, TICKET_SECONDS } from "../auth/event-tickets.js";
 import type { Backend } from "../backend.js";
+import { closeOnAbort } from "../endpoint/close-on-abort.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { acceptsFrames, isSlow, sendFrames, stayOpenWhileWorking } from "../rest/long-read.js";
 import { primeStream } from "../rest/primed-stream.js";
@@ -105,14 +106,12 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
         const polled = feed.follow(query, { ...reader, quietMs: waitSeconds * SECOND_MS }, (page) => page);
         return respondWithPage(reply, polled, waitSeconds > 0, backend);
       }
-      const pages = await primeStream(
-        feed.follow(query, { ...reader, quietMs: STREAM_QUIET_MS, sendsProgress: true }, streamedPage),
-        (error) => {
-          if (toProblem(error).code === "INTERNAL_ERROR") {
-            logger.error({ request_id: request.id, err: error }, "an event stream failed");
-          }
-        },
-      );
+      const followed = feed.follow(query, { ...reader, quietMs: STREAM_QUIET_MS, sendsProgress: true }, streamedPage);
+      const pages = await primeStream(closeOnAbort(followed, reader.signal), (error) => {
+        if (toProblem(error).code === "INTERNAL_ERROR") {
+          logger.error({ request_id: request.id, err: error }, "an event stream failed");
+        }
+      });
       if (pages === undefined) throw shuttingDown();
       reply.header("content-type", EVENT_STREAM).header("x-accel-buffering", "no");
       return reply.send(Readable.from(eventStream(whileAuthorized(pages, request)), { objectMode: false }));

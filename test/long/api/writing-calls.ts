@@ -43,7 +43,8 @@ POST /reservations/$reservation_id/release {"reason":"test"}
 POST /dates/A {"full_number":"A-1","document_date":"2026-11-17","reason":"test"}
 POST /audit/A {"reason":"test"}
 POST /reset {"prefix":"A","new_value":100,"reason":"test"}
-POST /reset/A {"new_value":200,"reason":"test"}
+POST /reset/A {"new_value":200,"reason":"test","reset_key":"once"}
+POST /reset/A {"new_value":200,"reason":"test","reset_key":"once"}
 POST /periods/A/close {"period":"2026-01","mode":"hard","reason":"test"}
 ? POST /periods/A/close {"period":"2026-01","mode":"soft","reason":"test"}
 POST /sequences/S {"format_template":"S-{SITE}-{SEQ}","scope":"site"}

@@ -57,7 +57,8 @@ async function fill(folio: FolioCalls): Promise<void> {
 
 async function reopenCalls(t: Test, folio: FolioCalls): Promise<void> {
   // An export takes no signal, and events never finish.
-  await reopen(t, "an export", TIMES.exports, ["finishing", "break"], () => folio.exportRecords("MANY"));
+  await reopen(t, "an export", TIMES.exports, ["finishing"], () => folio.exportRecords("ONE"));
+  await reopen(t, "an export", TIMES.exports, ["break"], () => folio.exportRecords("MANY"));
   await reopen(t, "events", TIMES.events, EARLY, (signal) => folio.events({ prefix: "ONE", kind: "drawn", signal }));
 }
 
@@ -70,7 +71,8 @@ async function reopenRequests(t: Test, port: number): Promise<void> {
       return response.body;
     };
   for (const accept of ["*/*", "application/vnd.folio.download", "application/vnd.folio.frames"]) {
-    await reopen(t, `an export as ${accept}`, TIMES.exports, ["finishing", ...EARLY], get("export/MANY", { accept }));
+    await reopen(t, `an export as ${accept}`, TIMES.exports, ["finishing"], get("export/ONE", { accept }));
+    await reopen(t, `an export as ${accept}`, TIMES.exports, EARLY, get("export/MANY", { accept }));
   }
   await reopen(t, "server-sent events", TIMES.events, EARLY, get("events?prefix=ONE", EVENT_STREAM));
   await reopen(t, "a page of events", TIMES.events, ["finishing"], get("events?prefix=ONE"));
