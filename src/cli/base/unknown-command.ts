@@ -70,6 +70,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
 const DANGEROUS_OPTIONS: ReadonlySet<string> = new Set([
   ...["--force", "--hard", "--write", "--yes", "--allow-overlap", "--skip-others", "--no-documents", "--no-active"],
   ...["--close", "--new-cluster", "--rejoin", "--safety-distance", "--void", "--no-tenant-column", "--no-word-check"],
+  "--skip-bad-rows",
 ]);
 const SUGGESTION = /\n\(Did you mean (?:one of )?(.*)\?\)/;
 

@@ -23,9 +23,13 @@ interface Cell {
   readonly line: number;
 }
 
+export function describeFlaw(flaw: Flaw, { name, text = "" }: Omit<Cell, "line">): string {
+  return `column ${name}: ${text.slice(0, SHOWN_LENGTH_MAX)} ${PROBLEMS[flaw]}`;
+}
+
 /** @param alternatives continues the sentence with other ways out */
-export function cellError(flaw: Flaw, { name, text = "", line }: Cell, alternatives = ""): ListError {
-  return new ListError(`column ${name}: ${text.slice(0, SHOWN_LENGTH_MAX)} ${PROBLEMS[flaw]}${alternatives}`, line);
+export function cellError(flaw: Flaw, cell: Cell, alternatives = ""): ListError {
+  return new ListError(`${describeFlaw(flaw, cell)}${alternatives}`, cell.line);
 }
 
 export class CellCheck {

@@ -12,6 +12,8 @@ import { readListFile } from "../../imports/spreadsheet/read-file.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { workbookOf } from "../../lib/xlsx-writer.js";
 import { changeOf, PRODUCT_FIELDS, type ProductResponse } from "../domain/inventory/product-fields.js";
+import { badRowsError, countBadRows, groupFaults, type RowFault } from "../lists/bad-rows.js";
+import { DECIMAL_MARKS, type DecimalMark } from "../lists/decimal-mark.js";
 import { columnOption, fieldWord } from "../lists/product-columns.js";
 import {
   countResults,
@@ -79,15 +81,31 @@ const SAMPLE_PRODUCTS: readonly ListedProduct[] = SAMPLES.trim()
     return { product_id: `SKU-${number}`, name: `${KINDS[index % KINDS.length]} ${number}`, available, version, price };
   });
 
-/** Reads products from a file. @throws CommandFailure that names the line, the product and the field */
-async function readStockFile(path: string, options: ListOptions): Promise<ProductList> {
+const EMPTY_LIST: ProductList = { rows: [], faults: [], warnings: [], notes: [] };
+
+/** Reads products from a file, and says how. @throws CommandFailure that names the line, the product and the field */
+async function readStockFile(path: string, options: ListOptions, skipBadRows: boolean): Promise<ProductList> {
   return withFileName(path, async () => {
-    const file = await readListFile(path);
-    const products = parseLegacyProducts(file);
-    if (products === undefined) return readProductList(file, options);
-    if (products.length === 0) return { rows: [], notes: [] };
-    return readProductList(Buffer.from(JSON.stringify(products)), { named: options.named ?? {} });
+    const list = await parseStockFile(await readListFile(path), options);
+    // Notes go to standard error, because scripts read the counts from the first line of the output.
+    warn([...list.notes, ...list.warnings]);
+    const error = badRowsError(list, skipBadRows, "pass --skip-bad-rows");
+    if (error === undefined) return list;
+    printFaults(list.faults);
+    throw error;
   });
+}
+
+async function parseStockFile(file: Buffer, options: ListOptions): Promise<ProductList> {
+  const products = parseLegacyProducts(file);
+  if (products === undefined) return readProductList(file, options);
+  if (products.length === 0) return EMPTY_LIST;
+  const { named = {}, decimalMark } = options;
+  return readProductList(Buffer.from(JSON.stringify(products)), { named, decimalMark });
+}
+
+function printFaults(faults: readonly RowFault[]): void {
+  warn(groupFaults(faults).flatMap(({ title, rows }) => [`${title}:`, ...rows.map((row) => `  ${row}`)]));
 }
 
 /** Reads the old system's JSON file, which has products by id; undefined for any other list. */
@@ -182,6 +200,8 @@ interface ImportOptions extends ConnectionOptions {
   readonly samples?: true;
   readonly update?: true;
   readonly dryRun?: true;
+  readonly skipBadRows?: true;
+  readonly decimalMark?: DecimalMark;
   readonly reason?: string;
   readonly encoding?: string;
   readonly separator?: string;
@@ -201,6 +221,12 @@ function importCommand(): Command {
     .option("--samples", "import 100 sample products instead of a file")
     .option("--update", "also update existing products")
     .option("--dry-run", "show how the file is read and what would happen, without changing anything")
+    .option("--skip-bad-rows", "import the valid rows, and list the others; a repeated id keeps its first row")
+    .addOption(
+      new Option("--decimal-mark <mark>", "how to read a quantity or price such as 1.200").choices(
+        Object.keys(DECIMAL_MARKS),
+      ),
+    )
     .option("--reason <text>", "the reason to record in the stock history")
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
     .option("--separator <character>", "the column separator of a text file; use `tab` for tab-separated files");
@@ -213,7 +239,7 @@ function importCommand(): Command {
 }
 
 async function importProducts(path: string | undefined, options: ImportOptions): Promise<void> {
-  const { samples, update = false, dryRun: isPreview = false, reason } = options;
+  const { samples, update = false, dryRun: isPreview = false, skipBadRows = false, reason } = options;
   if ((path === undefined) !== (samples === true)) {
     throw new CommandFailure(exitCode.usage, "specify either a file or --samples");
   }
@@ -222,14 +248,14 @@ async function importProducts(path: string | undefined, options: ImportOptions):
   );
   const list =
     path === undefined
-      ? { rows: SAMPLE_PRODUCTS.map((product) => ({ product })), notes: [] }
-      : await readStockFile(path, { ...options, named });
-  // Notes go to standard error, because scripts read the counts from the first line of the output.
-  warn(list.notes);
+      ? { ...EMPTY_LIST, rows: SAMPLE_PRODUCTS.map((product, index) => ({ product, line: index + 1 })) }
+      : await readStockFile(path, { ...options, named }, skipBadRows);
   // Don't fall back to the preset key `demo`, which may not create products.
   const client = connectToStock({ apiKey: "", ...options });
-  const mode = { update, isPreview };
-  const { products, expected, notes } = await planImport(list.rows, eachListed(client, "/products"), mode);
+  const mode = { update, isPreview, skipBadRows };
+  const { products, expected, notes, faults } = await planImport(list.rows, eachListed(client, "/products"), mode);
+  const skipped = [...list.faults, ...faults];
+  printFaults(skipped);
   const put = async (part: readonly ListedProduct[]) => {
     const body = { products: part, update, reason };
     const { data } = await callList<ProductResult>(client, {
@@ -243,6 +269,7 @@ async function importProducts(path: string | undefined, options: ImportOptions):
   const results = isPreview ? expected : await sendProducts(products, put);
   warn([...notes, ...missingValueWarnings(products, results)]);
   writeLine(countResults(results, mode));
+  if (skipped.length > 0) writeLine(`${countBadRows(skipped)} ${isPreview ? "would be " : ""}left out`);
   printLeftOut(products, results, update);
   const rejected = describeRejected(results, isPreview);
   if (rejected !== undefined) throw new CommandFailure(exitCode.conflict, rejected);

@@ -1,5 +1,14 @@
 import { numberRepairer } from "../../imports/number-lists/number-text.js";
 import { EXPECTED, TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
+import {
+  AMBIGUOUS,
+  bareNumber,
+  DECIMAL_MARKS,
+  type DecimalMark,
+  markOf,
+  notationOf,
+  sharedMark,
+} from "./decimal-mark.js";
 import type { ListField } from "./product-columns.js";
 
 /**
@@ -8,25 +17,57 @@ import type { ListField } from "./product-columns.js";
  */
 const MARKED = /(?<=(?:^|[;\t\r\n])"*)'(?=[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])/g;
 
-type Reader = (text: string) => string | number | { readonly expected: string };
+export type Reader = (text: string) => string | number | { readonly expected: string };
+
+/** What a list says about how its numbers are written. */
+export interface NumberStyle {
+  /** True for JSON, whose prices are plain; false if they may be formatted, like "1.234,50 €". */
+  readonly isExact: boolean;
+  readonly prices: readonly string[];
+  /** The user's choice. */
+  readonly decimalMark: DecimalMark | undefined;
+  /** How to make that choice, for messages. */
+  readonly markOption: string;
+}
 
 /**
  * Builds the parser for a column.
  * @param texts all of the column's cells
- * @param isExact true for JSON, whose numbers are plain; false if they may be formatted, like "1.234,50 €"
+ * @returns with `doubtful`, a cell that may be misread
  */
 export function readerOf(
-  { name, kind, lengthMax = TEXT_LENGTH_MAX }: ListField,
+  field: ListField,
   texts: readonly string[],
-  isExact: boolean,
-): Reader {
-  if (kind === "count") {
-    // Undoes a spreadsheet's formatting, such as 1.000 for 1000. The first argument tells whether a text is a valid
-    // document number, which a quantity never is.
-    const plain = numberRepairer(() => false, texts);
-    return (text) => (/^\d{1,15}$/.test(plain(text)) ? Number(plain(text)) : { expected: EXPECTED.count });
-  }
-  if (kind === "amount") return isExact ? exactAmount : writtenAmount;
+  style: NumberStyle,
+): { readonly read: Reader; readonly doubtful?: string | undefined } {
+  if (field.kind === "count") return countReader(field, texts.map(bareNumber), style);
+  if (field.kind === "text") return { read: textReader(field) };
+  return { read: style.isExact ? exactAmount : (text) => writtenAmount(text, style) };
+}
+
+function countReader({ name }: ListField, texts: readonly string[], { decimalMark, markOption, prices }: NumberStyle) {
+  const { mark, isCertain } =
+    decimalMark === undefined
+      ? notationOf(texts, sharedMark(prices.map(bareAmount)))
+      : { mark: decimalMark, isCertain: true };
+  // Removes thousands separators. If nothing settles the mark, it reads 1.200 as 1200, and 24.000 only beside such a
+  // number. The first argument tells whether a text is a valid document number, which a quantity never is.
+  const ungrouped = numberRepairer(() => false, texts);
+  const read: Reader = (cell) => {
+    const text = bareNumber(cell);
+    const used = AMBIGUOUS.test(text) ? mark : markOf(text);
+    const [whole = "", ...fraction] = used === undefined || used === "none" ? [text] : text.split(DECIMAL_MARKS[used]);
+    const digits = used !== undefined && AMBIGUOUS.test(whole) ? whole.replace(/\D/, "") : ungrouped(whole);
+    if (AMBIGUOUS.test(digits))
+      return { expected: `${EXPECTED.count} without a separator, unless you set ${markOption}` };
+    if (!/^\d{1,15}$/.test(digits) || !/^0*$/.test(fraction.join("."))) return { expected: EXPECTED.count };
+    return name === "version" && Number(digits) === 0 ? { expected: "a positive integer" } : Number(digits);
+  };
+  const isGuessed = (text: string) => AMBIGUOUS.test(text) && typeof read(text) === "number";
+  return { read, doubtful: isCertain ? undefined : texts.find(isGuessed) };
+}
+
+function textReader({ name, lengthMax = TEXT_LENGTH_MAX }: ListField): Reader {
   return (text) => {
     if (name === "product_id" && SHORTENED.test(text)) {
       return { expected: "the full id, not a spreadsheet's scientific notation (format the column as text)" };
@@ -47,12 +88,21 @@ function exactAmount(text: string): ReturnType<Reader> {
   return Number(text) >= 0 ? Number(text) : { expected: "a non-negative amount" };
 }
 
-/** Parses a price as people write it, such as "1.234,50 €". It rejects "1,234", which could mean 1234 or 1.234. */
-function writtenAmount(text: string): ReturnType<Reader> {
+/** A price without its currency. */
+function bareAmount(text: string): string {
   const written = text.normalize("NFKC").replace(/^'/, "").trim();
-  const amount = (CURRENCY.exec(written)?.[1] ?? "").trim();
-  if (/^[1-9]\d{0,2}[.,]\d{3}$/.test(amount))
-    return { expected: "two decimal places, because the separator could be a thousands separator" };
+  return (CURRENCY.exec(written)?.[1] ?? "").trim();
+}
+
+/** Parses a price as people write it, such as "1.234,50 €". Only the user can say if "1,234" means 1234 or 1.234. */
+function writtenAmount(text: string, { decimalMark, markOption }: NumberStyle): ReturnType<Reader> {
+  const amount = bareAmount(text);
+  if (AMBIGUOUS.test(amount)) {
+    if (decimalMark === undefined) {
+      return { expected: `two decimal places or ${markOption}, because the separator could be a thousands separator` };
+    }
+    return Number(amount.replace(/\D/, (mark) => (mark === DECIMAL_MARKS[decimalMark] ? "." : "")));
+  }
   const [, plain, fraction, grouped = "", , rest] = AMOUNT.exec(amount) ?? [];
   const whole = (plain ?? grouped).replace(/\D/g, "");
   return whole === "" ? { expected: "an amount such as 39.90" } : Number(`${whole}.${fraction ?? rest ?? 0}`);

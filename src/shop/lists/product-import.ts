@@ -2,6 +2,7 @@
 
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { PRODUCT_FIELDS, type ProductResponse } from "../domain/inventory/product-fields.js";
+import type { RowFault } from "./bad-rows.js";
 import { type ColumnOptions, columnOption, type FieldName, fieldWord } from "./product-columns.js";
 import { type ListedProduct, type ProductRow, withSuffix } from "./product-list.js";
 
@@ -18,6 +19,8 @@ interface PlanOptions extends Pick<ColumnOptions, "optionOf"> {
   /** Existing products are changed, too. */
   readonly update: boolean;
   readonly isPreview: boolean;
+  /** New products without a name are left out, instead of being sent and rejected. */
+  readonly skipBadRows?: boolean;
 }
 
 interface ImportPlan {
@@ -26,6 +29,10 @@ interface ImportPlan {
   /** For a preview: the result that each product would get. */
   readonly expected: readonly ProductResult[];
   readonly notes: readonly string[];
+  /** The rows that `skipBadRows` left out. */
+  readonly faults: readonly RowFault[];
+  /** For a preview: the products that it is based on. */
+  readonly stored: Stored;
 }
 
 type Stored = ReadonlyMap<string, ProductResponse>;
@@ -34,15 +41,17 @@ type Stored = ReadonlyMap<string, ProductResponse>;
 export async function planImport(
   rows: readonly ProductRow[],
   existing: AsyncIterable<ProductResponse>,
-  { update, isPreview, optionOf = columnOption }: PlanOptions,
+  { update, isPreview, skipBadRows = false, optionOf = columnOption }: PlanOptions,
 ): Promise<ImportPlan> {
   const needsAll =
-    isPreview || (update && rows.some(({ forNew = {}, suffix }) => suffix || Object.keys(forNew).length > 0));
+    isPreview ||
+    skipBadRows ||
+    (update && rows.some(({ forNew = {}, suffix }) => suffix || Object.keys(forNew).length > 0));
   const stored: Stored =
     needsAll || rows.some((row) => row.mayBeMarked) ? await readStored(existing, needsAll) : new Map();
   const listed = new Set(rows.map(({ product }) => product.product_id));
   const withheld = new Set<FieldName>();
-  const products = rows.map(({ product, forNew = {}, suffix = "", mayBeMarked }) => {
+  const all = rows.map(({ product, forNew = {}, suffix = "", mayBeMarked }) => {
     const id = mayBeMarked ? matchId(product.product_id, stored, listed) : product.product_id;
     const whole = withSuffix({ ...forNew, ...product, product_id: id }, suffix);
     const before = stored.get(id);
@@ -52,6 +61,14 @@ export async function planImport(
     for (const name of differences(whole, { ...before, ...change })) withheld.add(name);
     return change;
   });
+  const isValid = ({ product_id: id, name }: ListedProduct) => name !== undefined || stored.has(id);
+  // An import that would leave out every row must still fail.
+  const skips = skipBadRows && all.some(isValid);
+  const products = skips ? all.filter(isValid) : all;
+  const faults = all.flatMap((product, index) => {
+    if (!skips || isValid(product)) return [];
+    return { line: rows[index]?.line ?? 0, cause: "New product without a name", detail: product.product_id };
+  });
   const notes = [...withheld].map(
     (name) =>
       `Existing products keep their ${fieldWord(name)}, although the list differs. To change it, name its column with ${optionOf(name)}.`,
@@ -59,7 +76,25 @@ export async function planImport(
   const expected = isPreview
     ? products.map((one) => ({ product_id: one.product_id, ...predict(one, stored.get(one.product_id), update) }))
     : [];
-  return { products, expected, notes: update ? notes : [] };
+  return { products, expected, notes: update ? notes : [], faults, stored };
+}
+
+/**
+ * Imports what a preview showed, and nothing else. A product only changes if it still has the preview's version, so
+ * repeating this never undoes a sale.
+ * @param put sends products, and says whether existing ones may change
+ */
+export async function sendPreviewed(
+  { products, expected, stored }: ImportPlan,
+  put: (part: readonly ListedProduct[], update: boolean) => Promise<readonly ProductResult[]>,
+): Promise<readonly ProductResult[]> {
+  const toBe = (result: ProductResult["result"]) => products.filter((_, index) => expected[index]?.result === result);
+  const changes = toBe("changed").map((one) => ({ ...one, version: stored.get(one.product_id)?.version ?? 0 }));
+  return [
+    ...(await sendProducts(toBe("created"), (part) => put(part, false))),
+    ...(await sendProducts(changes, (part) => put(part, true))),
+    ...expected.filter(({ result }) => result === "kept" || result === "refused"),
+  ];
 }
 
 /**

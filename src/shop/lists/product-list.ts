@@ -1,10 +1,13 @@
-import { CellCheck, isUnreadable } from "../../imports/spreadsheet/cell-check.js";
+import { plainName } from "../../imports/number-lists/column-names.js";
+import { CellCheck, describeFlaw, isUnreadable } from "../../imports/spreadsheet/cell-check.js";
 import { encodingHint } from "../../imports/spreadsheet/encoding.js";
 import { ListError, lineInSheet } from "../../imports/spreadsheet/errors.js";
 import { type FileOptions, openSheets } from "../../imports/spreadsheet/open-sheets.js";
 import { abridge, type Line, type Row, type Sheet, textsIn } from "../../imports/spreadsheet/rows.js";
 import { TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
-import { readerOf } from "./cell-readers.js";
+import type { RowFault } from "./bad-rows.js";
+import { type Reader, readerOf } from "./cell-readers.js";
+import type { DecimalMark } from "./decimal-mark.js";
 import {
   type ColumnOptions,
   chooseColumns,
@@ -24,6 +27,7 @@ type Fields = Partial<Record<FieldName, string | number>>;
 export type ListedProduct = { readonly product_id: string } & Readonly<Fields>;
 
 export interface ProductRow {
+  readonly line: Line;
   readonly product: ListedProduct;
   /** Further fields, which only a new product gets. */
   readonly forNew?: Readonly<Fields>;
@@ -34,12 +38,20 @@ export interface ProductRow {
 }
 
 export interface ProductList {
+  /** The rows without a fault. */
   readonly rows: readonly ProductRow[];
+  readonly faults: readonly RowFault[];
+  /** What was read, but may not be what the user meant. */
+  readonly warnings: readonly string[];
   /** Sentences that account for every column, and for every row that isn't a product. */
   readonly notes: readonly string[];
 }
 
-export type ListOptions = FileOptions & ColumnOptions;
+export interface ListOptions extends FileOptions, ColumnOptions {
+  readonly decimalMark?: DecimalMark | undefined;
+  /** Says how to choose the decimal mark, for messages. Default: the command's option. */
+  readonly markOption?: string;
+}
 
 /** A sheet's rows below its header, and how to read them. */
 interface ProductTable {
@@ -53,7 +65,7 @@ interface ProductTable {
 
 /**
  * Reads products from CSV, xlsx or JSON, as people save them.
- * @throws ListError for the first value that is wrong or ambiguous; it names the line and what to do
+ * @throws ListError if the file or its header can't be read. A wrong value only makes its row a fault
  */
 export async function readProductList(file: Buffer, options: ListOptions = {}): Promise<ProductList> {
   const { sheets, assumedEncoding } = await openSheets(file, options);
@@ -67,24 +79,36 @@ export async function readProductList(file: Buffer, options: ListOptions = {}): 
     throw new ListError([fault, `Choose the ids' column with ${optionOf("product_id")}`, ...notes].join(". "));
   }
   const lines = new Map<string, Line>();
+  const warnings: string[] = [];
+  const faults: RowFault[] = [];
   const rows = lists.flatMap(({ sheet, header }) => {
-    const note = (text: string) => notes.push(sheets.length > 1 ? `Sheet ${sheet.name}: ${text}` : text);
+    const inSheet = (text: string) => (sheets.length > 1 ? `Sheet ${sheet.name}: ${text}` : text);
+    const note = (text: string) => notes.push(inSheet(text));
+    const warn = (text: string) => warnings.push(inSheet(text));
     if (header === undefined) {
       note("Ignored, because it has no column of ids.");
       return [];
     }
-    return productsIn(tableOf(sheet, header, options, note), options, note).map(({ line, ...row }) => {
-      const place = listCount > 1 ? lineInSheet(sheet.name, line) : line;
+    return productsIn(tableOf(sheet, header, options, note), options, warn).flatMap(({ problems, ...row }) => {
+      const line = listCount > 1 ? lineInSheet(sheet.name, row.line) : row.line;
       const { product_id: id } = row.product;
-      const other = lines.get(id);
-      if (other !== undefined)
-        throw new ListError(`${id} also appears on line ${other}: remove one of the duplicates`, place);
-      lines.set(id, place);
-      return row;
+      const first = lines.get(id);
+      if (first !== undefined) problems.push({ cause: "Repeated id", detail: `${id} also appears on line ${first}` });
+      // A row whose id is invalid has none here.
+      else if (id !== undefined) lines.set(id, line);
+      faults.push(...problems.map((problem) => ({ ...problem, line })));
+      return problems.length === 0 ? { ...row, line } : [];
     });
   });
-  if (rows.length === 0) throw new ListError("the file has no products below its header row: no row has an id");
-  return { rows, notes };
+  if (rows.length + faults.length === 0) {
+    throw new ListError("the file has no products below its header row: no row has an id");
+  }
+  const nameless = rows.filter(({ product, forNew }) => (product.name ?? forNew.name) === undefined);
+  // A list without any names is meant for updates.
+  if (nameless.length > 0 && nameless.length < rows.length) {
+    notes.push(`Without a name, which a new product needs: ${describeRows(nameless)}.`);
+  }
+  return { rows, faults, warnings, notes };
 }
 
 /** The names that a user can choose columns from. If no header is recognised, they come from the first full row. */
@@ -151,68 +175,110 @@ function noteColumns({ names, columns, variants }: ProductTable, filled: Readonl
   }
 }
 
-function describeRows(rows: readonly Row[]): string {
+function describeRows(rows: readonly { readonly line: Line }[]): string {
   const lines = abridge(rows.map(({ line }) => line));
   return rows.length === 1 ? `1 row (line ${lines})` : `${rows.length} rows (lines ${lines})`;
 }
 
 interface ColumnReader extends ProductColumn {
-  readonly read: ReturnType<typeof readerOf>;
+  readonly read: Reader;
   readonly isNamed: boolean;
   /** Collects the rows whose value was left out. */
   readonly unread: Row[];
 }
 
-function productsIn(table: ProductTable, { named = {} }: ListOptions, note: Note) {
+function readersOf({ names, rows, columns, isJson }: ProductTable, options: ListOptions, warn: Note): ColumnReader[] {
+  const { named = {}, decimalMark, markOption = "--decimal-mark" } = options;
+  const prices = textsIn(rows, columns.find(({ field }) => field.name === "price")?.index ?? -1);
+  const style = { isExact: isJson, prices, decimalMark, markOption };
+  return columns.map((column) => {
+    const { read, doubtful } = readerOf(column.field, textsIn(rows, column.index), style);
+    if (doubtful !== undefined) {
+      warn(
+        `Warning: ${doubtful} in "${names[column.index]}" is read as ${read(doubtful)}. If it has decimals, set ${markOption}.`,
+      );
+    }
+    return { ...column, read, isNamed: Boolean(named[column.field.name]), unread: [] };
+  });
+}
+
+const PRICE_NAME = /price|preis|precio|prix|prezzo|prijs/;
+const TOTAL_LABEL = /^(?:(?:grand|sub)?total[es]?|totaal|sum|(?:gesamt|zwischen)?summe|gesamt)$/;
+
+/** Odoo exports a `price` of 0 for every product, and the real one as `list_price`. */
+function warnOfZeroPrices({ names, rows }: ProductTable, price: ColumnReader, option: string, warn: Note): void {
+  const hasPrices = (index: number) => textsIn(rows, index).some((text) => /[1-9]/.test(text));
+  if (price.isNamed || hasPrices(price.index)) return;
+  const others = names.filter((name, index) => PRICE_NAME.test(plainName(name)) && hasPrices(index));
+  if (others.length === 0) return;
+  const choices = others.map((name) => `"${name}"`).join(" or ");
+  warn(`Warning: "${names[price.index]}" has no price above 0. To use ${choices} instead, set ${option}.`);
+}
+
+function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
+  const { named = {}, optionOf = columnOption } = options;
   const { names, rows, columns, idIndex, variants, isJson } = table;
   const cellCheck = new CellCheck();
   const checked = new Map(columns.filter(({ isForNew }) => !isForNew).map(({ index }) => [index, names[index] ?? ""]));
-  for (const row of rows) cellCheck.check(row, checked);
-  for (const warning of cellCheck.warnings) note(warning);
-  const readers = columns.map(
-    (column): ColumnReader => ({
-      ...column,
-      read: readerOf(column.field, textsIn(rows, column.index), isJson),
-      isNamed: Boolean(named[column.field.name]),
-      unread: [],
-    }),
-  );
+  const readers = readersOf(table, options, warn);
   const mayBeMarked = !isJson && names[idIndex] !== "product_id";
   const products = rows.map((row) => {
-    const { product, forNew } = readRow(row, readers, table);
+    const { product, forNew, problems } = readRow(row, readers, table);
+    if (problems.length === 0) cellCheck.check(row, checked);
     const suffix = variants?.suffix(row) ?? "";
     return {
       line: row.line,
+      problems,
       forNew,
       mayBeMarked,
       ...(named.name ? { product: withSuffix(product, suffix) } : { product, suffix }),
     };
   });
   for (const { field, index, unread } of readers.filter((reader) => reader.unread.length > 0)) {
-    note(
+    warn(
       `Warning: "${names[index]}" is not a valid ${fieldWord(field.name)}, and is left out, in ${describeRows(unread)}.`,
     );
   }
+  for (const warning of cellCheck.warnings) warn(warning);
+  const price = readers.find(({ field }) => field.name === "price");
+  if (price !== undefined) warnOfZeroPrices(table, price, optionOf("price"), warn);
+  const totals = rows.filter(({ cells }) => TOTAL_LABEL.test(plainName(cells[idIndex] ?? "")));
+  if (totals.length > 0) warn(`Warning: what looks like a total is read as a product, in ${describeRows(totals)}.`);
   return products;
 }
 
-function readRow(row: Row, readers: readonly ColumnReader[], { idIndex, variants }: ProductTable) {
+/** Describes the cells that make a row bad whatever their text, such as #N/A; by column. */
+function unreadableCells({ cells, flaws }: Row, columns: readonly ProductColumn[], names: readonly string[]) {
+  const found = new Map<number, string>();
+  for (const { index, isForNew } of columns) {
+    const flaw = flaws?.[index];
+    if (isForNew || !isUnreadable(flaw)) continue;
+    found.set(index, describeFlaw(flaw, { name: names[index] ?? "", text: cells[index] }));
+  }
+  return found;
+}
+
+function readRow(row: Row, readers: readonly ColumnReader[], { names, idIndex, variants }: ProductTable) {
+  const unreadable = unreadableCells(row, readers, names);
+  const problems = [...unreadable.values()].map((detail) => ({ cause: "Unreadable cell", detail }));
+  const subject = `product ${row.cells[idIndex]?.slice(0, TEXT_LENGTH_MAX)}`;
   const [product, forNew]: [Fields, Fields] = [{}, {}];
   for (const { field, index, isForNew, isNamed, read, unread } of readers) {
     const source = variants?.sourceOf(row, field.name, index) ?? row;
     const text = source.cells[index];
-    if (!text) continue;
+    if (!text || unreadable.has(index)) continue;
     const target = isForNew || (source !== row && !isNamed) ? forNew : product;
     const value = read(text);
     if (typeof value === "object" && target === product) {
       const fault = `${field.name}: expected ${value.expected}, found ${text.slice(0, TEXT_LENGTH_MAX)}`;
-      throw new ListError(`product ${row.cells[idIndex]}: ${fault}`, row.line);
+      problems.push({ cause: `Invalid ${fieldWord(field.name)}`, detail: `${subject}: ${fault}` });
+      continue;
     }
     // Shops export invalid values routinely: -2 for an oversold product, or "parent" for stock that variants share.
     if (typeof value === "object" || isUnreadable(source.flaws?.[index])) unread.push(row);
     else target[field.name] = value;
   }
-  return { product: product as ListedProduct, forNew };
+  return { product: product as ListedProduct, forNew, problems };
 }
 
 /** Adds a variant's options to its name, unless that would make the name too long. */

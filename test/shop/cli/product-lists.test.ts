@@ -136,3 +136,88 @@ t.test("the notes name every column once, and every row is either read or counte
   });
   await t.resolves(fc.assert(property, { seed: 1 }));
 });
+
+/** Reads a column of quantities, beside one price. A bad row is null. */
+async function readQuantities(cells: readonly string[], price = "") {
+  const lines = cells.map((cell, index) => `P${index};Tea;${cell};${price}`);
+  const { rows, warnings } = await readProductList(Buffer.from(["sku;name;stock;price", ...lines].join("\n")));
+  const values = cells.map((_, index) => rows.find(({ line }) => line === index + 2)?.product.available ?? null);
+  return { values, warns: warnings.some((warning) => warning.includes("--decimal-mark")) };
+}
+
+t.test("a quantity column settles its own decimal mark, and otherwise the prices do", async (t) => {
+  for (const [cells, price, values, warns] of [
+    [["24.000", "0.750"], "1.50", [24, null], false],
+    [["24,000", "0,750", "5"], "1.50", [24, null, 5], false],
+    [["100.0000", "0.0000", "1,200.000", "1 200.000"], "", [100, 0, 1200, 1200], false],
+    [["24.000", "1.234.567"], "1.50", [24_000, 1_234_567], false],
+    [["1,200", "5"], "", [1200, 5], false],
+    [["1.000", "5", "1'200"], "1,50", [1000, 5, 1200], false],
+    [["1,200", "5"], "1,50", [1200, 5], true],
+    [["24.000", "1.200"], "$1.50", [24, null], false],
+    [["24.000"], "1,50 €", [24_000], false],
+    [["24.000", "1.200"], "2", [24_000, 1200], true],
+    [["24.000"], "2", [null], false],
+    [["0.750", "0,750", "1.2.2026", "-1"], "", [null, null, null, null], false],
+  ] as const) {
+    t.strictSame(await readQuantities(cells, price), { values, warns }, `${cells.join(" | ")} at ${price}`);
+  }
+});
+
+t.test("quantities are read as they were written, in any locale and with any number of decimals", async (t) => {
+  const counts = fc.array(fc.oneof(fc.nat(999), fc.nat(99_999), fc.nat(9_999_999)), { minLength: 1 });
+  const locales = fc.constantFrom("en", "de", "fr", "de-CH");
+  const property = fc.asyncProperty(
+    counts,
+    locales,
+    fc.nat(4),
+    fc.boolean(),
+    async (values, locale, decimals, useGrouping) => {
+      const cells = values.map((value) =>
+        value.toLocaleString(locale, { minimumFractionDigits: decimals, useGrouping }),
+      );
+      deepEqual(await readQuantities(cells, (1.5).toLocaleString(locale)), { values, warns: false });
+    },
+  );
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 300 }));
+});
+
+t.test("--decimal-mark settles quantities and prices that nothing else does", async (t) => {
+  const { load, stock } = await start(t);
+  const list = "sku,name,stock,price\nA,Cola,24.000,1.500\n";
+  t.match(await load(list), { code: 2, stderr: /available: .*--decimal-mark.*price: .*--decimal-mark/s });
+  t.match(await load(list, "--decimal-mark", "dash"), { code: 2, stderr: /point, comma/ });
+  await load(list, "--decimal-mark", "point");
+  await load(list.replace("A,", "B,"), "--decimal-mark", "comma");
+  t.same(await stock(), ["A: 24 Cola at 1.5", "B: 24000 Cola at 1500"]);
+});
+
+t.test("one run reports every bad row by cause, and a second imports the rest", async (t) => {
+  const { load, stock } = await start(t);
+  const list = `sku,name,stock,price\nA,Cola,1,2\nB,Tea,-1,variable\nC,Jam,1,'-\nD,,1,2\n${"A,Other,9,9\n".repeat(41)}`;
+  const groups =
+    /Invalid quantity \(1\):\n.*\nInvalid price \(2\):\n.*variable\n.*'-\nRepeated id \(41\):(\n {2}line \d+: A .*){41}/;
+  const first = await load(list);
+  t.match(first, { code: 2, stderr: groups });
+  t.match(first.stderr, /Without a name.*line 5.*correct 43 bad rows, or pass --skip-bad-rows/s);
+  t.same(await stock(), []);
+  const second = await load(list, "--skip-bad-rows");
+  t.match(second, { code: 0, stdout: "1 of 1 products created\n44 bad rows left out\n", stderr: groups });
+  t.match(second.stderr, "New product without a name (1):\n  line 5: D");
+  t.same(await stock(), ["A: 1 Cola at 2"]);
+  t.match(await load("sku,stock\nE,-1\n", "--skip-bad-rows"), { code: 2 }, "it fails if no row is left");
+  t.match(await load("sku,stock\nE,1\n", "--skip-bad-rows"), { code: 4 });
+  t.match(await load('[{"sku":"F","name":["a"]},{"sku":"G","name":"Gum"}]', "--skip-bad-rows"), {
+    code: 0,
+    stderr: /Unreadable cell \(1\)/,
+  });
+});
+
+t.test("prices that are all 0, and a row that looks like a total, get warnings", async (t) => {
+  const { load } = await start(t);
+  const odoo = "id,name,price,list_price\n1,Desk,0.0,750\n";
+  t.match(await load(odoo), { code: 0, stderr: /Warning: "price" .*"list_price".*--price-column/ });
+  t.notMatch((await load(`${odoo}2,Pen,1,2\n`)).stderr, "--price-column");
+  const list = "sku,name,stock,price\nTOTAL-5W30,Oil,120,9\nTotal,,120,\n";
+  t.match((await load(list)).stderr, /Warning: .*a total.*1 row \(line 3\)/);
+});

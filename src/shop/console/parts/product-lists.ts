@@ -1,6 +1,8 @@
 import type { Connection } from "../../../console/api/connection.js";
 import { capitalised } from "../../../console/format.js";
 import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
+import { badRowsError, countBadRows, groupFaults } from "../../lists/bad-rows.js";
+import type { DecimalMark } from "../../lists/decimal-mark.js";
 import { type FieldName, fieldWord } from "../../lists/product-columns.js";
 import {
   countResults,
@@ -8,7 +10,7 @@ import {
   missingValueWarnings,
   type ProductResult,
   planImport,
-  sendProducts,
+  sendPreviewed,
 } from "../../lists/product-import.js";
 import { type ListedProduct, readColumnNames, readProductList } from "../../lists/product-list.js";
 import type { List, One, Product } from "../shop.js";
@@ -23,7 +25,9 @@ export interface ImportChoices {
   /** The chosen column by field. "" leaves a field out. */
   readonly named: Readonly<Record<string, string | undefined>>;
   readonly encoding: string | undefined;
+  readonly decimalMark: DecimalMark | undefined;
   readonly update: boolean;
+  readonly skipBadRows: boolean;
 }
 
 const labelOf = (field: FieldName) => `${capitalised(fieldWord(field))} column`;
@@ -49,26 +53,38 @@ async function* eachProduct(connection: Connection): AsyncGenerator<Product> {
 }
 
 /** Reads a list, and returns its preview with a function that imports it. */
-export async function prepareProducts(connection: Connection, file: File, { update, ...options }: ImportChoices) {
-  const list = await readProductList(await bytesOf(file), { ...options, optionOf });
-  const preview = { update, optionOf, isPreview: true };
-  const { products, expected, notes } = await planImport(list.rows, eachProduct(connection), preview);
-  const write = async (reason: string | undefined): Promise<string> => {
-    const mode = { update, isPreview: false };
-    // Products may have been created since the preview.
-    const plan = await planImport(list.rows, eachProduct(connection), mode);
-    const put = async (part: readonly ListedProduct[]) =>
-      (await connection.put<One<ProductResult[]>>("api/v1/products", { products: part, update, reason })).data;
-    const results = await sendProducts(plan.products, put);
-    const rejected = describeRejected(results, false);
-    if (rejected !== undefined) throw new Error(`${countResults(results, mode)}. ${rejected}`);
-    return countResults(results, mode);
+export async function prepareProducts(connection: Connection, file: File, choices: ImportChoices) {
+  const { update, skipBadRows, ...options } = choices;
+  const list = await readProductList(await bytesOf(file), { ...options, optionOf, markOption: "“Decimal mark”" });
+  const preview = { update, skipBadRows, optionOf, isPreview: true };
+  const plan = await planImport(list.rows, eachProduct(connection), preview);
+  const { products, expected, notes } = plan;
+  const faults = [...list.faults, ...plan.faults];
+  const error = badRowsError(list, skipBadRows, "tick “Leave out bad rows”");
+  const summarise = (results: readonly ProductResult[], isPreview: boolean): string => {
+    const kept = results.filter(({ result }) => result === "kept").length;
+    const others = [kept > 0 && `${kept} left unchanged`, faults.length > 0 && `${countBadRows(faults)} left out`];
+    return [countResults(results, { update, isPreview }), ...others.filter(Boolean)].join(", ");
   };
-  const kept = expected.filter(({ result }) => result === "kept").length;
+  const write = async (reason: string | undefined) => {
+    if (error !== undefined) throw error;
+    const put = async (part: readonly ListedProduct[], mayChange: boolean) => {
+      const body = { products: part, update: mayChange, reason };
+      return (await connection.put<One<ProductResult[]>>("api/v1/products", body)).data;
+    };
+    const results = await sendPreviewed(plan, put);
+    return { summary: summarise(results, false), rejected: describeRejected(results, false) };
+  };
   return {
-    summary: countResults(expected, preview) + (kept > 0 ? `, ${kept} left unchanged` : ""),
+    summary:
+      error === undefined
+        ? summarise(expected, true)
+        : `Nothing can be imported yet: the list has ${countBadRows(faults)}`,
+    badRows: groupFaults(faults),
     examples: products.filter((_, index) => expected[index]?.result !== "kept").slice(0, EXAMPLES_MAX),
-    warnings: [...missingValueWarnings(products, expected), ...notes].concat(describeRejected(expected, true) ?? []),
+    warnings: [...list.warnings, ...missingValueWarnings(products, expected), ...notes].concat(
+      describeRejected(expected, true) ?? [],
+    ),
     notes: list.notes,
     write,
   };
