@@ -32,6 +32,7 @@ export interface Order {
   /** Empty while the order only reserves stock, and has not been confirmed. */
   readonly invoice_number: string;
   readonly credit_notes?: readonly { readonly id: number; readonly number: string }[];
+  readonly voided_credit_notes?: readonly number[];
   readonly fully_credited?: boolean;
   /** `number_gone`: the invoice number wasn't voided, because its sequence no longer has it. */
   readonly cancellation?: { readonly number_gone: boolean };
@@ -47,6 +48,9 @@ export interface Invoice {
   readonly taxes_included: boolean;
   readonly lines: readonly InvoiceLine[];
   readonly taxes: readonly Tax[];
+  readonly total_price: number;
+  /** The sum of the credit notes, except the order's `voided_credit_notes`. */
+  readonly credited?: Pick<Invoice, "lines" | "taxes">;
   readonly credit_notes: readonly {
     readonly id: number;
     readonly number: string;
@@ -145,6 +149,11 @@ export function useProducts(query: { readonly search: string; readonly cursor?: 
 /** Describes an order's pieces. */
 export function describeItems({ lines, ...single }: Order): string {
   return (lines ?? [single]).map(({ quantity, product_id: id }) => `${count(quantity)} × ${id}`).join(", ");
+}
+
+/** Whether an order has credit notes that it hasn't voided. */
+export function hasCredits({ credit_notes: notes = [], voided_credit_notes: voided = [] }: Order): boolean {
+  return notes.length > voided.length;
 }
 
 /** Each status's successor, and the label of the button that sets it. */

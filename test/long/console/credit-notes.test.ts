@@ -17,11 +17,11 @@ t.test(
     const button = (name: string | RegExp) => page.getByRole("button", { name });
 
     await page.goto(`${cluster.rest(1)}/console/#/orders/1`);
-    await button(/^Credit/).waitFor();
+    await button("Issue a credit note").waitFor();
     const { number } = await shop.credit(1);
     await page.reload();
-    const [saved] = await Promise.all([page.waitForEvent("download"), button(number).click()]);
+    const [saved] = await Promise.all([page.waitForEvent("download"), button(`Save credit note ${number}`).click()]);
     t.equal(saved.suggestedFilename(), `${number}.html`);
-    t.equal(await button(/^(Credit|Cancel)/).count(), 0);
+    t.equal(await button(/^(Issue|Cancel)/).count(), 0);
   },
 );

@@ -72,8 +72,8 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await press("Import");
     await fill("Key", ADMIN_KEY);
     await pressAndLose("Use this key");
-    await see("0 of 4 products would be created, 4 left unchanged");
-    await press("Import");
+    await press("Send again");
+    await see("0 of 4 products created, 4 left unchanged");
     await closed();
     t.match(await page.getByRole("row", { name: "Desk lamp" }).textContent(), /12.*59\.50 USD.*Brass/);
     await checkLayout("stock");
@@ -131,7 +131,8 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await see("Mark as shipped");
     await press("Issue a credit note");
     await fill("Reason", "it came back");
-    await pressAndLose("Credit it");
+    await press("Select all");
+    await pressAndLose("Refund 129.70 USD");
     await press("Send again");
     await closed();
     await see("129.70 USD refunded");
@@ -160,6 +161,7 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await checkLayout("number");
     await follow("order 2");
     t.equal(await page.getByRole("definition").first().textContent(), `${invoiceNumber} void`);
+    t.same(await page.getByRole("button", { name: /^(Issue|Cancel)/ }).allTextContents(), ["Cancel the order"]);
     await checkLayout("order-void");
   });
 
@@ -211,6 +213,77 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await follow("Back to the products");
     await see("First products");
     t.equal(await page.getByRole("table").getByRole("link").textContent(), "Mug 30");
+  });
+
+  await step("a refund is chosen by line, shows its amount first, and can be voided", async (t) => {
+    const lines = [
+      { productId: "lamp", quantity: 3, unitPrice: 1234, discount: 2, taxRate: 19 },
+      { productId: "book", quantity: 1, taxRate: 7 },
+    ];
+    const { id } = await shop.place({ userId: 1, currency: "USD", lines });
+    const earlier = await shop.credit(id, { lines: [{ line: 1, quantity: 1 }] });
+    await visit(`orders/${id}`);
+    await press("Issue a credit note");
+    await fill("Reason", "it came back");
+    await press("Refund 0.00 USD");
+    await see("Enter how many pieces");
+    await fill("Brass lamp (up to 2)", "1");
+    await checkLayout("refund");
+    await press("Refund 1,467.68 USD");
+    await closed();
+    t.match((await shop.invoice(id)).creditNotes, [{ totalPrice: 1467.66 }, { totalPrice: 1467.68 }]);
+    await send("POST", "void", { prefix: "INV", full_number: earlier.number, reason: "a test" });
+    await see("1,467.68 USD refunded");
+    await checkLayout("void-number");
+    for (const button of [/^Finish voiding/, /^Void this note/]) {
+      await press(button);
+      await fill("Reason", "a mistake");
+      await checkLayout("void-note");
+      await pressAndLose("Void the credit note");
+      await press("Send again");
+      await closed();
+    }
+    await see("Cancel the order");
+    t.equal(await page.getByText(/refunded$/).count(), 0);
+    t.match(await lamp(), { available: 6 });
+    await page.goto(`${proxy.origin}/api/v1/orders/${id}/invoice`);
+    await checkLayout("invoice");
+  });
+
+  await step("an import leaves out bad rows on request, and repeating it undoes no sale", async (t) => {
+    const list = "sku,name,stock,price\nlamp,Lamp,70.000,9.50\ncheese,Cheese,0.750,12.00\nlamp,Other,1.000,variable\n";
+    await visit(`stock?key=${ADMIN_KEY}`);
+    await press("Import a list");
+    await page
+      .getByLabel("Drop a list")
+      .setInputFiles({ name: "list.csv", mimeType: "text/csv", buffer: Buffer.from(list) });
+    await page.getByText("Invalid quantity (1)").click();
+    await checkLayout("bad-rows");
+    await press("Import");
+    await see("Nothing was imported");
+    await page.getByLabel("Also update existing products").check();
+    await page.getByLabel("Leave out bad rows").check();
+    await see("1 changed, 2 bad rows left out");
+    await pressAndLose("Import");
+    await shop.place({ userId: 1, currency: "USD", lines: [{ productId: "lamp", quantity: 2 }] });
+    await press("Send again");
+    await closed();
+    t.match(await lamp(), { available: 68 });
+  });
+
+  await step("on a phone, the cart stays in view above a long list of products", async (t) => {
+    const isInView = async (name: string) => {
+      const box = await page.getByText(name, { exact: true }).boundingBox();
+      return box !== null && box.y >= 0 && box.y + box.height <= 900;
+    };
+    await page.setViewportSize({ width: 390, height: 900 });
+    await visit("orders/new");
+    for (let piece = 0; piece < 3; piece++) await press("Add Tea book to the cart");
+    t.same([await isInView("Subtotal 32.10 USD"), await isInView("Cart")], [true, false]);
+    await photograph("cart-bar");
+    await press("Check out");
+    t.ok(await isInView("Cart"));
+    await checkLayout("long-cart");
   });
 
   t.same(tooWide, [], "every page fits the screen");

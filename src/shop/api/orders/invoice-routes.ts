@@ -42,6 +42,14 @@ tbody + tbody td { border: 0 }
 strong { font-size: 13pt }
 @page { margin: 2cm 1.5cm; @bottom-right { content: "Page " counter(page) " of " counter(pages); font: 9pt system-ui } }
 @media screen { thead tr:first-child { display: none } }
+@media screen and (max-width: 40rem) {
+  body { margin: .4cm; overflow-wrap: anywhere }
+  section { gap: .5cm }
+  tr { display: flex; flex-wrap: wrap; justify-content: space-between; border-bottom: 1px solid #ccc }
+  th, td { flex: 1; border: 0; padding: .1cm; font-size: 9pt }
+  th { white-space: nowrap }
+  th:first-child, td:first-child:not([colspan]) { flex-basis: 100%; font-size: 11pt }
+}
 @media print { body { margin: 0 } }
 `;
 
@@ -88,7 +96,8 @@ function documentPage(document: DocumentResponse): string {
     link("credit note", `credit-notes/${note.id}`, note.void ? `${note.number} (void)` : note.number),
   );
   const { text } = html`<!doctype html>
-<html lang="en"><head><meta charset="utf-8"><title>${title}</title><style>${new Html(STYLE)}</style></head><body>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
+<title>${title}</title><style>${new Html(STYLE)}</style></head><body>
 <header><h1>${title}</h1><p>${date} · Order ${id}${notes ?? link("for invoice", "invoice", credited ?? "")}</p>
 ${document.void === true ? html`<p><strong>Void</strong></p>` : ""}${reason === "" ? "" : html`<p>${reason}</p>`}</header>
 <section><p>${seller}</p><p>${[customer?.name, address, customer?.email].filter(Boolean).join("\n")}</p></section>

@@ -68,6 +68,7 @@ export function CartPage() {
               </button>
             </nav>
           )}
+          {lines.length > 0 && <CartBar lines={lines} />}
         </fieldset>
         <div class="checkout">
           <fieldset disabled={isFixed}>
@@ -81,6 +82,24 @@ export function CartPage() {
         </div>
       </div>
     </>
+  );
+}
+
+/** On a narrow screen, the cart is below the products. This bar stays in view, and leads there. */
+function CartBar({ lines }: { readonly lines: readonly Line[] }) {
+  const { cluster } = useShared();
+  const pieces = lines.reduce((sum, { quantity }) => sum + quantity, 0);
+  const subtotal = lines.reduce((sum, { product, quantity }) => sum + product.price * quantity, 0);
+  return (
+    <div class="cart-bar">
+      <span>
+        {count(pieces)} in the cart
+        <strong>Subtotal {priceText(subtotal, cluster?.orders_currency)}</strong>
+      </span>
+      <button type="button" class="primary" onClick={() => document.querySelector(".checkout")?.scrollIntoView()}>
+        Check out
+      </button>
+    </div>
   );
 }
 

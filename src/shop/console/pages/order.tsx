@@ -1,8 +1,7 @@
 import { CallFailure, type Connection } from "../../../console/api/connection.js";
-import { DialogButton } from "../../../console/components/dialog-button.js";
+import { DialogButton, Opener } from "../../../console/components/dialog-button.js";
 import { Failure } from "../../../console/components/feedback.js";
-import { ChoiceField, Field } from "../../../console/components/field.js";
-import type { FormDialogProps } from "../../../console/components/form-dialog.js";
+import { Field } from "../../../console/components/field.js";
 import { Records } from "../../../console/components/records.js";
 import { callerName, count, instant } from "../../../console/format.js";
 import { changesOf } from "../../../console/numbers/document-numbers.js";
@@ -11,10 +10,12 @@ import { saveAs } from "../../../console/page.js";
 import { linkTo } from "../../../console/router.js";
 import { useAttempt, useLoaded, useShared } from "../../../console/state.js";
 import { useWrite, WriteFailure } from "../../../console/writes/use-write.js";
+import { CreditForm } from "../parts/credit-notes.js";
 import { InvoiceCard } from "../parts/invoice-card.js";
 import { Status } from "../parts/status.js";
 import {
   describeItems,
+  hasCredits,
   type Invoice,
   type List,
   NEXT_STATUS,
@@ -64,22 +65,15 @@ export function OrderPage({ id }: { readonly id: string }) {
     );
     reload();
   };
-  const credit: FormDialogProps["save"] = async ({ reason, restock }, { key }) => {
-    const body = { reason, restock: restock === "yes" };
-    const { data } = await connection.post<One<{ readonly number: string }>>(`${path}/credit-notes`, { body, key });
-    showToast(`${data.number} credits ${order.invoice_number}`);
-    reload();
-  };
   const save = (document: string, number: string) =>
     attempt(async () => saveAs(await connection.file(`${path}/${document}`, {}, "text/html"), `${number}.html`));
-  // An order with line items can't be cancelled once it is delivered or has a credit note. It can only be credited.
-  const isCredited = order.lines !== undefined && (order.status === "delivered" || order.credit_notes !== undefined);
-  const isOpen = mayChange && order.status !== "cancelled" && order.fully_credited !== true;
+  const isOpen = mayChange && order.status !== "cancelled";
+  const mayCredit = isOpen && invoice?.void === false && order.fully_credited !== true;
   return (
     <>
       <div class="title">
         <h1>Order {order.id}</h1>
-        <Status order={order} />
+        <Status order={order} invoice={invoice} />
         {order.invoice_number !== "" && (
           <button type="button" onClick={() => void save("invoice", order.invoice_number)}>
             Save the invoice
@@ -96,26 +90,19 @@ export function OrderPage({ id }: { readonly id: string }) {
           action="Cancel the order"
           dismissal="Keep the order"
           isDangerous
-          if={isOpen && !isCredited}
+          if={isOpen && canCancel(order, invoice)}
           save={cancel}
         >
           <p>
-            {order.invoice_number !== "" && `${order.invoice_number} is voided permanently, with your reason. `}
-            Returned to stock: {describeItems(order)}. These changes are applied together or not at all.
+            {invoice?.void === false && `${order.invoice_number} is voided permanently, with your reason. `}
+            Returned to stock: {describeItems(order)}
+            {hasCredits(order) && ", except what was credited"}. These changes are applied together or not at all.
           </p>
           <Field label="Reason" name="reason" required maxLength={500} placeholder="the customer changed their mind" />
         </DialogButton>
-        <DialogButton
-          label={isCredited ? "Credit the rest" : "Issue a credit note"}
-          title={`Credit order ${order.id}`}
-          action="Credit it"
-          if={isOpen && order.invoice_number !== ""}
-          save={credit}
-          isRepeatable
-        >
-          <Field label="Reason" name="reason" required maxLength={500} placeholder="the goods were returned" />
-          <ChoiceField label="Can be sold again" name="restock" choices={["yes", "no"].map((word) => [word, word])} />
-        </DialogButton>
+        <Opener label="Issue a credit note" if={mayCredit}>
+          {(close) => invoice && <CreditForm order={order} invoice={invoice} onSaved={reload} onClose={close} />}
+        </Opener>
         {next !== undefined && !statusWrite.isLocked && (
           <button
             type="button"
@@ -137,7 +124,7 @@ export function OrderPage({ id }: { readonly id: string }) {
       <Failure error={error} onRetry={reload} />
       <Steps status={order.status} />
       <Facts order={order} invoice={invoice} />
-      {invoice !== undefined && <InvoiceCard invoice={invoice} />}
+      {invoice !== undefined && <InvoiceCard order={order} invoice={invoice} onSaved={reload} />}
       <div class="columns">
         <History order={order} />
         {order.invoice_number !== "" && <NumberHistory key={invoice?.void} order={order} />}
@@ -145,6 +132,12 @@ export function OrderPage({ id }: { readonly id: string }) {
       </div>
     </>
   );
+}
+
+/** A delivered or credited order with line items can only be credited, unless its invoice is void. */
+function canCancel(order: Order, invoice: Invoice | undefined): boolean {
+  if (order.lines === undefined) return !hasCredits(order);
+  return invoice?.void === true || (order.status !== "delivered" && !hasCredits(order));
 }
 
 const STEPS: readonly (readonly [OrderStatus, string])[] = [
@@ -171,7 +164,7 @@ function Steps({ status }: { readonly status: OrderStatus }) {
 
 function Facts({ order, invoice }: { readonly order: Order; readonly invoice: Invoice | undefined }) {
   const { user, invoice_number: number, currency } = order;
-  const notes = invoice?.credit_notes ?? [];
+  const notes = invoice?.credit_notes.filter((note) => !note.void) ?? [];
   const refunded = notes.reduce((sum, note) => sum + note.total_price, 0);
   return (
     <dl class="figures">

@@ -1,9 +1,11 @@
 import { type Column, Table } from "../../../console/components/table.js";
 import { count } from "../../../console/format.js";
-import { describeTax, type Invoice, type InvoiceLine, priceText } from "../shop.js";
+import { describeTax, type InvoiceLine, priceText } from "../shop.js";
+import { CreditNoteItem, type InvoiceProps } from "./credit-notes.js";
 
 /** Shows what an order was invoiced and refunded for. */
-export function InvoiceCard({ invoice }: { readonly invoice: Invoice }) {
+export function InvoiceCard(props: InvoiceProps) {
+  const { invoice } = props;
   const { currency, lines, taxes, billing_address: address } = invoice;
   const price = (amount: number | undefined) => amount !== undefined && priceText(amount, currency);
   const figures: readonly Column<InvoiceLine>[] = [
@@ -29,10 +31,7 @@ export function InvoiceCard({ invoice }: { readonly invoice: Invoice }) {
           </li>
         ))}
         {invoice.credit_notes.map((note) => (
-          <li key={note.number + note.id}>
-            Credit note <span class={note.void ? "void" : ""}>{note.number}</span>: −{price(note.total_price)}{" "}
-            {note.void && <span class="status cancelled">void</span>}
-          </li>
+          <CreditNoteItem key={note.id} {...props} note={note} />
         ))}
       </ul>
     </section>

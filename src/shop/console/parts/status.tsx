@@ -1,11 +1,17 @@
-import type { Order } from "../shop.js";
+import type { Invoice, Order } from "../shop.js";
 
-/** An order's status. A refund doesn't change that, so it gets a second badge. */
-export function Status({ order: { status, credit_notes: notes, fully_credited: isFull } }: { readonly order: Order }) {
+/**
+ * An order's status. A refund doesn't change that, so it gets a second badge.
+ * @param invoice also knows of credit notes of which only the number was voided
+ */
+export function Status({ order, invoice }: { readonly order: Order; readonly invoice?: Invoice | undefined }) {
+  const { status, credit_notes: notes = [], voided_credit_notes: voided = [] } = order;
+  const voidCount = invoice?.credit_notes.filter((note) => note.void).length ?? voided.length;
+  const isFull = order.fully_credited === true && voidCount === voided.length;
   return (
     <span>
       <span class={`status ${status}`}>{status}</span>{" "}
-      {notes !== undefined && <span class="status cancelled">{isFull ? "refunded" : "partly refunded"}</span>}
+      {notes.length > voidCount && <span class="status cancelled">{isFull ? "refunded" : "partly refunded"}</span>}
     </span>
   );
 }

@@ -1,0 +1,122 @@
+import { useState } from "preact/hooks";
+import { DialogButton } from "../../../console/components/dialog-button.js";
+import { ChoiceField, Field } from "../../../console/components/field.js";
+import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
+import { count } from "../../../console/format.js";
+import { useShared } from "../../../console/state.js";
+import { creditableLines, refundTotal } from "../refund.js";
+import { describeItems, type Invoice, type One, type Order, priceText } from "../shop.js";
+
+export interface InvoiceProps {
+  readonly order: Order;
+  readonly invoice: Invoice;
+  readonly onSaved: () => void;
+}
+
+type Note = Invoice["credit_notes"][number];
+
+/** Issues a credit note for the chosen pieces. */
+export function CreditForm({
+  order,
+  invoice: current,
+  onSaved,
+  onClose,
+}: InvoiceProps & { readonly onClose: () => void }) {
+  const { connection, showToast } = useShared();
+  // After a lost response, the invoice may include the new note. The form must still show what it would send again.
+  const [sent, setSent] = useState<Invoice>();
+  const invoice = sent ?? current;
+  const [typed, setTyped] = useState<Readonly<Record<number, string>>>({});
+  const open = creditableLines(invoice);
+  const isByLine = order.lines !== undefined;
+  const lines = open.flatMap(({ line, left }) => {
+    const quantity = isByLine ? Number(typed[line]) : left;
+    return Number.isInteger(quantity) && quantity > 0 && quantity <= left ? { line, quantity } : [];
+  });
+  const total = priceText(isByLine ? refundTotal(invoice, lines) : invoice.total_price, invoice.currency);
+  const save: FormDialogProps["save"] = async ({ reason, restock }, { key }) => {
+    if (lines.length === 0) throw new Error("Enter how many pieces to refund.");
+    setSent(invoice);
+    const body = { lines, reason, restock: restock === "yes" };
+    const { data } = await connection.post<One<Note>>(`api/v1/orders/${order.id}/credit-notes`, { body, key });
+    showToast(`${data.number} credits ${order.invoice_number} with ${priceText(data.total_price, invoice.currency)}`);
+    onSaved();
+  };
+  const chooseAll = () => setTyped(Object.fromEntries(open.map(({ line, left }) => [line, String(left)])));
+  return (
+    <FormDialog
+      title={`Credit order ${order.id}`}
+      action={`Refund ${total}`}
+      save={save}
+      reload={() => setSent(undefined)}
+      onClose={onClose}
+      isRepeatable
+    >
+      {isByLine ? (
+        <div class="refund-lines">
+          <p>How many pieces do you want to refund?</p>
+          {open.map(({ line, name, left }) => (
+            <Field
+              key={line}
+              label={`${name} (up to ${count(left)})`}
+              name={`line_${line}`}
+              type="number"
+              min={0}
+              max={left}
+              placeholder="0"
+              value={typed[line] ?? ""}
+              onInput={(event) => setTyped({ ...typed, [line]: event.currentTarget.value })}
+            />
+          ))}
+          <button type="button" onClick={chooseAll}>
+            Select all
+          </button>
+        </div>
+      ) : (
+        <p>This order was placed without lines, so it can only be refunded in full: {describeItems(order)}.</p>
+      )}
+      <Field label="Reason" name="reason" required maxLength={500} placeholder="the goods were returned" />
+      <ChoiceField label="Can be sold again" name="restock" choices={["yes", "no"].map((word) => [word, word])} />
+    </FormDialog>
+  );
+}
+
+/** A credit note on its order's page, with the button that voids it. */
+export function CreditNoteItem({ order, invoice, note, onSaved }: InvoiceProps & { readonly note: Note }) {
+  const { connection, may, showToast } = useShared();
+  const amount = priceText(note.total_price, invoice.currency);
+  const isCounted = order.voided_credit_notes?.includes(note.id) !== true;
+  const label = note.void ? "Finish voiding" : "Void this note";
+  const save: FormDialogProps["save"] = async ({ reason }) => {
+    await connection.post(`api/v1/orders/${order.id}/credit-notes/${note.id}/void`, { body: { reason } });
+    showToast(`${note.number} is void`);
+    onSaved();
+  };
+  return (
+    <li>
+      Credit note{" "}
+      <span class={note.void ? "void" : ""}>
+        {note.number}: −{amount}
+      </span>{" "}
+      {note.void && <span class="status cancelled">void</span>}{" "}
+      {note.void && isCounted && "Its pieces still count as credited. "}
+      <DialogButton
+        label={label}
+        name={`${label} ${note.number}`}
+        title={`Void credit note ${note.number}`}
+        action="Void the credit note"
+        if={isCounted && may("drawer", "everything")}
+        save={save}
+        isDangerous
+        isRepeatable
+      >
+        <p>
+          This permanently voids the credit note for {amount}.
+          {order.status !== "cancelled" &&
+            " Any pieces that it restocked are taken from stock, and all of its pieces can be credited again."}
+        </p>
+        <Field label="Reason" name="reason" required maxLength={500} placeholder="the wrong item was refunded" />
+      </DialogButton>
+    </li>
+  );
+}
