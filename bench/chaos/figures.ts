@@ -8,7 +8,7 @@ import { LONGER_ROUTE, VARYING_DELAY } from "./changing-delay.js";
 import { FROZEN_LEADER } from "./frozen-leader.js";
 import { issuing } from "./history.js";
 import { measureOverload, OVERLOAD } from "./overload.js";
-import { longestGapMs } from "./report.js";
+import { pausesIn } from "./pauses.js";
 import { counterAt, type Trial, takeAway, waitUntil } from "./trial.js";
 
 const CALLERS = 64;
@@ -137,7 +137,8 @@ async function measureFailover(trial: Trial): Promise<void> {
     const deadAtUs = performance.now() * 1000;
     await waitUntil("no draw succeeded", () => issuing(callers.calls).some(({ start_us }) => start_us > deadAtUs));
     const issuedAtMs = issuing(callers.calls).map(({ end_us }) => end_us / 1000);
-    record("pause ms", longestGapMs(issuedAtMs, fromMs, performance.now()));
+    const [longest] = pausesIn({ fromMs, toMs: performance.now() }, issuedAtMs, []);
+    if (longest !== undefined) record("pause ms", longest.pauseMs);
     await bringBack();
   }
   await callers.stop();

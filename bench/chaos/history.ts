@@ -10,6 +10,8 @@ export interface Request {
   readonly count: number;
   /** The id of the reservation to confirm. */
   readonly reservation?: string | undefined;
+  /** The node that is asked for an old document's numbers after the last fault. */
+  readonly resent_to?: number;
 }
 
 /**
@@ -20,7 +22,7 @@ export type Result =
   | { readonly outcome: "ok"; readonly first: number; readonly last: number; readonly reservation?: string | undefined }
   | { readonly outcome: "failed" | "unknown" | "unexpected"; readonly error: string };
 
-/** A call with all its retries, as a line of `--history` holds it (bench/README.md). */
+/** A call with all its retries, as a line of `--history` holds it (docs/chaos.md). */
 export type Call = Request &
   Result & {
     readonly id: number;
@@ -107,6 +109,31 @@ export function checkHistory(calls: readonly Call[]): Violation[] {
   if (unexpected.length === 0) return violations;
   const message = `no fault explains the response to ${unexpected.length} of the calls`;
   return [...violations, { rule: "expected errors only", message, calls: unexpected.slice(0, UNEXPECTED_SHOWN_MAX) }];
+}
+
+/** Finds an old document that got other numbers after the last fault. */
+export function checkOldDocuments(calls: readonly Call[]): Violation[] {
+  const originals = new Map(issuing(calls).map((call) => [call.document, call]));
+  for (const call of calls.filter(isSuccessful)) {
+    const original = originals.get(call.document) ?? call;
+    if (call.resent_to === undefined || (call.first === original.first && call.last === original.last)) continue;
+    const message = `node ${call.resent_to} gave an old document of ${call.sequence} another number`;
+    return [{ rule: "old documents", message, calls: [original, call] }];
+  }
+  return [];
+}
+
+/** Finds a counter that went back. @param downAtMs a time at which all nodes were without power */
+export function checkPowerCut(calls: readonly Call[], downAtMs: number): Violation[] {
+  const highest = new Map<string, SuccessfulCall>();
+  for (const call of issuing(calls)) {
+    const before = highest.get(call.sequence);
+    if (call.end_us < downAtMs * 1000 && call.last > (before?.last ?? 0)) highest.set(call.sequence, call);
+    if (before === undefined || call.start_us < downAtMs * 1000 || call.first > before.last) continue;
+    const message = `${call.sequence} had reached ${before.last} before the power cut, and issued ${call.first} after it`;
+    return [{ rule: "power cut", message, calls: [before, call] }];
+  }
+  return [];
 }
 
 export const PLANTS = ["stale-read", "duplicate"] as const;

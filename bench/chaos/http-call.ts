@@ -10,6 +10,7 @@ export type CallOutcome =
 
 export interface HttpCall {
   readonly url: URL;
+  /** For TLS, an agent of `node:https`. */
   readonly agent: Agent;
   /** Sent as JSON by POST; undefined: a GET. */
   readonly body?: unknown;

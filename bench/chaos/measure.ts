@@ -63,7 +63,8 @@ async function measure(figure: FigureName, system: LocalSystem, generator: Gener
   // Wait for a leader first, because elections are counted from the terms that leaders report.
   await leaders.current().then(() => record(ELECTIONS, electionsBetween(leaders.terms, fromMs, now())), fail);
   await leaders.stop();
-  result.failures.push(...checkHistory(callers.calls).flatMap(violationLines), ...(await system.crashes()));
+  const violations = [...checkHistory(callers.calls), ...(await system.alarms())];
+  result.failures.push(...violations.flatMap(violationLines), ...(await system.crashes()));
   return result;
 }
 

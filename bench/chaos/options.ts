@@ -1,14 +1,39 @@
 import { parseArgs } from "node:util";
-import { oneOf, UsageError, wholeNumber } from "../load/options.js";
+import { addressOf, oneOf, UsageError, wholeNumber } from "../load/options.js";
 import { INTERFACES } from "../offered/generators.js";
 import { FIGURE_NAMES, FIGURES, type FigureName } from "./figures.js";
 import { PLANTS, type Plant } from "./history.js";
-import { FAULT_KINDS, FAULTS, type FaultKind, type ScheduleOptions, TARGETS } from "./schedule.js";
+import { PAUSE_MAX_MS } from "./run.js";
+import {
+  estimateMs,
+  FAULT_KINDS,
+  FAULTS,
+  type FaultKind,
+  type GivenFault,
+  hitsAllNodes,
+  type PlannedFault,
+  planGiven,
+  planSchedule,
+  type ScheduleOptions,
+  TARGETS,
+  type Target,
+} from "./schedule.js";
+import { listSettings, readSettings, type Settings } from "./settings.js";
 import { COMPOSE_FAULTS } from "./systems/compose-folio.js";
+import type { RunningCluster } from "./systems/running-folio.js";
 import type { LoadOptions } from "./trial.js";
 import type { LinkShape } from "./wire.js";
 
 export interface ChaosOptions extends ScheduleOptions, LoadOptions {
+  readonly schedule: readonly PlannedFault[];
+  readonly pauseMaxMs: number | undefined;
+  readonly settings: Settings;
+  /** Call this cluster instead of starting one. */
+  readonly server: RunningCluster | undefined;
+  /** Check this saved history instead of running. */
+  readonly check: string | undefined;
+  /** Another built checkout of Folio to run instead of this one. */
+  readonly build: string | undefined;
   readonly clients: number;
   readonly rate: number;
   /** Place this many orders instead of drawing numbers; 0 for none. */
@@ -34,10 +59,11 @@ export interface ChaosOptions extends ScheduleOptions, LoadOptions {
 export const chaosHelp = `Usage: npm run chaos [-- OPTIONS]
 
 Starts a cluster on free loopback ports, calls it over REST and gRPC while nodes, links, disks and clocks fail, and
-checks every response. Writes a page with the verdict and plots. Exits with 1 if a check fails. See bench/README.md.
+checks every response. Writes a page with the verdict and plots. See docs/chaos.md.
+Exits with 1 if a check fails, with 2 if the run can't start, and with 130 if it is interrupted.
 
 Options:
-  --seconds N        how long the schedule is (default 62); slow restarts make it longer.
+  --seconds N        how long the schedule is (default 66); slow restarts make it longer.
                      Also how long overload, varying-delay and longer-route last (default 12)
   --nodes 3|5        (default 3)
   --clients N        callers, each with its own connections (default 24); 12 cover every kind of call
@@ -46,6 +72,14 @@ Options:
   --faults LIST      the kinds of fault (default: all but overload, which runs alone)
 ${FAULT_KINDS.map((kind) => `                       ${kind.padEnd(10)} ${FAULTS[kind]}`).join("\n")}
                        overload   ${FIGURES.overload.about}
+  --schedule LIST    exactly these faults in this order, each as KIND[:ROLE][:SECONDS],
+                     such as kill:leader:5,partition:follower,power-cut
+  --max-pause MS     fail if no number is issued for longer (default ${PAUSE_MAX_MS}), except in kill-all and power-cut
+  --set NAME=VALUE   a setting for every node, such as HEARTBEAT_MS=100; can be repeated
+  --server LIST      call a running cluster for --seconds instead, while you inject the faults: each node's REST
+                     address, such as https://10.0.0.1:8080. Only writes to three new sequences. FOLIO_API_KEY holds a key
+  --grpc LIST        with --server, the same nodes' gRPC addresses, such as 10.0.0.1:9090
+  --ca FILE          with --server and https, the certificate of a private authority
   --cores N          with overload, each node's CPU quota, such as 0.25; needs cgroup v1 and usually root
   --capacity N       with overload, assume this many draws per second instead of measuring them
   --through NAME     how overload, varying-delay and longer-route draw: ${INTERFACES.join(", ")}
@@ -59,13 +93,15 @@ ${FAULT_KINDS.map((kind) => `                       ${kind.padEnd(10)} ${FAULTS[
   --measure LIST     measure these figures instead, each on a new cluster; writes no page
 ${FIGURE_NAMES.map((name) => `                       ${name.padEnd(13)} ${FIGURES[name].about}`).join("\n")}
   --runs N           with --measure or overload, how often the systems take turns (default 1)
+  --build FOLDER     run the Folio of another built checkout instead of this one
   --baseline FOLDER  also run the Folio of another built checkout, such as an earlier release
   --against etcd     also run etcd, which has the same election timeout
   --compose          run docker-compose.yml as a separate project; faults: ${COMPOSE_FAULTS.join(", ")}
   --image NAME       with --compose, use this image instead of building one
   --page FILE        the page (default dist/chaos.html)
   --json FILE        also write the page's data as JSON
-  --history FILE     write every call as a line of JSON
+  --history FILE     write every call as a line of JSON, and the rest of the run to FILE.run.json
+  --check FILE       check a saved history again instead; starts no node and writes no page
   --plant KIND       falsify one response to see the checks fail: ${PLANTS.join(" or ")}
   --orders N         place this many orders instead, and check their invoices, credit notes and stock; writes no page
   --help             this text
@@ -77,17 +113,36 @@ const FORMER_NAMES: ReadonlyMap<string, FaultKind> = new Map([
 ]);
 /** For each kind of run, the options that it would ignore. */
 const CONFLICTS = {
-  orders: ["rate", "against", "baseline", "compose", "page", "json", "history", "plant", "burst", "measure"],
-  measure: ["faults", "target", "compose", "page", "history", "plant"],
-  compose: ["round-trip", "bandwidth", "baseline", "burst"],
+  orders: [
+    "rate",
+    "against",
+    "baseline",
+    "compose",
+    "page",
+    "json",
+    "history",
+    "plant",
+    "burst",
+    "measure",
+    "max-pause",
+  ],
+  measure: ["faults", "target", "compose", "page", "history", "plant", "max-pause"],
+  compose: ["round-trip", "bandwidth", "baseline", "build", "burst"],
+  schedule: ["faults", "seconds", "orders", "measure"],
 };
-const OVERLOAD_IGNORES = ["clients", "rate", "target", "burst", "orders", "compose", "history", "plant"];
+/** For the kinds of run that start no node, the only other options that they take. */
+const COMPANIONS = {
+  server: ["grpc", "ca", "seconds", "clients", "rate", "max-pause", "page", "json", "history", "plant"],
+  check: ["max-pause"],
+};
+const OVERLOAD_IGNORES = ["clients", "rate", "target", "burst", "orders", "compose", "history", "plant", "max-pause"];
 /** The figures whose draws come from a load generator. */
 const GENERATED: readonly FigureName[] = ["overload", "varying-delay", "longer-route"];
 /** These options don't change what happens in a run. */
 const OUTPUTS = ["page", "json", "history"];
 /** The whole history is kept in memory. */
 const CALLS_MAX = 2_000_000;
+const SECONDS_MAX = 3600;
 const BURST_MAX = 20_000;
 /** A load generator keeps every draw in memory, too. */
 const GENERATED_SECONDS_MAX = 60;
@@ -103,6 +158,14 @@ function readArguments(parameters: readonly string[]) {
     rate: text,
     seed: text,
     faults: text,
+    schedule: text,
+    "max-pause": text,
+    set: { type: "string", multiple: true },
+    server: text,
+    grpc: text,
+    ca: text,
+    check: text,
+    build: text,
     target: text,
     orders: text,
     "round-trip": text,
@@ -132,10 +195,11 @@ function readArguments(parameters: readonly string[]) {
   }
 }
 
-function commandLine(values: Readonly<Record<string, string | boolean>>): string {
-  const quoted = (value: string) => (/^[\w,.:/@-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`);
+function commandLine(values: Readonly<Record<string, string | boolean | readonly string[]>>): string {
+  const quoted = (value: string) => (/^[\w,.:/@=-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`);
   const words = Object.entries(values)
     .filter(([name]) => !OUTPUTS.includes(name))
+    .flatMap(([name, value]) => [value].flat().map((one) => [name, one] as const))
     .map(([name, value]) => (typeof value === "string" ? `--${name} ${quoted(value)}` : `--${name}`));
   return `npm run chaos -- ${words.join(" ")}`;
 }
@@ -145,6 +209,12 @@ function rejectConflicts(values: ReturnType<typeof readArguments>): void {
     const clash = kind in values ? ignored.find((name) => name in values) : undefined;
     if (clash !== undefined) throw new UsageError(`--${clash} can't be combined with --${kind}`);
   }
+  for (const [kind, allowed] of Object.entries(COMPANIONS)) {
+    const clash = Object.keys(values).find((name) => name !== kind && !allowed.includes(name));
+    if (kind in values && clash !== undefined) throw new UsageError(`--${clash} can't be combined with --${kind}`);
+  }
+  if (values.build !== undefined && values.build === values.baseline)
+    throw new UsageError("--build and --baseline must be different folders");
   if ("image" in values && !("compose" in values)) throw new UsageError("--image needs --compose");
   if ("compose" in values && "against" in values) {
     throw new UsageError("--against can't be combined with --compose: only Folio would run in containers");
@@ -181,7 +251,7 @@ function readLoad(values: ReturnType<typeof readArguments>, figures: readonly Fi
   return {
     seconds: isGenerated
       ? wholeNumber("seconds", values.seconds ?? "12", GENERATED_SECONDS_MAX)
-      : wholeNumber("seconds", values.seconds ?? "62", 3600),
+      : wholeNumber("seconds", values.seconds ?? "66", SECONDS_MAX),
     through: oneOf("through", values.through ?? "typescript", INTERFACES),
     cores: values.cores === undefined ? undefined : readCores(values.cores),
     capacity: values.capacity === undefined ? undefined : wholeNumber("capacity", values.capacity, CAPACITY_MAX),
@@ -209,25 +279,88 @@ function readLink({ "round-trip": roundTrip, bandwidth }: ReturnType<typeof read
   };
 }
 
+function readServer({ server, grpc, ca }: ReturnType<typeof readArguments>): RunningCluster | undefined {
+  if (server === undefined) {
+    if ((grpc ?? ca) !== undefined) throw new UsageError(`--${grpc === undefined ? "ca" : "grpc"} needs --server`);
+    return undefined;
+  }
+  const urls = server.split(",").map((text) => addressOf(text.trim()));
+  if (new Set(urls.map(({ protocol }) => protocol)).size > 1)
+    throw new UsageError("--server takes either http or https addresses, not both");
+  if (ca !== undefined && urls[0]?.protocol !== "https:")
+    throw new UsageError("--ca needs https addresses in --server");
+  const grpcAddresses = grpc?.split(",").map((text) => text.trim()) ?? [];
+  if (grpcAddresses.length !== urls.length || !grpcAddresses.every((address) => /^[^/\s]+:\d{1,5}$/.test(address)))
+    throw new UsageError("--server needs --grpc with a host:port for each of its nodes, such as 10.0.0.1:9090");
+  return { origins: urls.map(({ origin }) => origin), grpcAddresses, caFile: ca };
+}
+
+function readKind(option: string, name: string, kinds: readonly FaultKind[]): FaultKind {
+  return oneOf(option, FORMER_NAMES.get(name.trim()) ?? name.trim(), kinds);
+}
+
+function readGivenFault(text: string, kinds: readonly FaultKind[], target: Target): GivenFault {
+  const [, name, role, seconds] = /^([^:]+)(?::(leader|follower|any))?(?::(\d+(?:\.\d+)?)s?)?$/.exec(text.trim()) ?? [];
+  if (name === undefined)
+    throw new UsageError(
+      `--schedule takes KIND[:ROLE][:SECONDS], such as kill:leader:5 or pause:follower, not "${text}"`,
+    );
+  const kind = readKind("schedule", name, kinds);
+  if (role !== undefined && hitsAllNodes(kind))
+    throw new UsageError(`--schedule: ${kind} hits all nodes, so it takes no role`);
+  if (seconds !== undefined && kind === "burst")
+    throw new UsageError("--schedule: a burst lasts until its draws are done, so it takes no length");
+  const durationMs = seconds === undefined ? undefined : Math.round(Number(seconds) * 1000);
+  return { kind, target: (role as Target | undefined) ?? target, durationMs };
+}
+
+/** @param hasFaults false for a run in which the benchmark follows no schedule */
+function readSchedule(values: ReturnType<typeof readArguments>, seconds: number, hasFaults: boolean) {
+  const kinds = values.compose
+    ? COMPOSE_FAULTS
+    : FAULT_KINDS.filter((kind) => kind !== "burst" || !("orders" in values));
+  const nodes = readNodes(values.nodes);
+  const seed = wholeNumber("seed", values.seed ?? String(1 + Math.floor(Math.random() * 999_999)), 4_294_967_295);
+  const target = oneOf("target", values.target ?? "any", TARGETS);
+  const common = { nodes, seed, target, seconds };
+  if (!hasFaults) return { ...common, faults: [], schedule: [] };
+  if (values.schedule === undefined) {
+    const faults = values.faults?.split(",").map((name) => readKind("faults", name, kinds)) ?? kinds;
+    return { ...common, faults, schedule: planSchedule({ ...common, faults }, seconds) };
+  }
+  const given = values.schedule.split(",").map((text) => readGivenFault(text, kinds, target));
+  const schedule = planGiven(given, seed, nodes);
+  const length = Math.ceil(estimateMs(schedule) / 1000);
+  if (length > SECONDS_MAX) throw new UsageError(`--schedule can last at most ${SECONDS_MAX} s, not ${length}`);
+  return { ...common, seconds: length, faults: given.map(({ kind }) => kind), schedule };
+}
+
 /** @returns undefined for --help; @throws UsageError */
-export function parseChaosOptions(parameters: readonly string[]): ChaosOptions | undefined {
+export function parseChaosOptions(
+  parameters: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): ChaosOptions | undefined {
   const values = readArguments(parameters);
   if (values.help === true) return undefined;
   rejectConflicts(values);
   const compose = values.compose === true;
-  const kinds = compose ? COMPOSE_FAULTS : FAULT_KINDS.filter((kind) => kind !== "burst" || !("orders" in values));
-  const readFault = (name: string) => oneOf("faults", FORMER_NAMES.get(name.trim()) ?? name.trim(), kinds);
-  const seed = values.seed ?? String(1 + Math.floor(Math.random() * 999_999));
+  const server = readServer(values);
   const measure = readFigures(values);
   const load = readLoad(values, measure);
+  const plan = readSchedule(values, load.seconds, measure.length === 0 && server === undefined);
+  const settings = readSettings(values.set ?? [], compose || server !== undefined ? {} : env);
+  const { "max-pause": pauseMax } = values;
   return {
     ...load,
-    nodes: readNodes(values.nodes),
+    ...plan,
+    nodes: server?.origins.length ?? plan.nodes,
+    pauseMaxMs: pauseMax === undefined ? undefined : wholeNumber("max-pause", pauseMax, SECONDS_MAX * 1000),
+    settings,
+    server,
+    check: values.check,
+    build: values.build,
     clients: wholeNumber("clients", values.clients ?? "24", 1000),
-    rate: wholeNumber("rate", values.rate ?? "300", Math.min(20_000, Math.floor(CALLS_MAX / load.seconds))),
-    seed: wholeNumber("seed", seed, 4_294_967_295),
-    faults: measure.length > 0 ? [] : (values.faults?.split(",").map(readFault) ?? kinds),
-    target: oneOf("target", values.target ?? "any", TARGETS),
+    rate: wholeNumber("rate", values.rate ?? "300", Math.min(20_000, Math.floor(CALLS_MAX / plan.seconds))),
     orders: values.orders === undefined ? 0 : wholeNumber("orders", values.orders, 1_000_000),
     againstEtcd: values.against !== undefined && oneOf("against", values.against, ["etcd"]) === "etcd",
     baseline: values.baseline,
@@ -241,6 +374,8 @@ export function parseChaosOptions(parameters: readonly string[]): ChaosOptions |
     page: values.page ?? "dist/chaos.html",
     json: values.json,
     history: values.history,
-    command: commandLine({ ...values, seed }),
+    command: commandLine(
+      server === undefined ? { ...values, set: listSettings(settings), seed: String(plan.seed) } : values,
+    ),
   };
 }

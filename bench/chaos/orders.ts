@@ -13,7 +13,7 @@ import { localFolio } from "./systems/local-folio.js";
 /** Injects faults until customers have placed all orders. @returns whether every check passed */
 export async function runOrders(folder: string, options: ChaosOptions, say: (text: string) => void): Promise<boolean> {
   const shopPorts = await freePorts(options.nodes, host);
-  const system = await localFolio(folder, options.nodes, (node) => ({
+  const system = await localFolio(folder, options, options.build, (node) => ({
     ...shopEnvironment(shopPorts(node)),
     ADMIN_API_KEYS: `${ADMIN_KEY},${API_KEY}`,
   }));
@@ -38,7 +38,8 @@ export async function runOrders(folder: string, options: ChaosOptions, say: (tex
     }
     await finished;
     const { count, cancelled, faults } = await judgeOrders(shop, customers);
-    const violations = [...faults, ...(await system.crashes())];
+    const alarms = (await system.alarms()).map(({ message }) => message);
+    const violations = [...faults, ...alarms, ...(await system.crashes())];
     say(`${faultCount} faults; ${count} orders placed, ${cancelled} of them cancelled`);
     for (const violation of violations) say(`WRONG: ${violation}`);
     if (violations.length === 0) say("each order has its own number, and the stock adds up");

@@ -1,8 +1,8 @@
 import { type Html, html, htmlPage, type Plot, plotElement } from "../lib/html.js";
 import type { machine } from "../load/report.js";
-import { headline, overloadWarning } from "./checks.js";
+import { headline } from "./checks.js";
 import type { Plant, Violation } from "./history.js";
-import { BUCKET_MS, describeResult, type FaultSummary, type SystemReport, targetName } from "./report.js";
+import { BUCKET_MS, describeResult, type FaultSummary, remarks, type SystemReport, targetName } from "./report.js";
 import { describeFault } from "./run.js";
 import { FAULT_KINDS, FAULTS } from "./schedule.js";
 import { ATTEMPT_MS, DEADLINE_MS } from "./system.js";
@@ -17,7 +17,10 @@ export interface ChaosReport {
   readonly version: string;
   readonly machine: ReturnType<typeof machine>;
   readonly clients: number;
+  /** The rate that was asked for. Each system has the one that it reached. */
   readonly rate: number;
+  /** The nodes' settings, as NAME=VALUE. */
+  readonly settings: readonly string[];
   readonly link: LinkShape;
   readonly planted: Plant | undefined;
   readonly checks: readonly string[];
@@ -28,7 +31,9 @@ export interface ChaosReport {
 const STYLE = `
 .verdict { border-left: 6px solid var(--tone); background: color-mix(in srgb, var(--tone) 10%, transparent); padding: .6rem 1rem; margin: 1rem 0; }
 .verdict h2 { margin: 0; color: var(--tone); } .verdict p { margin: .2rem 0; }
-.correct { --tone: var(--good); } .wrong { --tone: var(--bad); }
+.correct { --tone: var(--good); } .wrong { --tone: var(--bad); } .interrupted { --tone: var(--faint); }
+.verdict { overflow-wrap: anywhere; } .verdict ul { margin: .4rem 0 0; padding-left: 1.2rem; font-size: 14px; }
+.stall { position: absolute; top: 3.8rem; bottom: 0; background: repeating-linear-gradient(45deg, var(--rule) 0 2px, transparent 2px 5px); }
 .key { display: inline-block; width: 1rem; height: 4px; margin-right: .4rem; vertical-align: middle; background: var(--line); }
 .legend span { margin-right: 1.5rem; white-space: nowrap; }
 .timeline { position: relative; min-width: 46rem; padding-top: 3.8rem; }
@@ -36,7 +41,7 @@ const STYLE = `
 .bands { position: absolute; inset: 0 var(--edge) 0 var(--axis); }
 .band { position: absolute; top: 0; bottom: 0; background: var(--band); font-size: 11px; line-height: 1.25; padding-top: .2rem; white-space: nowrap; text-indent: 3px; }
 .band.on-leader { background: var(--band-strong); } .band b, .band span { display: block; width: var(--room); overflow: hidden; text-overflow: ellipsis; } .band:nth-child(even) { padding-top: 2rem; }
-.passed { color: var(--good); } .failed { color: var(--bad); } .undecided { color: var(--faint); }
+.passed { color: var(--good); } .failed { color: var(--bad); } .undecided, .left-out { color: var(--faint); }
 .lane { position: relative; height: 1.2rem; margin: 0 var(--edge) 0 var(--axis); }
 .lane div { position: absolute; height: 100%; min-width: 2px; overflow: hidden; background: var(--line); color: var(--page); font-size: 11px; line-height: 1.2rem; text-align: center; }
 .lane.faults { height: 3px; margin-bottom: 2px; --line: var(--faint); }
@@ -73,19 +78,17 @@ function violationSection({ rule, message, calls }: Violation): Html {
   return html`<p>Broken rule: <b>${rule}</b>. ${message}.</p>${calls.length > 0 ? table : ""}`;
 }
 
-function verdictSection(
-  { system, verdict, checked, faults, violations, load }: SystemReport,
-  processors: number,
-): Html {
-  const warning = overloadWarning(load, processors);
-  return html`<section class="verdict ${verdict}"><h2>${system}: ${headline(violations)}</h2>
-<p>${whole(checked.calls)} calls with ${whole(checked.numbers)} numbers and ${whole(checked.reads)} reads, through ${faults.length} ${faults.length === 1 ? "fault" : "faults"}.</p>
-${warning === "" ? "" : html`<p>${warning}</p>`}
-${violations.map(violationSection)}</section>`;
+function verdictSection(report: SystemReport, processors: number): Html {
+  const { system, verdict, checked, faults, violations } = report;
+  const through = faults.length === 0 ? "" : `, through ${faults.length} ${faults.length === 1 ? "fault" : "faults"}`;
+  return html`<section class="verdict ${verdict}"><h2>${system}: ${headline(report)}</h2>
+<p>${whole(checked.calls)} calls with ${whole(checked.numbers)} numbers and ${whole(checked.reads)} reads${through}.</p>
+${violations.map(violationSection)}
+<ul>${remarks(report, processors).map((remark) => html`<li>${remark}</li>`)}</ul></section>`;
 }
 
 function timelineSection(systems: readonly SystemReport[]): Html {
-  const lengthMs = Math.max(...systems.map(({ durationMs }) => durationMs));
+  const lengthMs = Math.max(BUCKET_MS, ...systems.map(({ durationMs }) => durationMs));
   const xs = Array.from(
     { length: Math.floor(lengthMs / BUCKET_MS) },
     (_, bucket) => ((bucket + 0.5) * BUCKET_MS) / 1000,
@@ -105,6 +108,9 @@ function timelineSection(systems: readonly SystemReport[]): Html {
     (fault, position) =>
       html`<div class="band ${fault.hitsLeader ? "on-leader" : ""}" style="${span(fault.fromMs, fault.toMs, lengthMs)};--room:${room(fault, position)}%" title="${describeFault(fault)}"><b>${fault.kind}</b><span>${targetName(fault)}</span></div>`,
   );
+  const stalls = (systems[0]?.stalls ?? []).map(
+    ({ fromMs, toMs }) => html`<div class="stall" style="${span(fromMs, toMs, lengthMs)}"></div>`,
+  );
   const marks = systems
     .flatMap(({ violations }) => violations.flatMap(({ calls }) => calls))
     .map(({ start_us }) => html`<div class="mark" style="${span(start_us / 1000, start_us / 1000, lengthMs)}"></div>`);
@@ -118,8 +124,8 @@ function timelineSection(systems: readonly SystemReport[]): Html {
       );
     return html`<h3>Leading node of ${system}</h3><div class="lane faults">${strips}</div><div class="lane" style="--line:var(--line-${position})">${terms}</div>`;
   });
-  return html`<p class="legend">${systems.map(({ system }, position) => html`<span>${systemName(system, position)}</span> `)}</p>
-<div class="scroll"><div class="timeline"><div class="bands">${bands}${marks}</div>
+  return html`<p class="legend">${systems.map(({ system }, position) => html`<span>${systemName(system, position)}</span> `)}${stalls.length > 0 ? "Hatched: the benchmark itself stalled." : ""}</p>
+<div class="scroll"><div class="timeline"><div class="bands">${bands}${stalls}${marks}</div>
 ${plot("Numbers per second", "numbersPerSecond", { height: 210, logarithmic: "none" })}
 ${plot("Median latency, ms", "medianLatencyMs", { height: 150, logarithmic: "y" })}
 ${plot("Longest latency, ms", "longestLatencyMs", { height: 150, logarithmic: "y" })}
@@ -127,8 +133,10 @@ ${lanes}</div></div>`;
 }
 
 function faultCells(row: FaultSummary | undefined): Html {
-  if (row === undefined) return html`<td colspan="9" class="zero">does not apply</td>`;
+  if (row === undefined) return html`<td colspan="9" class="zero">did not run</td>`;
   const { count, medianPauseMs, longestPauseMs, withRetries, withoutRetries } = row;
+  if (medianPauseMs === null || longestPauseMs === null)
+    return html`<td>${count}</td><td>${whole(row.medianDurationMs)}</td><td colspan="7" class="zero">not measured</td>`;
   const values = [
     count,
     row.medianDurationMs,
@@ -158,39 +166,46 @@ function faultTable(systems: readonly SystemReport[]): Html {
 </thead>${groups}</table></div>`;
 }
 
+function costSection(systems: readonly SystemReport[]): Html {
+  const kinds = FAULT_KINDS.filter((kind) => systems[0]?.faults.some((fault) => fault.kind === kind));
+  if (kinds.length === 0) return html``;
+  return html`<h2>What each fault cost</h2>
+<p>A pause is the longest time in which no caller got a new number, from a fault's start until the next fault. An outage that outlasts the next fault's start counts only for the first.
+A failed call was not executed, and an unknown one may have been. Callers without retries keep calling a node that is down, so their errors grow with its restart time.</p>
+${faultTable(systems)}
+<ul>${kinds.map((kind) => html`<li><b>${kind}</b>: ${FAULTS[kind]}</li>`)}</ul>`;
+}
+
 function checkList({ system, checks }: SystemReport): Html {
   const items = checks.map(
-    ({ kind, text, result }) => html`<li><b class="${result}">${result}</b> (${kind}): ${text}</li>`,
+    ({ kind, text, result, reason }) =>
+      html`<li><b class="${result.replace(" ", "-")}">${result}</b> (${kind}): ${text}${reason === undefined ? "" : html` <i>Reason: ${reason}.</i>`}</li>`,
   );
   return html`<h3>${system}</h3><ul>${items}</ul>`;
 }
 
 export function chaosPage(report: ChaosReport): string {
   const { systems, machine, planted } = report;
-  const kinds = FAULT_KINDS.filter((kind) => systems[0]?.faults.some((fault) => fault.kind === kind));
   const verdictOf = (system: SystemReport) => verdictSection(system, machine.processors);
   const body = html`
 ${planted === undefined ? "" : html`<p><b>One response was falsified on purpose</b> (<code>--plant ${planted}</code>), to show that the checks notice.</p>`}
 ${systems.filter(({ verdict }, position) => position === 0 || verdict === "wrong").map(verdictOf)}
 ${timelineSection(systems)}
-<h2>What each fault cost</h2>
-<p>A pause is the longest time in which no caller got a new number, from a fault's start until the next fault. An outage that outlasts the next fault's start counts only for the first.
-A failed call was not executed, and an unknown one may have been. Callers without retries keep calling a node that is down, so their errors grow with its restart time.</p>
-${faultTable(systems)}
-<ul>${kinds.map((kind) => html`<li><b>${kind}</b>: ${FAULTS[kind]}</li>`)}</ul>
+${costSection(systems)}
 <h2>What was checked</h2>
 ${systems.map(checkList)}
 ${systems
   .slice(1)
-  .filter(({ verdict }) => verdict === "correct")
+  .filter(({ verdict }) => verdict !== "wrong")
   .map(verdictOf)}
 <h2>How it ran</h2>
 <pre>${report.command}</pre>
-<p>${report.clients} callers started ${whole(report.rate)} calls a second without waiting for each other: draws with a document, batches, reservations, resent documents and reads at followers.
+<p>${report.clients} callers were asked to start ${whole(report.rate)} calls a second without waiting for each other: draws with a document, batches, reservations, resent documents and reads at followers.
 They waited ${ATTEMPT_MS / 1000} s for a node, and those with retries tried other nodes for up to ${DEADLINE_MS / 1000} s.
+The limit for a pause was ${whole(systems[0]?.pauseMaxMs ?? 0)} ms.
 Each band lasts until Folio's nodes served again, and the grey strips above the leaders show each system's own times. A latency is plotted at the time when its call started.</p>
 <ul>${systems.map(({ system, description, load }) => html`<li><b>${system}</b>: ${description} Load average: ${load.toFixed(1)}.</li>`)}</ul>
 <p>Folio ${report.version}, ${report.at.slice(0, 16).replace("T", " ")} UTC, Node.js ${machine.node}, ${machine.processors} × ${machine.model}.
-The systems ran one after the other, each sharing this machine with its callers.${Object.keys(report.link).length === 0 ? "" : ` Their nodes were connected by ${describeLink(report.link)}.`}</p>`;
+${systems.length > 1 ? "The systems ran one after the other, each sharing this machine with its callers." : ""}${Object.keys(report.link).length === 0 ? "" : ` Their nodes were connected by ${describeLink(report.link)}.`}</p>`;
   return htmlPage("Folio under faults", body, STYLE);
 }

@@ -36,8 +36,12 @@ export class Progress {
 
   beginFault(description: string): void {
     this.#fault = description;
+    this.note(description);
+  }
+
+  note(text: string): void {
     const time = (this.#now() / 1000).toFixed(1).padStart(6);
-    this.#output.write(`${this.#output.isTTY ? CLEAR_LINE : ""}${time} s  ${description}\n`);
+    this.#output.write(`${this.#output.isTTY ? CLEAR_LINE : ""}${time} s  ${text}\n`);
   }
 
   endFault(): void {

@@ -1,9 +1,19 @@
 import { machine, plainTable } from "../load/report.js";
 import { type CheckResult, checkResults, concernsSafety, headline, overloadWarning } from "./checks.js";
-import { type Call, checkHistory, isSuccessful, issuing, type Violation } from "./history.js";
+import { checkEvents } from "./events.js";
+import {
+  type Call,
+  checkHistory,
+  checkOldDocuments,
+  checkPowerCut,
+  isSuccessful,
+  issuing,
+  type Violation,
+} from "./history.js";
 import { electionsBetween } from "./leaders.js";
+import { overlapMs, type Pause, pausesIn } from "./pauses.js";
 import type { InjectedFault, Run } from "./run.js";
-import { FAULT_KINDS, type FaultKind, hitsAllNodes } from "./schedule.js";
+import { FAULT_KINDS, type FaultKind, hitsAllNodes, stopsAllNodes } from "./schedule.js";
 
 export const BUCKET_MS = 250;
 
@@ -23,20 +33,29 @@ export interface FaultSummary extends Impact {
   readonly kind: FaultKind;
   readonly hitsLeader: boolean;
   readonly count: number;
-  readonly medianPauseMs: number;
-  readonly longestPauseMs: number;
+  /** Pauses, errors and elections only cover the faults that were measured. The pauses are null if none was. */
+  readonly medianPauseMs: number | null;
+  readonly longestPauseMs: number | null;
   /** From a fault's start until its nodes served again, or until a burst had all its numbers. */
   readonly medianDurationMs: number;
   readonly elections: number;
 }
 
+interface MeasuredFault extends InjectedFault {
+  /** The longest time in which no caller got a new number; null if it wasn't measured. */
+  readonly pauseMs: number | null;
+  /** Why it wasn't measured. */
+  readonly notMeasured: string | undefined;
+}
+
 /** One system's results, as the page shows them and `--json` holds them. */
-export interface SystemReport extends Omit<Run, "calls" | "faults"> {
-  readonly verdict: "correct" | "wrong";
+export interface SystemReport extends Omit<Run, "calls" | "faults" | "events" | "unchecked"> {
+  readonly verdict: "correct" | "wrong" | "interrupted";
   readonly checks: readonly CheckResult[];
   readonly checked: { readonly calls: number; readonly numbers: number; readonly reads: number };
-  /** `pauseMs` is the longest time in which no caller got a new number. */
-  readonly faults: readonly (InjectedFault & { readonly pauseMs: number })[];
+  readonly faults: readonly MeasuredFault[];
+  /** Those of the whole run, longest first. */
+  readonly longestPauses: readonly Pause[];
   readonly byKind: readonly FaultSummary[];
   /** One value for each BUCKET_MS. Latency is that of the successful calls that started in the bucket, retries included. */
   readonly timeline: {
@@ -49,17 +68,6 @@ export interface SystemReport extends Omit<Run, "calls" | "faults"> {
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((one, other) => one - other);
   return ((sorted[(sorted.length - 1) >> 1] ?? 0) + (sorted[sorted.length >> 1] ?? 0)) / 2;
-}
-
-/** The longest stretch between `fromMs` and `toMs` that contains none of the times. */
-export function longestGapMs(ascendingMs: readonly number[], fromMs: number, toMs: number): number {
-  let longest = 0;
-  let previous = fromMs;
-  for (const timeMs of [...ascendingMs.filter((time) => time > fromMs && time < toMs), toMs]) {
-    longest = Math.max(longest, timeMs - previous);
-    previous = timeMs;
-  }
-  return Math.round(longest);
 }
 
 function countErrors(calls: readonly Call[], retries: boolean): Errors {
@@ -91,6 +99,7 @@ function timelineOf({ calls, durationMs }: Run): SystemReport["timeline"] {
 
 /** A cluster that has issued no number for this long is down. Faults are further apart. */
 const OUTAGE_MS = 1000;
+const PAUSES_SHOWN = 5;
 
 /** When each fault begins to count. An outage that is still running counts in full for the fault before it. */
 function chargedFromMs({ faults, durationMs }: Run, issuedAtMs: readonly number[]): number[] {
@@ -101,44 +110,91 @@ function chargedFromMs({ faults, durationMs }: Run, issuedAtMs: readonly number[
   });
 }
 
-/** Checks a run's history and measures its faults. */
-export function summarize(run: Run): SystemReport {
-  const { calls, faults: injected, ...rest } = run;
-  const issued = issuing(calls);
-  const issuedAtMs = issued.map(({ end_us }) => end_us / 1000);
+/** What happened from each fault's start until the next fault. */
+function measureFaults(run: Run, issuedAtMs: readonly number[]) {
   const startsMs = chargedFromMs(run, issuedAtMs);
-  const windows = injected.map((fault, position) => {
-    const [fromMs = 0, untilMs = run.durationMs] = startsMs.slice(position);
-    const during = calls.filter(({ start_us }) => start_us >= fromMs * 1000 && start_us < untilMs * 1000);
-    const elections = electionsBetween(run.leaders, fromMs, untilMs);
-    return { elections, fault: { ...fault, pauseMs: longestGapMs(issuedAtMs, fromMs, untilMs) }, during };
+  return run.faults.map((fault, position) => {
+    const [fromMs = 0, toMs = run.durationMs] = startsMs.slice(position);
+    let notMeasured: string | undefined;
+    if (!issuedAtMs.some((atMs) => atMs >= fault.fromMs - OUTAGE_MS && atMs <= fault.fromMs))
+      notMeasured = "it began inside an outage";
+    // Such a stall also cuts every link, so subtracting it would still leave its elections and timeouts.
+    if (run.stalls.some((stall) => overlapMs({ fromMs, toMs }, [stall]) >= OUTAGE_MS))
+      notMeasured = "the benchmark stalled";
+    if (run.isInterrupted && fault.toMs >= run.durationMs) notMeasured = "the run was interrupted";
+    const [longest] = notMeasured === undefined ? pausesIn({ fromMs, toMs }, issuedAtMs, run.stalls) : [];
+    return {
+      fault: { ...fault, pauseMs: longest?.pauseMs ?? null, notMeasured },
+      during: run.calls.filter(({ start_us }) => start_us >= fromMs * 1000 && start_us < toMs * 1000),
+      elections: electionsBetween(run.leaders, fromMs, toMs),
+    };
   });
-  const byKind = FAULT_KINDS.flatMap((kind) =>
+}
+
+function summarizeKinds(windows: ReturnType<typeof measureFaults>): FaultSummary[] {
+  return FAULT_KINDS.flatMap((kind) =>
     [true, false].flatMap((hitsLeader) => {
       const alike = windows.filter(({ fault }) => fault.kind === kind && fault.hitsLeader === hitsLeader);
       if (alike.length === 0) return [];
-      const pauses = alike.map(({ fault }) => fault.pauseMs);
-      const during = alike.flatMap((window) => window.during);
-      const times = { medianPauseMs: Math.round(median(pauses)), longestPauseMs: Math.max(...pauses) };
-      const errors = { withRetries: countErrors(during, true), withoutRetries: countErrors(during, false) };
-      const medianDurationMs = Math.round(median(alike.map(({ fault }) => fault.toMs - fault.fromMs)));
-      const elections = alike.reduce((sum, window) => sum + window.elections, 0);
-      return { kind, hitsLeader, count: alike.length, medianDurationMs, elections, ...times, ...errors };
+      const measured = alike.filter(({ fault }) => fault.pauseMs !== null);
+      const pauses = measured.flatMap(({ fault }) => fault.pauseMs ?? []);
+      const during = measured.flatMap((window) => window.during);
+      return {
+        kind,
+        hitsLeader,
+        count: alike.length,
+        medianDurationMs: Math.round(median(alike.map(({ fault }) => fault.toMs - fault.fromMs))),
+        elections: measured.reduce((sum, window) => sum + window.elections, 0),
+        medianPauseMs: pauses.length === 0 ? null : Math.round(median(pauses)),
+        longestPauseMs: pauses.length === 0 ? null : Math.max(...pauses),
+        withRetries: countErrors(during, true),
+        withoutRetries: countErrors(during, false),
+      };
     }),
   );
-  const violations = [...checkHistory(calls), ...run.violations];
+}
+
+/** The limit doesn't apply to a pause in which the benchmark took all nodes down. */
+function checkPauses({ faults, pauseMaxMs, violations }: Run, pauses: readonly Pause[]): Violation[] {
+  const blackouts = faults.filter(({ kind }) => stopsAllNodes(kind));
+  const longest = pauses.find((pause) => pause.pauseMs > pauseMaxMs && overlapMs(pause, blackouts) === 0);
+  if (longest === undefined || violations.some(({ rule }) => rule === "majority serves")) return [];
+  const message = `no number was issued for ${longest.pauseMs} ms after ${inSeconds(longest.fromMs)}, and --max-pause is ${pauseMaxMs}`;
+  return [{ rule: "majority serves", message, calls: [] }];
+}
+
+/** Checks a run's history and measures its faults. */
+export function summarize(run: Run): SystemReport {
+  const { calls, faults, events, unchecked, ...rest } = run;
+  const issued = issuing(calls);
+  const issuedAtMs = issued.map(({ end_us }) => end_us / 1000);
+  const windows = measureFaults(run, issuedAtMs);
+  // On a slow machine, the warm-up can last beyond 0.
+  const fromMs = Math.min(Math.max(0, issuedAtMs[0] ?? 0), run.durationMs);
+  const pauses = pausesIn({ fromMs, toMs: run.durationMs }, issuedAtMs, run.stalls);
+  const powerCutsMs = faults.flatMap(({ kind, injectedMs }) => (kind === "power-cut" ? (injectedMs ?? []) : []));
+  const violations = [
+    ...checkHistory(calls),
+    ...checkOldDocuments(calls),
+    ...checkEvents(events, calls),
+    ...powerCutsMs.flatMap((atMs) => checkPowerCut(calls, atMs)),
+    ...run.violations,
+    ...checkPauses(run, pauses),
+  ];
+  const verdictIfClean = run.isInterrupted ? "interrupted" : "correct";
   return {
     ...rest,
-    verdict: violations.length === 0 ? "correct" : "wrong",
+    verdict: violations.length === 0 ? verdictIfClean : "wrong",
     violations,
-    checks: checkResults(violations),
+    checks: checkResults(violations, unchecked),
     checked: {
       calls: calls.length,
       numbers: issued.reduce((sum, { count }) => sum + count, 0),
       reads: calls.filter(({ op, outcome }) => op === "read" && outcome === "ok").length,
     },
     faults: windows.map(({ fault }) => fault),
-    byKind,
+    longestPauses: pauses.slice(0, PAUSES_SHOWN).filter(({ pauseMs }) => pauseMs > 0),
+    byKind: summarizeKinds(windows),
     timeline: timelineOf(run),
   };
 }
@@ -163,8 +219,60 @@ export function violationLines(violation: Violation): string[] {
   return [`${concernsSafety(violation) ? "WRONG" : "FAILED"}: ${rule}: ${message}`, ...lines];
 }
 
+function inSeconds(timeMs: number): string {
+  return `${(timeMs / 1000).toFixed(1)} s`;
+}
+
+/** One sentence for each reason, such as "Left out: a, b (reason)." */
+function listByReason(
+  title: string,
+  items: readonly (readonly [name: string, reason: string | undefined])[],
+): string[] {
+  return [...new Set(items.flatMap(([, reason]) => reason ?? []))].map((reason) => {
+    const names = new Set(items.filter(([, own]) => own === reason).map(([name]) => name));
+    return `${title}: ${[...names].join(", ")} (${reason}).`;
+  });
+}
+
+/** What a reader must know to judge the verdict and the figures, in the terminal and on the page. */
+export function remarks(report: SystemReport, processors: number): string[] {
+  const { callRate, stalls, faults, checks } = report;
+  const lines: string[] = [];
+  if (callRate !== undefined) {
+    const { reachedPerSecond, requestedPerSecond, skipped } = callRate;
+    lines.push(
+      `The callers reached ${reachedPerSecond} of ${requestedPerSecond} calls a second, and skipped ${skipped}.`,
+    );
+  }
+  if (stalls.length > 0) {
+    const lengthsMs = stalls.map(({ fromMs, toMs }) => toMs - fromMs);
+    const totalMs = lengthsMs.reduce((sum, lengthMs) => sum + lengthMs);
+    const times = stalls.length === 1 ? "once" : `${stalls.length} times (longest: ${Math.max(...lengthsMs)} ms)`;
+    lines.push(`The benchmark itself stalled ${times}. Pauses leave out those ${totalMs} ms.`);
+  }
+  // The time of day lets users match the pauses to faults that they injected themselves.
+  const timeOfDay = (timeMs: number) => new Date(report.startedAt + timeMs).toISOString().slice(11, 19);
+  const pauses = report.longestPauses.map(({ pauseMs, fromMs }) => `${pauseMs} ms at ${timeOfDay(fromMs)}`);
+  if (faults.length === 0 && pauses.length > 0) lines.push(`Longest pauses: ${pauses.join(", ")} UTC.`);
+  const checksThatAre = (wanted: CheckResult["result"]) =>
+    checks.filter(({ result }) => result === wanted).map(({ rule, reason }) => [rule, reason] as const);
+  const notRun = report.notRun.map(({ kind, reason }) => [kind, reason] as const);
+  const notMeasured = faults.map(
+    (fault) => [`${fault.kind} at ${inSeconds(fault.fromMs)}`, fault.notMeasured] as const,
+  );
+  return [
+    ...lines,
+    ...listByReason("Faults that didn't run", notRun),
+    ...listByReason("Not measured", notMeasured),
+    ...listByReason("Checks left out", checksThatAre("left out")),
+    ...listByReason("Checks that didn't finish", checksThatAre("undecided")),
+    overloadWarning(report.load, processors),
+  ].filter((line) => line !== "");
+}
+
 /** A system's table and verdict for the terminal. */
-export function reportText({ system, byKind, checked, violations, load }: SystemReport): string {
+export function reportText(report: SystemReport): string {
+  const { system, byKind, checked, violations } = report;
   const errors = ({ failed, unknown }: Errors) => `${failed} / ${unknown}`;
   const table = plainTable(
     [
@@ -181,18 +289,17 @@ export function reportText({ system, byKind, checked, violations, load }: System
       `${row.kind}, ${targetName(row)}`,
       row.count,
       row.medianDurationMs,
-      row.elections,
-      row.medianPauseMs,
-      row.longestPauseMs,
-      errors(row.withRetries),
-      errors(row.withoutRetries),
+      ...(row.medianPauseMs === null || row.longestPauseMs === null
+        ? ["", "not measured", "", "", ""]
+        : [row.elections, row.medianPauseMs, row.longestPauseMs, errors(row.withRetries), errors(row.withoutRetries)]),
     ]),
   );
-  const verdict =
-    violations.length === 0
-      ? ["every history is linearizable, and all nodes agree"]
-      : [headline(violations), ...violations.flatMap(violationLines)];
-  const warning = overloadWarning(load, machine().processors);
-  if (warning !== "") verdict.push(warning);
-  return [table, `${checked.calls} calls, ${checked.numbers} numbers, ${checked.reads} reads`, ...verdict].join("\n");
+  return [
+    ...(byKind.length > 0 ? [table] : []),
+    `${checked.calls} calls, ${checked.numbers} numbers, ${checked.reads} reads`,
+    ...remarks(report, machine().processors),
+    ...(report.verdict === "correct" ? ["every history is linearizable, and all nodes agree"] : []),
+    headline(report),
+    ...violations.flatMap(violationLines),
+  ].join("\n");
 }

@@ -1,9 +1,14 @@
+import { once } from "node:events";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { initialMemberIds } from "../../src/cli/launcher/control.js";
-import { Callers } from "./callers.js";
+import { LaunchError } from "../../src/cli/launcher/errors.js";
+import { Callers, type CallRate, PATIENCE_MS } from "./callers.js";
+import { type Rule, type Unchecked, unchecked } from "./checks.js";
+import { type DrawEvent, EventReader } from "./events.js";
 import type { Call, Violation } from "./history.js";
 import { type Leadership, LeaderWatch } from "./leaders.js";
+import { type Interval, watchOwnStalls } from "./pauses.js";
 import type { Progress } from "./progress.js";
 import { estimateMs, type FaultKind, hitsAllNodes, type PlannedFault, TAIL_MS } from "./schedule.js";
 import type { Injector, System } from "./system.js";
@@ -16,6 +21,8 @@ export interface InjectedFault {
   readonly nodes: readonly number[];
   readonly hitsLeader: boolean;
   readonly fromMs: number;
+  /** When the fault was in full effect; absent if the run ended before that. */
+  readonly injectedMs?: number;
   /** When the fault ended and its nodes served again. */
   readonly toMs: number;
 }
@@ -24,11 +31,22 @@ export interface InjectedFault {
 export interface Run {
   readonly system: string;
   readonly description: string;
+  /** When the run's clock was at 0, in milliseconds since 1970. */
+  readonly startedAt: number;
   readonly durationMs: number;
+  readonly isInterrupted: boolean;
+  readonly pauseMaxMs: number;
+  readonly callRate?: CallRate;
+  /** When the benchmark's own process didn't run. */
+  readonly stalls: readonly Interval[];
   /** The machine's load average over the run's last minute. */
   readonly load: number;
   readonly calls: readonly Call[];
   readonly faults: readonly InjectedFault[];
+  /** The faults that were asked for, but not injected. */
+  readonly notRun: readonly { readonly kind: FaultKind; readonly reason: string }[];
+  readonly events: readonly DrawEvent[];
+  readonly unchecked: Unchecked;
   readonly leaders: readonly Leadership[];
   /** Failures that the history doesn't show, such as a node that crashed or never came back. */
   readonly violations: readonly Violation[];
@@ -40,7 +58,15 @@ export interface RunOptions {
   readonly rate: number;
   /** The number of draws in a burst. */
   readonly burst: number;
+  /** The kinds of fault that were asked for. */
+  readonly faults: readonly FaultKind[];
+  /** If it is empty, the callers run for `seconds` while the user injects faults. */
   readonly schedule: readonly PlannedFault[];
+  readonly seconds: number;
+  /** Absent for PAUSE_MAX_MS. */
+  readonly pauseMaxMs: number | undefined;
+  /** Ends the run at once. A fault may then still be in effect. */
+  readonly interruption: AbortSignal;
   /**
    * An earlier run. This run starts each fault no sooner than that one did, so that both fit on the same time axis.
    */
@@ -49,6 +75,11 @@ export interface RunOptions {
 }
 
 const WARM_UP_MS = 2000;
+/** Many election timeouts, so that a busy machine doesn't fail a run. */
+export const PAUSE_MAX_MS = 30_000;
+const POLL_MS = 20;
+/** Nodes compare their states within a second of each entry. */
+const COMPARISON_MS = 1000;
 
 export function describeFault({ kind, nodes, hitsLeader }: Omit<InjectedFault, "index" | "fromMs" | "toMs">): string {
   if (hitsAllNodes(kind)) return kind;
@@ -68,67 +99,199 @@ function burstOf(callers: Callers, size: number): Injector {
   };
 }
 
+/** One system's run, from the first call to the final checks. */
+class Runner {
+  readonly #system: System;
+  readonly #options: RunOptions;
+  readonly #nodes: readonly number[];
+  readonly #origin = performance.now() + WARM_UP_MS;
+  readonly #now = () => performance.now() - this.#origin;
+  readonly #leaders: LeaderWatch;
+  readonly #callers: Callers;
+  readonly #injectors: System["injectors"];
+  readonly #reader = new EventReader();
+  readonly #stalls = watchOwnStalls(this.#now);
+  readonly #faults: { -readonly [Field in keyof InjectedFault]: InjectedFault[Field] }[] = [];
+  readonly #violations: Violation[] = [];
+  /** The checks that the run has yet to complete. */
+  readonly #open = new Set<Rule>(["majority serves", "recovery", "power cut", "old documents", "events"]);
+  #durationMs: number | undefined;
+  #isOver = false;
+
+  constructor(system: System, options: RunOptions) {
+    const nodes = initialMemberIds(options.nodes);
+    this.#system = system;
+    this.#options = options;
+    this.#nodes = nodes;
+    this.#leaders = new LeaderWatch(system, nodes, this.#now);
+    this.#callers = new Callers(system, { ...options, nodes, now: this.#now, leader: () => this.#leaders.latest });
+    this.#injectors = { ...system.injectors, burst: burstOf(this.#callers, options.burst) };
+  }
+
+  async run(): Promise<void> {
+    const { schedule, seconds, pace, progress } = this.#options;
+    await this.#warmUp();
+    if (schedule.length === 0) {
+      progress.note(`the callers run for ${seconds} s: inject your faults now, and end them before then`);
+      progress.expectEnd(this.#now() + seconds * 1000);
+      await sleep(seconds * 1000);
+    }
+    await this.#injectAll();
+    await this.#sleepUntil(Math.max(this.#now() + TAIL_MS, pace?.durationMs ?? 0));
+    this.#durationMs = Math.round(this.#now());
+    await this.#callers.stop();
+    // A node with a wrong state stops serving, so the final checks would wait for it in vain.
+    if (!this.#violations.some(({ rule }) => rule === "recovery"))
+      await Promise.race([this.#checkAfterFaults(), this.#waitForAlarm()]);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    this.#durationMs ??= Math.max(0, Math.round(this.#now()));
+    this.#options.progress.stop();
+    this.#callers.close();
+    this.#reader.stop();
+    this.#stalls.stop();
+    void this.#leaders.stop();
+  }
+
+  async result(): Promise<Run> {
+    const system = this.#system;
+    const durationMs = this.#durationMs ?? 0;
+    const run = {
+      system: system.name,
+      description: system.description,
+      startedAt: Math.round(performance.timeOrigin + this.#origin),
+      durationMs,
+      isInterrupted: this.#options.interruption.aborted,
+      load: loadavg()[0] ?? 0,
+      pauseMaxMs: this.#options.pauseMaxMs ?? PAUSE_MAX_MS,
+      callRate: this.#callers.rate,
+      stalls: this.#stalls.stalls.filter(({ fromMs, toMs }) => toMs > 0 && fromMs < durationMs),
+      calls: this.#callers.calls,
+      events: this.#reader.events,
+      faults: this.#faults.map((fault) => ({ ...fault, toMs: Math.min(fault.toMs, durationMs) })),
+      notRun: this.#notRun(),
+      leaders: this.#leaders.terms,
+      unchecked: this.#unchecked(),
+    };
+    // Copied before any wait, because the steps that `stop` abandoned are about to fail.
+    const own = [...this.#violations, ...this.#reader.failures];
+    const crashes = (await system.crashes()).map((message) => ({ rule: "no exit", message, calls: [] }));
+    return { ...run, violations: [...(await system.alarms()), ...own, ...crashes] };
+  }
+
+  async #warmUp(): Promise<void> {
+    const { name, followEvents } = this.#system;
+    const [refused] = await this.#callers.probe();
+    if (refused !== undefined) throw new LaunchError(`${name} fails before any fault: ${JSON.stringify(refused)}`);
+    if (followEvents !== undefined) this.#reader.start(followEvents, Object.values(this.#callers.sequences));
+    this.#callers.start();
+    this.#options.progress.follow(name, this.#callers.calls, this.#now);
+    await this.#sleepUntil(0);
+  }
+
+  /** Stops at the first failure. Each further fault could take minutes, and would bury the evidence. */
+  async #injectAll(): Promise<void> {
+    const { schedule, pace, progress } = this.#options;
+    for (const [index, planned] of schedule.entries()) {
+      const inject = this.#injectors[planned.kind];
+      if (inject === undefined) continue;
+      progress.expectEnd(Math.max(this.#now() + estimateMs(schedule.slice(index)), pace?.durationMs ?? 0));
+      const pacedMs = pace?.faults.find((one) => one.index === index)?.fromMs ?? 0;
+      await this.#sleepUntil(Math.max(this.#now() + planned.afterMs, pacedMs));
+      if ((await this.#system.alarms()).length > 0 || this.#isOver) return;
+      try {
+        await this.#inject(index, planned, inject);
+      } catch (error) {
+        this.#fail("recovery", `the run ended early, at ${planned.kind}: ${(error as Error).message}`);
+      }
+      if (this.#violations.length > 0) return;
+    }
+    this.#open.delete("majority serves");
+  }
+
+  async #inject(index: number, planned: PlannedFault, inject: Injector): Promise<void> {
+    const { progress, pauseMaxMs = 0 } = this.#options;
+    const aimed = aim(planned, this.#nodes, await this.#leaders.current());
+    const fault = { index, ...aimed, fromMs: Math.round(this.#now()), toMs: Number.POSITIVE_INFINITY };
+    this.#faults.push(fault);
+    progress.beginFault(describeFault(fault));
+    const heal = await inject(fault.nodes, planned);
+    Object.assign(fault, { injectedMs: Math.round(this.#now()) });
+    if (planned.kind !== "burst") await sleep(planned.durationMs);
+    // Only a call that starts now proves anything. An earlier one may have been committed before the fault took effect.
+    const sinceMs = this.#now();
+    const limitMs = Math.max(PAUSE_MAX_MS, pauseMaxMs);
+    if (!hitsAllNodes(fault.kind) && !(await this.#waitFor(() => this.#callers.wasServedSince(sinceMs), limitMs)))
+      this.#fail("majority serves", `no number was issued for ${limitMs / 1000} s during ${describeFault(fault)}`);
+    await heal();
+    fault.toMs = Math.round(this.#now());
+    progress.endFault();
+  }
+
+  async #checkAfterFaults(): Promise<void> {
+    const callers = this.#callers;
+    const unserved = await callers.probe();
+    if (unserved.length > 0) return this.#fail("recovery", "the cluster doesn't serve after the last fault", unserved);
+    this.#open.delete("recovery");
+    if (this.#faults.some(({ kind }) => kind === "power-cut")) this.#open.delete("power cut");
+    const unanswered = await callers.resendOld();
+    if (unanswered.length > 0) return this.#fail("recovery", "a node doesn't serve old documents", unanswered);
+    this.#open.delete("old documents");
+    await sleep(COMPARISON_MS);
+    if (this.#system.followEvents === undefined || this.#reader.failures.length > 0) return;
+    if (await this.#waitFor(() => this.#reader.hasReached(callers.calls), PATIENCE_MS)) this.#open.delete("events");
+    else this.#fail("recovery", `the reader of events didn't get the last draws within ${PATIENCE_MS / 1000} s`);
+  }
+
+  async #waitForAlarm(): Promise<void> {
+    while (!this.#isOver && (await this.#system.alarms()).length === 0) await sleep(COMPARISON_MS);
+  }
+
+  /** Counts polls instead of reading the clock, so that a stall of this process doesn't use up the limit. */
+  async #waitFor(holds: () => boolean, limitMs: number): Promise<boolean> {
+    for (let polls = 0; polls * POLL_MS < limitMs && !holds() && !this.#isOver; polls++) await sleep(POLL_MS);
+    return holds();
+  }
+
+  #sleepUntil(timeMs: number): Promise<void> {
+    return sleep(Math.max(0, timeMs - this.#now()));
+  }
+
+  #fail(rule: Rule, message: string, calls: readonly Call[] = []): void {
+    this.#violations.push({ rule, message, calls });
+  }
+
+  #notRun(): Run["notRun"] {
+    const { faults, schedule, seconds } = this.#options;
+    const unplanned = faults.filter((kind) => !schedule.some((planned) => planned.kind === kind));
+    const skipped = schedule.filter((_, index) => !this.#faults.some((fault) => fault.index === index));
+    const whySkipped = (kind: FaultKind) =>
+      kind in this.#injectors ? "the run ended early" : `not possible with ${this.#system.name}`;
+    return [
+      ...unplanned.map((kind) => ({ kind, reason: `--seconds ${seconds} is too short` })),
+      ...skipped.map(({ kind }) => ({ kind, reason: whySkipped(kind) })),
+    ];
+  }
+
+  #unchecked(): Unchecked {
+    const hasPowerCut = this.#options.schedule.some(({ kind }) => kind === "power-cut");
+    const leftOut = { ...(!hasPowerCut && { "power cut": "the schedule has none" }), ...this.#system.leftOut };
+    return {
+      ...unchecked([...this.#open], "undecided", "the run ended early"),
+      ...Object.fromEntries(Object.entries(leftOut).map(([rule, reason]) => [rule, { result: "left out", reason }])),
+    };
+  }
+}
+
 /** Runs the schedule against a started system while callers use it. */
 export async function runSchedule(system: System, options: RunOptions): Promise<Run> {
-  const { schedule, pace, progress } = options;
-  const nodes = initialMemberIds(options.nodes);
-  const origin = performance.now() + WARM_UP_MS;
-  const now = () => performance.now() - origin;
-  const sleepUntil = (timeMs: number) => sleep(Math.max(0, timeMs - now()));
-  const leaders = new LeaderWatch(system, nodes, now);
-  const callers = new Callers(system, { ...options, nodes, now, leader: () => leaders.latest });
-  const faults: InjectedFault[] = [];
-  const violations: Violation[] = [];
-  const fail = (message: string, calls: readonly Call[] = []) => violations.push({ rule: "recovery", message, calls });
-  const injectors = { ...system.injectors, burst: burstOf(callers, options.burst) };
-  let durationMs = 0;
+  const runner = new Runner(system, options);
   try {
-    const [refused] = await callers.probe();
-    if (refused !== undefined) throw new Error(`${system.name} fails before any fault: ${JSON.stringify(refused)}`);
-    callers.start();
-    progress.follow(system.name, callers.calls, now);
-    await sleepUntil(0);
-    for (const [index, planned] of schedule.entries()) {
-      const inject = injectors[planned.kind];
-      if (inject === undefined) continue;
-      progress.expectEnd(Math.max(now() + estimateMs(schedule.slice(index)), pace?.durationMs ?? 0));
-      await sleepUntil(Math.max(now() + planned.afterMs, pace?.faults.find((one) => one.index === index)?.fromMs ?? 0));
-      const fromMs = Math.round(now());
-      let fault = { kind: planned.kind, nodes: [] as number[], hitsLeader: false };
-      try {
-        fault = aim(planned, nodes, await leaders.current());
-        progress.beginFault(describeFault(fault));
-        const heal = await inject(fault.nodes, planned);
-        if (planned.kind !== "burst") await sleep(planned.durationMs);
-        await heal();
-      } catch (error) {
-        fail(`the run ended early, at ${planned.kind}: ${(error as Error).message}`);
-        break;
-      } finally {
-        faults.push({ index, ...fault, fromMs, toMs: Math.round(now()) });
-        progress.endFault();
-      }
-    }
-    await sleepUntil(Math.max(now() + TAIL_MS, pace?.durationMs ?? 0));
-    durationMs = Math.round(now());
-    await callers.stop();
-    const unserved = violations.length === 0 ? await callers.probe() : [];
-    if (unserved.length > 0) fail("the cluster doesn't serve after the last fault", unserved);
+    await Promise.race([runner.run(), once(options.interruption, "abort")]);
   } finally {
-    progress.stop();
-    callers.close();
-    await leaders.stop();
+    runner.stop();
   }
-  for (const message of await system.crashes()) violations.push({ rule: "no exit", message, calls: [] });
-  const { name, description } = system;
-  return {
-    system: name,
-    description,
-    durationMs,
-    load: loadavg()[0] ?? 0,
-    calls: callers.calls,
-    faults,
-    leaders: leaders.terms,
-    violations,
-  };
+  return runner.result();
 }

@@ -10,6 +10,7 @@ export const FAULTS = {
   pause: "SIGSTOP, then SIGCONT",
   term: "SIGTERM, then a restart",
   "kill-all": "SIGKILL for all nodes at once, then a restart",
+  "power-cut": "like kill-all, but the nodes also lose all that they hadn't synced",
   partition: "nothing passes between a minority and the majority",
   cut: "a partition that resets connections",
   "one-way": "a minority can only send, or only receive",
@@ -51,13 +52,17 @@ export interface ScheduleOptions {
 /** The quiet time at the end of a run, in which the last fault's pause ends. */
 export const TAIL_MS = 1500;
 const RESTART_ESTIMATE_MS = 1200;
-const RESTARTING: readonly FaultKind[] = ["kill", "term", "kill-all", "member"];
+const RESTARTING: readonly FaultKind[] = ["kill", "term", "kill-all", "power-cut", "member"];
 
 /** Faults that can be short, because they don't have to outlast an election timeout to have an effect. */
-const BRIEF: readonly FaultKind[] = ["kill-all", "member", "burst"];
+const BRIEF: readonly FaultKind[] = ["kill-all", "power-cut", "member", "burst"];
+
+export function stopsAllNodes(kind: FaultKind): boolean {
+  return kind === "kill-all" || kind === "power-cut";
+}
 
 export function hitsAllNodes(kind: FaultKind): boolean {
-  return kind === "kill-all" || kind === "burst";
+  return stopsAllNodes(kind) || kind === "burst";
 }
 
 function planFault(kind: FaultKind, hitsLeader: boolean, nodes: number, random: () => number): PlannedFault {
@@ -82,11 +87,26 @@ export function* plannedFaults({ seed, nodes, faults, target }: ScheduleOptions)
     const deck = [...faults];
     while (deck.length > 0) {
       const kind = deck.splice(Math.floor(random() * deck.length), 1)[0] as FaultKind;
-      // The first kill is the leader's, because that is the fault that users ask about first.
-      const prefersLeader = random() < 2 / 3 || (round === 0 && kind === "kill");
+      // The first kill and partition are the leader's, so that every seed tests a failover and an isolated leader.
+      const prefersLeader = random() < 2 / 3 || (round === 0 && (kind === "kill" || kind === "partition"));
       yield planFault(kind, target === "any" ? prefersLeader : target === "leader", nodes, random);
     }
   }
+}
+
+/** A fault of `--schedule`. The seed decides what it leaves open. */
+export interface GivenFault {
+  readonly kind: FaultKind;
+  readonly target: Target;
+  readonly durationMs: number | undefined;
+}
+
+export function planGiven(given: readonly GivenFault[], seed: number, nodes: number): PlannedFault[] {
+  const random = seeded(seed);
+  return given.map(({ kind, target, durationMs }) => {
+    const fault = planFault(kind, target === "any" ? random() < 2 / 3 : target === "leader", nodes, random);
+    return { ...fault, durationMs: durationMs ?? fault.durationMs };
+  });
 }
 
 /** How long these faults take, with their quiet times, if nodes restart at the usual speed. */

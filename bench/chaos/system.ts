@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { GoSystem } from "../drivers/go-load.js";
 import type { LoadPlan } from "../drivers/load.js";
-import type { Request, Result } from "./history.js";
+import type { Rule } from "./checks.js";
+import type { FollowEvents } from "./events.js";
+import type { Request, Result, Violation } from "./history.js";
 import type { Network } from "./network.js";
 import type { LinkState } from "./relay.js";
 import type { FaultKind, PlannedFault } from "./schedule.js";
@@ -28,6 +30,9 @@ export interface CallerStyle {
   readonly attemptMs?: number;
 }
 
+/** The sequence for each kind of call that draws. */
+export type Sequences = Readonly<Record<"draw" | "batch" | "reserve", string>>;
+
 /** A cluster under test. Its nodes have the ids 1 to n. */
 export interface System {
   readonly name: string;
@@ -35,6 +40,13 @@ export interface System {
   readonly description: string;
   /** The faults that apply to this system. */
   readonly injectors: Partial<Record<FaultKind, Injector>>;
+  /** The checks that don't apply to this system, each with the reason. */
+  readonly leftOut: Partial<Record<Rule, string>>;
+  /** Absent for the usual names. */
+  readonly sequences?: Sequences;
+  readonly followEvents?: FollowEvents;
+  /** What the nodes have reported so far about different states and broken invariants. */
+  alarms(): Promise<readonly Violation[]>;
   /** A sentence for each node that exited by itself. */
   crashes(): Promise<readonly string[]>;
   start(): Promise<void>;

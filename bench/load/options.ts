@@ -108,7 +108,7 @@ export function wholeNumber(option: string, text: string, most: number): number 
   return value;
 }
 
-function addressOf(text: string): URL {
+export function addressOf(text: string): URL {
   const url = URL.parse(text.includes("://") ? text : `http://${text}`);
   if (url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`) return url;
   throw new UsageError(`--server takes an address such as http://10.0.0.1:8080, not "${text}"`);

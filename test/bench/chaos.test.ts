@@ -10,48 +10,19 @@ import { BUCKET_MS, summarize } from "../../bench/chaos/report.js";
 import { aim, type Run } from "../../bench/chaos/run.js";
 import { FAULT_KINDS, plannedFaults, planSchedule } from "../../bench/chaos/schedule.js";
 import { localInjectors } from "../../bench/chaos/system.js";
+import { seeded } from "../../bench/lib/random.js";
 import { machine } from "../../bench/load/report.js";
+import { CORRECT, call, runWith } from "./chaos-runs.js";
 
 function parse(line: string): ChaosOptions {
   return parseChaosOptions(line.split(" ")) as ChaosOptions;
-}
-
-/** A call that starts at `atMs` and takes 2 ms. */
-function call(
-  atMs: number,
-  op: Call["op"],
-  result: number | "failed" | "unknown" | "unexpected",
-  document = `d${atMs}`,
-): Call {
-  const request = op === "read" ? { op, document: "", count: 0 } : { op, document, count: 1 };
-  const times = { start_us: atMs * 1000, end_us: (atMs + 2) * 1000 };
-  const common = {
-    id: atMs,
-    caller: 0,
-    protocol: "rest",
-    retries: false,
-    sequence: "S",
-    ...request,
-    ...times,
-  } as const;
-  if (typeof result === "number") return { ...common, outcome: "ok", first: result, last: result };
-  return { ...common, outcome: result, error: "<b>reason</b>" };
-}
-
-/** A history without violations: 20 draws, each followed by a read that sees its number. */
-const CORRECT = Array.from({ length: 20 }, (_, at) => [
-  call(at * 10, "draw", at + 1),
-  call(at * 10 + 5, "read", at + 1),
-]).flat();
-
-function runWith(calls: readonly Call[], faults: Run["faults"] = []): Run {
-  return { system: "Folio", description: "", durationMs: 1000, load: 0, calls, faults, leaders: [], violations: [] };
 }
 
 function pageWith(calls: readonly Call[], changes: Partial<Run> = {}): string {
   const context = { at: "", command: "", version: "", machine: machine(), clients: 1, rate: 1, link: {} };
   return chaosPage({
     ...context,
+    settings: [],
     planted: undefined,
     checks: CHECKS,
     bucketMs: BUCKET_MS,
@@ -81,6 +52,44 @@ t.test("invalid options are rejected, and former fault names still work", async 
   t.same(parse("--faults stop,hold").faults, ["pause", "partition"]);
   const { command, seed } = parse("--nodes 5 --json a.json");
   t.equal(command, `npm run chaos -- --nodes 5 --seed ${seed}`);
+});
+
+t.test("--schedule gives exactly its faults, in order", async (t) => {
+  const random = seeded(1);
+  const kinds = ["kill", "pause", "one-way", "slow-disk", "member"];
+  const given = Array.from({ length: 100 }, () => ({
+    kind: kinds[Math.floor(random() * kinds.length)],
+    role: random() < 0.5 ? "leader" : "follower",
+    durationMs: Math.floor(random() * 9000),
+  }));
+  const list = given.map(({ kind, role, durationMs }) => `${kind}:${role}:${durationMs / 1000}`).join();
+  const { schedule } = parse(`--schedule ${list}`);
+  t.same(
+    schedule.map(({ kind, roles, durationMs }) => ({ kind, role: roles[0] === 0 ? "leader" : "follower", durationMs })),
+    given,
+  );
+  t.match(parse("--schedule power-cut:2,kill --target leader").schedule, [{ durationMs: 2000 }, { roles: [0] }]);
+  t.throws(() => parse("--schedule kill:boss"), /--schedule takes KIND.*not "kill:boss"/);
+  t.throws(() => parse("--schedule power-cut:leader"), /takes no role/);
+  t.throws(() => parse("--schedule kill:9999"), /at most 3600 s/);
+  t.throws(() => parse("--schedule kill --seconds 5"), /--seconds can't be combined with --schedule/);
+});
+
+t.test("settings go into the command that repeats a run, except for secrets", async (t) => {
+  const env = { ELECTION_TIMEOUT_MS: "600", HEARTBEAT_MS: "20" };
+  const options = parseChaosOptions(["--seed", "1", "--set", "TOKEN_SECRET=a=b"], env);
+  t.same(options?.settings, { ELECTION_TIMEOUT_MS: "600", TOKEN_SECRET: "a=b" });
+  t.equal(options?.command, "npm run chaos -- --seed 1 --set ELECTION_TIMEOUT_MS=600 --set TOKEN_SECRET=...");
+  t.throws(() => parse("--set HEARTBEAT=5"), /--set takes NAME=VALUE.*not "HEARTBEAT"/);
+  t.throws(() => parse("--set DATA_DIR=here"), /can't change DATA_DIR/);
+  t.throws(() => parse("--set LOG_LEVEL=silent"), /the checks read the nodes' errors/);
+});
+
+t.test("a running cluster gets no faults", async (t) => {
+  t.match(parse("--server a:1,b:1 --grpc a:2,b:2"), { nodes: 2, schedule: [], faults: [] });
+  t.throws(() => parse("--server a:1 --grpc a:2 --faults kill"), /--faults can't be combined with --server/);
+  t.throws(() => parse("--server a:1,b:1 --grpc a:2"), /needs --grpc with a host:port for each/);
+  t.throws(() => parse("--server a:1 --grpc a:2 --ca ca.crt"), /--ca needs https/);
 });
 
 t.test("the seed determines the fault schedule, which can affect any node but never a majority at once", async (t) => {
@@ -154,8 +163,10 @@ t.test("an outage that lasts through several faults counts once, for the fault t
   const run = { ...runWith([call(0, "draw", 1), call(4998, "draw", 2)], faults), durationMs: 5010 };
   t.same(
     summarize(run).faults.map(({ pauseMs }) => pauseMs),
-    [4900, 0, 10],
+    [4900, null, null],
   );
+  t.match(summarize(run).byKind, [{ count: 3, medianPauseMs: 4900 }]);
+  t.match(pageWith(run.calls, run), "Not measured: kill at 2.0 s, kill at 4.0 s (it began inside an outage).");
 });
 
 t.test("downtime is measured until the next new number is issued, or until the run ends", async (t) => {

@@ -12,8 +12,10 @@ import { host } from "../../../src/cli/launcher/launcher.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
 import { runProgram } from "../../lib/child.js";
 import { httpCall } from "../http-call.js";
+import { describeSettings, type Settings } from "../settings.js";
 import { ATTEMPT_MS, forAll, onEachNode, type System } from "../system.js";
-import { API_KEY, connectToFolio, folioLeadingTerm } from "./folio-connection.js";
+import { alarmsInLog } from "./alarms.js";
+import { API_KEY, folioCalls } from "./folio-connection.js";
 
 export const COMPOSE_FAULTS = ["kill", "pause", "term", "kill-all", "partition"] as const;
 
@@ -30,10 +32,19 @@ class Project {
   readonly #removal: readonly string[];
 
   /** @param image undefined to build one, which is removed with the project */
-  constructor(folder: string, nodes: readonly number[], ports: (node: number) => NodePorts, image: string | undefined) {
+  constructor(
+    folder: string,
+    nodes: readonly number[],
+    ports: (node: number) => NodePorts,
+    image: string | undefined,
+    settings: Settings,
+  ) {
+    // Compose would expand a single dollar sign.
+    const environment = JSON.stringify(settings).split("$").join("$$");
     const services = nodes.map(
       (node) => `  folio-${node}:
     env_file: !reset []
+    environment: ${environment}
     image: ${JSON.stringify(image ?? this.name)}
     ports: !override ["${host}:${ports(node).rest}:8080", "${host}:${ports(node).grpc}:9090"]
 `,
@@ -91,10 +102,15 @@ async function waitUntilReady(origin: string, container: string): Promise<void> 
 }
 
 /** Folio as the containers of docker-compose.yml. */
-export async function composeFolio(folder: string, nodeCount: number, image: string | undefined): Promise<System> {
+export async function composeFolio(
+  folder: string,
+  nodeCount: number,
+  image: string | undefined,
+  settings: Settings,
+): Promise<System> {
   const nodes = initialMemberIds(nodeCount);
   const ports = await freePorts(nodeCount, host);
-  const project = new Project(folder, nodes, ports, image);
+  const project = new Project(folder, nodes, ports, image, settings);
   const addresses = {
     rest: (node: number) => `http://${host}:${ports(node).rest}`,
     grpc: (node: number) => `${host}:${ports(node).grpc}`,
@@ -115,13 +131,16 @@ export async function composeFolio(folder: string, nodeCount: number, image: str
     await docker("start")(node);
     await ready(node);
   };
+  const alarmsOf = async (node: number) => alarmsInLog(node, await docker("logs")(node));
   const network = `${project.name}_default`;
   const reconnect = (node: number) =>
     docker("network", "connect", "--alias", `folio-${node}`, network)(node).then(() => ready(node));
   return {
     name: "Folio",
-    description: `${nodeCount} containers from docker-compose.yml, called over REST and through the gRPC client. A partition disconnects a container from its network, and so from its callers too.`,
+    description: `${nodeCount} containers from docker-compose.yml with ${describeSettings(settings)}, called over REST and through the gRPC client. A partition disconnects a container from its network, and so from its callers too.`,
     crashes: () => forAll(nodes, noteCrashes).then(() => crashes),
+    alarms: async () => (await Promise.all(nodes.map(alarmsOf))).flat(),
+    leftOut: { "power cut": "the benchmark can't see what a container has synced" },
     injectors: {
       kill: onEachNode(docker("kill"), restart),
       "kill-all": onEachNode(docker("kill"), restart),
@@ -139,8 +158,7 @@ export async function composeFolio(folder: string, nodeCount: number, image: str
       }
       await forAll(nodes, ready);
     },
-    connect: (style) => connectToFolio(addresses, style),
-    leadingTerm: (node) => folioLeadingTerm(addresses, node),
+    ...folioCalls({ ...addresses, apiKey: API_KEY }, nodes),
     async stop() {
       writeFileSync(join(folder, "nodes.log"), await project.compose("logs", "--no-color").catch(String));
       project.remove();

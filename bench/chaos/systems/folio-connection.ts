@@ -1,18 +1,24 @@
 import { Agent } from "node:http";
-import { FolioClient, FolioError } from "../../../src/client/index.js";
+import { Agent as TlsAgent } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
+import { FolioClient, type FolioClientOptions, FolioError } from "../../../src/client/index.js";
+import type { DrawEvent } from "../events.js";
 import type { Request, Result } from "../history.js";
-import { httpCall } from "../http-call.js";
-import { ATTEMPT_MS, type CallerStyle, type Connection, DEADLINE_MS, withRetries } from "../system.js";
+import { type HttpCall, httpCall } from "../http-call.js";
+import { ATTEMPT_MS, type CallerStyle, type Connection, DEADLINE_MS, type System, withRetries } from "../system.js";
 
-export interface FolioAddresses {
+export interface FolioAccess {
   /** The origin of a node's REST port. */
   rest(node: number): string;
   /** The host:port of a node's gRPC port. */
   grpc(node: number): string;
+  readonly apiKey: string | undefined;
+  /** Absent without TLS. */
+  readonly tls?: { readonly ca?: string };
 }
 
 export const API_KEY = "chaos-administrator-key";
-const HEADERS = { "x-api-key": API_KEY };
+const REOPEN_MS = 100;
 /** Longer than any run, so that no reserved number is released and issued again. */
 const RESERVATION_SECONDS = 86_400;
 
@@ -45,12 +51,31 @@ interface RestBody {
   readonly detail?: string;
 }
 
-function restConnection(cluster: FolioAddresses, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
-  const agent = new Agent({ keepAlive: true });
+/** Makes single calls below /api/v1, on its own connections. */
+export function restCaller({ rest, apiKey, tls }: FolioAccess) {
+  const agent = tls === undefined ? new Agent({ keepAlive: true }) : new TlsAgent({ keepAlive: true, ...tls });
+  const key = apiKey === undefined ? {} : { "x-api-key": apiKey };
+  return {
+    call: (node: number, path: string, call: Omit<HttpCall, "url" | "agent">) =>
+      httpCall({ ...call, url: new URL(`${rest(node)}/api/v1/${path}`), agent, headers: { ...key, ...call.headers } }),
+    close: () => agent.destroy(),
+  };
+}
+
+export function grpcClient(
+  { grpc, apiKey, tls }: FolioAccess,
+  nodes: readonly number[],
+  limits: Pick<FolioClientOptions, "deadlineMs" | "retry">,
+): FolioClient {
+  const key = apiKey === undefined ? {} : { apiKey };
+  return new FolioClient({ addresses: nodes.map(grpc).sort(), tls: tls ?? false, ...key, ...limits });
+}
+
+function restConnection(access: FolioAccess, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
+  const rest = restCaller(access);
   const attempt = async (request: Request, node: number): Promise<Result> => {
     const [path, body] = restRequest(request);
-    const url = new URL(`${cluster.rest(node)}/api/v1/${path}`);
-    const call = await httpCall({ url, agent, body, headers: HEADERS, timeoutMs: attemptMs });
+    const call = await rest.call(node, path, { body, timeoutMs: attemptMs });
     if (call.kind === "notSent") return { outcome: "failed", error: "ECONNREFUSED" };
     if (call.kind === "lost") return { outcome: "unknown", error: call.why };
     const response = call.body as RestBody;
@@ -67,7 +92,7 @@ function restConnection(cluster: FolioAddresses, { retries, attemptMs = ATTEMPT_
     protocol: "rest",
     call: (request, nodes) =>
       retries ? withRetries(nodes, (node) => attempt(request, node)) : attempt(request, nodes[0] as number),
-    close: () => agent.destroy(),
+    close: rest.close,
   };
 }
 
@@ -90,16 +115,16 @@ async function callClient(client: FolioClient, request: Request): Promise<Result
   }
 }
 
-function grpcConnection(cluster: FolioAddresses, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
+function grpcConnection(access: FolioAccess, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
   const limits = retries ? { deadlineMs: DEADLINE_MS } : { deadlineMs: attemptMs, retry: { attemptsMax: 1 } };
   const clients = new Map<string, FolioClient>();
   return {
     protocol: "grpc",
     call(request, nodes) {
       // The client chooses among the nodes it was given, so a read gets one that knows only the followers.
-      const addresses = nodes.map((node) => cluster.grpc(node)).sort();
-      const client = clients.get(addresses.join()) ?? new FolioClient({ addresses, apiKey: API_KEY, ...limits });
-      clients.set(addresses.join(), client);
+      const key = nodes.toSorted().join();
+      const client = clients.get(key) ?? grpcClient(access, nodes, limits);
+      clients.set(key, client);
       return callClient(client, request);
     },
     close() {
@@ -108,15 +133,56 @@ function grpcConnection(cluster: FolioAddresses, { retries, attemptMs = ATTEMPT_
   };
 }
 
-export function connectToFolio(cluster: FolioAddresses, style: CallerStyle): Connection {
-  return style.protocol === "rest" ? restConnection(cluster, style) : grpcConnection(cluster, style);
+/** The client switches nodes by itself, but gives up if all are down. The reader then continues from its last cursor. */
+async function* drawEvents(client: FolioClient, sequence: string, signal: AbortSignal): AsyncGenerator<DrawEvent> {
+  let after = "";
+  try {
+    while (!signal.aborted) {
+      try {
+        for await (const { kind, ranges, documentRef, cursor } of client.events({ prefix: sequence, after, signal })) {
+          after = cursor;
+          if (kind !== "drawn" && kind !== "reserved") continue;
+          for (const { firstCounter: first, lastCounter: last } of ranges)
+            yield { sequence, document: documentRef, first, last };
+        }
+      } catch (error) {
+        if (!(error instanceof FolioError) || failure(error.code, "").outcome === "unexpected") throw error;
+        await sleep(REOPEN_MS);
+      }
+    }
+  } finally {
+    client.close();
+  }
 }
 
-const statusAgent = new Agent({ keepAlive: true });
+/** The part of GET /cluster that the benchmark reads. */
+export interface ClusterStatus {
+  readonly cluster_id: string;
+  readonly node_id: number;
+  readonly leader_id: number | null;
+  readonly term: number;
+  readonly reason: string;
+  readonly refusal?: string;
+  readonly causes?: readonly string[];
+}
 
-export async function folioLeadingTerm(cluster: FolioAddresses, node: number): Promise<number | undefined> {
-  const url = new URL(`${cluster.rest(node)}/api/v1/cluster`);
-  const call = await httpCall({ url, agent: statusAgent, headers: HEADERS, timeoutMs: ATTEMPT_MS });
-  const status = (call.kind === "answered" ? call.body : {}) as { readonly leader_id?: number; readonly term?: number };
-  return status.leader_id === node ? status.term : undefined;
+/** How any Folio cluster is called. @param onStatus gets each status that `leadingTerm` reads */
+export function folioCalls(
+  access: FolioAccess,
+  nodes: readonly number[],
+  onStatus?: (node: number, status: ClusterStatus) => void,
+): Pick<System, "connect" | "followEvents" | "leadingTerm"> {
+  const rest = restCaller(access);
+  return {
+    connect: (style) => (style.protocol === "rest" ? restConnection(access, style) : grpcConnection(access, style)),
+    followEvents: (sequence, signal) =>
+      drawEvents(grpcClient(access, nodes, { deadlineMs: DEADLINE_MS }), sequence, signal),
+    async leadingTerm(node) {
+      const call = await rest.call(node, "cluster", { timeoutMs: ATTEMPT_MS });
+      if (call.kind !== "answered" || call.status !== 200) return undefined;
+      const status = call.body as ClusterStatus;
+      onStatus?.(node, status);
+      return status.leader_id === status.node_id ? status.term : undefined;
+    },
+  };
 }

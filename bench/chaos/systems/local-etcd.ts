@@ -9,7 +9,14 @@ import type { ServerProcess } from "../../systems/server-process.js";
 import { Network } from "../network.js";
 import { forAll, type LocalSystem, localInjectors, onEachNode, type Processes } from "../system.js";
 import { connectToEtcd } from "./etcd-connection.js";
-import { ELECTION_TIMEOUT_MS, TIMEOUT_DESCRIPTION } from "./local-folio.js";
+
+const ONLY_FOLIO = "the benchmark only reads Folio's events and logs";
+const LEFT_OUT: LocalSystem["leftOut"] = {
+  "power cut": "the benchmark can't see what etcd has synced",
+  events: ONLY_FOLIO,
+  "same state": ONLY_FOLIO,
+  "no broken invariant": ONLY_FOLIO,
+};
 
 /** The processes of an etcd cluster whose members advertise proxies as their peer addresses. */
 class EtcdProcesses implements Processes {
@@ -81,28 +88,29 @@ class EtcdProcesses implements Processes {
   }
 }
 
-/** etcd as processes on this machine. A slow disk and a wrong clock don't apply, because they are injected into Node.js. */
+/** etcd as processes on this machine. The faults of disks and clocks don't apply, because they are injected into Node.js. */
 export async function localEtcd(
   folder: string,
   nodeCount: number,
-  flags: readonly string[] = [],
+  flags: readonly string[],
+  electionTimeoutMs: string | undefined,
 ): Promise<LocalSystem> {
   const nodes = initialMemberIds(nodeCount);
   const network = new Network();
   const processes = new EtcdProcesses(folder, [
     // etcd wants five heartbeats in an election timeout, so a shorter one also needs Folio's heartbeat.
-    ...(ELECTION_TIMEOUT_MS === undefined
-      ? []
-      : ["--heartbeat-interval", "50", "--election-timeout", ELECTION_TIMEOUT_MS]),
+    ...(electionTimeoutMs === undefined ? [] : ["--heartbeat-interval", "50", "--election-timeout", electionTimeoutMs]),
     // Folio has pre-vote too. The strict check would refuse a membership change for 5 s after any fault.
     ...["--pre-vote", "--strict-reconfig-check=false"],
     ...flags,
   ]);
   const version = /\d+\.\d+\.\d+/.exec(await runProgram("etcd", ["--version"], 60_000))?.[0];
+  const timeouts =
+    electionTimeoutMs === undefined ? "default timeouts" : `an election timeout of ${electionTimeoutMs} ms`;
   const origin = (node: number) => processes.member(node).clientUrl;
   return {
     name: "etcd",
-    description: `${nodeCount} processes of version ${version} with pre-vote and ${TIMEOUT_DESCRIPTION}. All callers use gRPC, its fastest interface, and a draw is one transaction that is safe to retry.`,
+    description: `${nodeCount} processes of version ${version} with pre-vote and ${timeouts}. All callers use gRPC, its fastest interface, and a draw is one transaction that is safe to retry.`,
     product: "etcd",
     network,
     pid: (node) => processes.running.get(node)?.pid,
@@ -120,6 +128,8 @@ export async function localEtcd(
         (node) => processes.add(node),
       ),
     },
+    leftOut: LEFT_OUT,
+    alarms: async () => [],
     crashes: async () =>
       [...processes.running].flatMap(([node, server]) => (server.hasEnded ? `node ${node} exited by itself` : [])),
     async start() {

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { recordSyncs } from "./power-cut.js";
 
 /** The content of the file that CHAOS_CONTROL_FILE names. The benchmark replaces it to start and end a fault. */
 export interface NodeControl {
@@ -46,3 +47,6 @@ binding.batch_write = new Proxy(binding.batch_write, {
     return control.diskDelayMs === 0 ? run() : sleep(control.diskDelayMs).then(run);
   },
 });
+
+const syncedFolder = process.env["CHAOS_SYNCED_FOLDER"];
+if (syncedFolder !== undefined) recordSyncs(binding, syncedFolder);

@@ -1,54 +1,17 @@
-import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import type { Call } from "../../../bench/chaos/history.js";
 import type { ChaosReport } from "../../../bench/chaos/page.js";
 import { SLOW_DISK_MS } from "../../../bench/chaos/schedule.js";
 import { isInstalled } from "../../../bench/lib/child.js";
-import { within } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { spawnChaos, startChaos } from "./chaos-process.js";
 
-const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
-
-function run(folder: string, options: readonly string[]) {
-  return within(
-    "the chaos run to end",
-    new Promise<{ code: unknown; output: string }>((resolve) => {
-      execFile(
-        process.execPath,
-        [MAIN, ...options],
-        { env: { ...process.env, TMPDIR: folder } },
-        (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
-      );
-    }),
-  );
+function run(t: Test, options: readonly string[], folder = temporaryFolder(t)) {
+  return spawnChaos(t, folder, options).ended();
 }
 
-async function chaos(t: Test, line: string) {
-  // The path of tap's own folder is too long for the sockets of worker processes.
-  const folder = temporaryFolder(t);
-  const outputs = ["page", "json", "history"].flatMap((name) => [`--${name}`, join(folder, name)]);
-  const options = [
-    "--seed",
-    "20",
-    "--clients",
-    "12",
-    "--rate",
-    "100",
-    "--target",
-    "leader",
-    ...line.split(" "),
-    ...outputs,
-  ];
-  const { code, output } = await run(folder, options);
-  const read = (name: string) => readFileSync(join(folder, name), "utf8");
-  const calls = read("history")
-    .split("\n")
-    .filter(Boolean)
-    .map((text) => JSON.parse(text) as Call);
-  return { code, output, calls, page: read("page"), report: JSON.parse(read("json") || "{}") as ChaosReport };
+function chaos(t: Test, line: string) {
+  return startChaos(t, ["--seed", "20", "--target", "leader", ...line.split(" ")]).results();
 }
 
 t.test("the chaos harness injects leader faults, and all call types still return correct results", async (t) => {
@@ -73,7 +36,9 @@ t.test("the chaos harness injects leader faults, and all call types still return
 });
 
 t.test("an injected stale read makes a chaos run fail", async (t) => {
-  const { code, output, page } = await chaos(t, "--seconds 1 --faults kill --plant stale-read");
+  const { code, output, page, folder } = await chaos(t, "--seconds 1 --faults kill,term --plant stale-read");
+  t.match(output, /Faults that didn't run: (kill|term) \(--seconds 1 is too short\)/);
+  t.match(await run(t, ["--check", "history"], folder), { code: 1, output: /WRONG: real time/ });
   t.equal(code, 1);
   t.match(output, /WRONG: real time: CHAOS: draw \S+ returned before read #\d+ was invoked/);
   t.match(page, 'class="verdict wrong"');
@@ -92,21 +57,22 @@ t.test("the chaos harness injects the `burst` and `pair` faults on links with ad
 });
 
 t.test("the catch-up measurement sends its data through the link with limited bandwidth", async (t) => {
-  const { code, output } = await run(temporaryFolder(t), ["--measure", "catch-up", "--bandwidth", "8"]);
+  const { code, output } = await run(t, ["--measure", "catch-up", "--bandwidth", "8"]);
   t.equal(code, 0, output);
   const [, kilobytes, ms] = /(\d+) kB received; (\d+) ms/.exec(output) ?? [];
   t.ok(Number(kilobytes) > 500 && Number(ms) > 500, output);
 });
 
 t.test("a frozen leader is measured until a checkout succeeds at its successor", async (t) => {
-  const { code, output } = await run(temporaryFolder(t), ["--measure", "frozen-leader"]);
+  const { code, output } = await run(t, ["--measure", "frozen-leader"]);
   t.equal(code, 0, output);
   t.match(output, /\d+ ms until a checkout succeeds; \d+ failed calls; [1-9]\d* elections/);
 });
 
 const skip = !isInstalled("etcd") && process.env["FOLIO_TEST_ALL"] === undefined && "etcd is not installed";
 t.test("the chaos harness injects the same fault into etcd", { skip }, async (t) => {
-  const { code, output, report } = await chaos(t, "--seconds 1 --faults partition --against etcd");
+  const { code, output, report } = await chaos(t, "--schedule partition,power-cut --against etcd");
+  t.match(output, /every check passed.*didn't run: power-cut.*left out: power cut.*every check that applies passed/s);
   t.equal(code, 0, output);
   t.same(
     report.systems.map(({ system }) => system),

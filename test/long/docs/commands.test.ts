@@ -31,7 +31,7 @@ interface Elsewhere {
 const STEPS = { test: "test/long/cluster/operators-steps.test.ts", word: "members(" };
 const ELSEWHERE: readonly Elsewhere[] = [
   // These install packages, need the network or take long.
-  { page: "README.md", line: /^npm run chaos /, test: "test/long/bench/chaos.test.ts", word: "chaos" },
+  { page: "", line: /^npm run chaos /, test: "test/long/bench/chaos.test.ts", word: "chaos" },
   { page: "README.md", line: /^npm start /, test: "test/long/launcher/command.test.ts", word: "folioCluster(" },
   { page: "README.md", line: /^npm test /, test: "test/main.ts", word: "npm test" },
   { page: "", line: /^(npm install|folio cluster|npx tsx) /, test: "test/package/installed.ts", word: "install" },

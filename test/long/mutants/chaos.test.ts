@@ -1,0 +1,114 @@
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import type { Rule } from "../../../bench/chaos/checks.js";
+import { ROOT } from "../../runner/files.js";
+import { replacedOnce } from "../../simulation/mutants/mirror.js";
+import { startChaos } from "../bench/chaos-process.js";
+
+// The chaos benchmark must fail for each of these bugs. Each schedule only has faults that every default run has too.
+
+interface PlantedBug {
+  readonly name: string;
+  /** Text that occurs once in the bundle. */
+  readonly find: string;
+  readonly replace: string;
+  readonly schedule: string;
+  readonly heading: "safety" | "availability";
+  /** At least one of these checks must fail. */
+  readonly rules: readonly Rule[];
+}
+
+const BUGS: readonly PlantedBug[] = [
+  {
+    name: "a follower that knows a leader never starts an election",
+    find: "function startPreVote(state) {",
+    replace: `function startPreVote(state) {
+      if (state.role.name === "follower" && state.role.leader !== undefined) return restartElectionTimer(state);`,
+    schedule: "kill:leader:1",
+    heading: "availability",
+    rules: ["majority serves"],
+  },
+  {
+    name: "documents are forgotten after 300 entries",
+    find: "this.#state.put(documentKey(prefix, documentRef),",
+    replace: `const known = (globalThis.knownDocuments ??= []);
+      known.push({ key: documentKey(prefix, documentRef), index: record.place.index });
+      while (known[0].index < record.place.index - 300) this.#state.delete(known.shift().key);
+      this.#state.put(documentKey(prefix, documentRef),`,
+    schedule: "slow:follower:12",
+    heading: "safety",
+    rules: ["old documents"],
+  },
+  {
+    name: "the log isn't synced",
+    find: "await batch.write({ sync: true });",
+    replace: 'await batch.write({ sync: !this.location.endsWith("log") });',
+    schedule: "power-cut",
+    heading: "safety",
+    rules: ["no broken invariant"],
+  },
+  {
+    name: "nothing is synced",
+    find: "await batch.write({ sync: true });",
+    replace: "await batch.write({ sync: false });",
+    // The first restart makes the stores durable, so the nodes can't tell what the power cut takes from them.
+    schedule: "kill-all,power-cut",
+    heading: "safety",
+    rules: ["power cut"],
+  },
+  {
+    name: "the leader commits without a majority",
+    find: "id === options.id ? state.durableIndex : leader.progress.get(id)?.matchIndex ?? 0",
+    replace: "state.durableIndex",
+    schedule: "partition:leader",
+    heading: "safety",
+    rules: ["same state", "no broken invariant"],
+  },
+  {
+    name: "a received snapshot loses documents",
+    find: "this.builder.add(rows,",
+    replace: 'this.builder.add(rows.filter(({ key }) => !key.startsWith("m1/r/")),',
+    schedule: "member:follower",
+    heading: "safety",
+    rules: ["same state", "old documents"],
+  },
+  {
+    name: "a follower reads without waiting for the read index",
+    find: "if (this.#admits(waiter)) this.#queued.push({ waiter, deadline });",
+    replace: "this.addLocal(waiter, deadline);",
+    schedule: "slow:follower",
+    heading: "safety",
+    rules: ["real time"],
+  },
+];
+
+/** A copy of the built program with the bug. It is inside the checkout, so that it finds the native modules. */
+function buildWith(t: Test, bug: PlantedBug): string {
+  const checkout = mkdtempSync(join(ROOT, "dist-mutant-"));
+  t.teardown(() => rmSync(checkout, { recursive: true, force: true }));
+  const bundle = join(checkout, "dist/bin/folio");
+  cpSync(join(ROOT, "dist/bin/folio"), bundle, { recursive: true, filter: (path) => !/\.map$|code-cache$/.test(path) });
+  const chunks = readdirSync(bundle).flatMap((name) => (name.endsWith(".cjs") ? join(bundle, name) : []));
+  const chunk = chunks.find((path) => readFileSync(path, "utf8").includes(bug.find));
+  if (chunk === undefined) throw new Error(`the bundle no longer has ${bug.find}`);
+  writeFileSync(chunk, replacedOnce(readFileSync(chunk, "utf8"), { ...bug, where: bug.name }));
+  return checkout;
+}
+
+for (const bug of BUGS) {
+  t.test(`a chaos run fails under ${bug.heading} if ${bug.name}`, async (t) => {
+    const { code, output, checks } = await startChaos(t, [
+      "--build",
+      buildWith(t, bug),
+      "--schedule",
+      bug.schedule,
+    ]).results();
+    t.equal(code, 1, output);
+    t.match(output, `${bug.heading} check failed`);
+    t.ok(
+      bug.rules.some((rule) => checks[rule] === "failed"),
+      output,
+    );
+  });
+}
