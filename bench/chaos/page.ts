@@ -75,7 +75,7 @@ function violationSection({ rule, message, calls }: Violation): Html {
 <td><div class="overlap"><div style="${span(call.start_us - start, call.end_us - start, length)}"></div></div></td></tr>`,
   );
   const table = html`<div class="scroll"><table><tr><th>call</th><th>document or sequence</th><td>over</td><td>start, s</td><td>end, s</td><td>result</td><td></td></tr>${rows}</table></div>`;
-  return html`<p>Broken rule: <b>${rule}</b>. ${message}.</p>${calls.length > 0 ? table : ""}`;
+  return html`<p>Failed check <b>${rule}</b>: ${message}.</p>${calls.length > 0 ? table : ""}`;
 }
 
 function verdictSection(report: SystemReport, processors: number): Html {

@@ -6,7 +6,7 @@ export interface Interval {
 
 /** A time in which no caller got a new number. */
 export interface Pause extends Interval {
-  /** Its length without the benchmark's own stalls. */
+  /** Its length without the stalls that `pausesIn` was given. */
   readonly pauseMs: number;
 }
 

@@ -122,7 +122,7 @@ function measureFaults(run: Run, issuedAtMs: readonly number[]) {
     if (run.stalls.some((stall) => overlapMs({ fromMs, toMs }, [stall]) >= OUTAGE_MS))
       notMeasured = "the benchmark stalled";
     if (run.isInterrupted && fault.toMs >= run.durationMs) notMeasured = "the run was interrupted";
-    const [longest] = notMeasured === undefined ? pausesIn({ fromMs, toMs }, issuedAtMs, run.stalls) : [];
+    const [longest] = notMeasured === undefined ? pausesIn({ fromMs, toMs }, issuedAtMs, []) : [];
     return {
       fault: { ...fault, pauseMs: longest?.pauseMs ?? null, notMeasured },
       during: run.calls.filter(({ start_us }) => start_us >= fromMs * 1000 && start_us < toMs * 1000),
@@ -171,7 +171,9 @@ export function summarize(run: Run): SystemReport {
   const windows = measureFaults(run, issuedAtMs);
   // On a slow machine, the warm-up can last beyond 0.
   const fromMs = Math.min(Math.max(0, issuedAtMs[0] ?? 0), run.durationMs);
-  const pauses = pausesIn({ fromMs, toMs: run.durationMs }, issuedAtMs, run.stalls);
+  const pausesWithout = (stalls: Run["stalls"]) => pausesIn({ fromMs, toMs: run.durationMs }, issuedAtMs, stalls);
+  // The nodes' timers keep running during a stall, so figures without the short ones would flatter the cluster.
+  const pauses = pausesWithout(run.stalls.filter((stall) => stall.toMs - stall.fromMs >= OUTAGE_MS));
   const powerCutsMs = faults.flatMap(({ kind, injectedMs }) => (kind === "power-cut" ? (injectedMs ?? []) : []));
   const violations = [
     ...checkHistory(calls),
@@ -179,7 +181,7 @@ export function summarize(run: Run): SystemReport {
     ...checkEvents(events, calls),
     ...powerCutsMs.flatMap((atMs) => checkPowerCut(calls, atMs)),
     ...run.violations,
-    ...checkPauses(run, pauses),
+    ...checkPauses(run, pausesWithout(run.stalls)),
   ];
   const verdictIfClean = run.isInterrupted ? "interrupted" : "correct";
   return {
@@ -248,7 +250,7 @@ export function remarks(report: SystemReport, processors: number): string[] {
     const lengthsMs = stalls.map(({ fromMs, toMs }) => toMs - fromMs);
     const totalMs = lengthsMs.reduce((sum, lengthMs) => sum + lengthMs);
     const times = stalls.length === 1 ? "once" : `${stalls.length} times (longest: ${Math.max(...lengthsMs)} ms)`;
-    lines.push(`The benchmark itself stalled ${times}. Pauses leave out those ${totalMs} ms.`);
+    lines.push(`The benchmark itself stalled ${times}, for ${totalMs} ms in all.`);
   }
   // The time of day lets users match the pauses to faults that they injected themselves.
   const timeOfDay = (timeMs: number) => new Date(report.startedAt + timeMs).toISOString().slice(11, 19);

@@ -78,6 +78,7 @@ const WARM_UP_MS = 2000;
 /** Many election timeouts, so that a busy machine doesn't fail a run. */
 export const PAUSE_MAX_MS = 30_000;
 const POLL_MS = 20;
+const ALARM_POLL_MS = 5000;
 /** Nodes compare their states within a second of each entry. */
 const COMPARISON_MS = 1000;
 
@@ -140,9 +141,7 @@ class Runner {
     await this.#sleepUntil(Math.max(this.#now() + TAIL_MS, pace?.durationMs ?? 0));
     this.#durationMs = Math.round(this.#now());
     await this.#callers.stop();
-    // A node with a wrong state stops serving, so the final checks would wait for it in vain.
-    if (!this.#violations.some(({ rule }) => rule === "recovery"))
-      await Promise.race([this.#checkAfterFaults(), this.#waitForAlarm()]);
+    if (!this.#violations.some(({ rule }) => rule === "recovery")) await this.#untilAlarm(this.#checkAfterFaults());
   }
 
   stop(): void {
@@ -225,7 +224,7 @@ class Runner {
     const limitMs = Math.max(PAUSE_MAX_MS, pauseMaxMs);
     if (!hitsAllNodes(fault.kind) && !(await this.#waitFor(() => this.#callers.wasServedSince(sinceMs), limitMs)))
       this.#fail("majority serves", `no number was issued for ${limitMs / 1000} s during ${describeFault(fault)}`);
-    await heal();
+    if (!(await this.#untilAlarm(heal()))) throw new Error("a node reported that its data may be wrong");
     fault.toMs = Math.round(this.#now());
     progress.endFault();
   }
@@ -245,8 +244,13 @@ class Runner {
     else this.#fail("recovery", `the reader of events didn't get the last draws within ${PATIENCE_MS / 1000} s`);
   }
 
-  async #waitForAlarm(): Promise<void> {
-    while (!this.#isOver && (await this.#system.alarms()).length === 0) await sleep(COMPARISON_MS);
+  /** A node with wrong data never serves again, so waiting for it is pointless. @returns whether the work finished */
+  async #untilAlarm(work: Promise<unknown>): Promise<boolean> {
+    const finished = work.then(() => true);
+    while (!(await Promise.race([finished, sleep(ALARM_POLL_MS, false, { ref: false })]))) {
+      if ((await this.#system.alarms()).length > 0) return false;
+    }
+    return true;
   }
 
   /** Counts polls instead of reading the clock, so that a stall of this process doesn't use up the limit. */

@@ -65,7 +65,7 @@ t.test("the limit on pauses spares the benchmark's own stalls, and faults that s
   t.same(brokenRules(run), ["majority serves"]);
   t.same(brokenRules({ ...run, faults: [] }), ["majority serves"]);
   t.same(brokenRules({ ...run, faults: [fault("kill-all", 100)] }), []);
-  t.match(summarize({ ...run, stalls: [{ fromMs: 200, toMs: 400 }] }).faults, [{ pauseMs: 3000 }]);
+  t.match(summarize({ ...run, stalls: [{ fromMs: 200, toMs: 400 }] }).faults, [{ pauseMs: 3200 }]);
   const stalled = summarize({ ...run, stalls: [{ fromMs: 200, toMs: 3200 }] });
   t.match(reportText(stalled), /kill, leader.*not measured.*stalled once.*3000 ms.*every check passed/s);
 });

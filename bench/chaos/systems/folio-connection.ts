@@ -33,6 +33,11 @@ function failure(code: string, detail: string): Result {
   return { outcome: "unexpected", error: `${code}: ${detail}` };
 }
 
+/** A node that doesn't know a sequence claims that its counter is 0, which the history's checks can judge. */
+function refusal({ op }: Request, code: string, detail: string): Result {
+  return op === "read" && code === "NOT_FOUND" ? numbers(0) : failure(code, detail);
+}
+
 function restRequest({ op, sequence: prefix, document, count, reservation }: Request): [path: string, body?: object] {
   if (op === "draw") return ["next", { prefix, document_ref: document }];
   if (op === "batch") return ["batch", { prefix, document_ref: document, count, contiguous: true }];
@@ -79,7 +84,7 @@ function restConnection(access: FolioAccess, { retries, attemptMs = ATTEMPT_MS }
     if (call.kind === "notSent") return { outcome: "failed", error: "ECONNREFUSED" };
     if (call.kind === "lost") return { outcome: "unknown", error: call.why };
     const response = call.body as RestBody;
-    if (call.status >= 300) return failure(response.code ?? String(call.status), response.detail ?? "");
+    if (call.status >= 300) return refusal(request, response.code ?? String(call.status), response.detail ?? "");
     const result = numbers(
       response.counter ?? response.current_counter ?? response.first_counter,
       response.last_counter,
@@ -111,7 +116,7 @@ async function callClient(client: FolioClient, request: Request): Promise<Result
     return result.outcome === "ok" ? { ...result, reservation: reservationId } : result;
   } catch (error) {
     if (!(error instanceof FolioError)) throw error;
-    return failure(error.code, error.message);
+    return refusal(request, error.code, error.message);
   }
 }
 

@@ -30,13 +30,13 @@ const BUGS: readonly PlantedBug[] = [
     rules: ["majority serves"],
   },
   {
-    name: "documents are forgotten after 300 entries",
+    // It counts documents, because the number of log entries in a run depends on the machine's speed.
+    name: "only the last 300 documents are remembered",
     find: "this.#state.put(documentKey(prefix, documentRef),",
     replace: `const known = (globalThis.knownDocuments ??= []);
-      known.push({ key: documentKey(prefix, documentRef), index: record.place.index });
-      while (known[0].index < record.place.index - 300) this.#state.delete(known.shift().key);
+      if (known.push(documentKey(prefix, documentRef)) > 300) this.#state.delete(known.shift());
       this.#state.put(documentKey(prefix, documentRef),`,
-    schedule: "slow:follower:12",
+    schedule: "burst",
     heading: "safety",
     rules: ["old documents"],
   },
@@ -88,7 +88,10 @@ function buildWith(t: Test, bug: PlantedBug): string {
   const checkout = mkdtempSync(join(ROOT, "dist-mutant-"));
   t.teardown(() => rmSync(checkout, { recursive: true, force: true }));
   const bundle = join(checkout, "dist/bin/folio");
-  cpSync(join(ROOT, "dist/bin/folio"), bundle, { recursive: true, filter: (path) => !/\.map$|code-cache$/.test(path) });
+  const filter = (path: string) => !/\.map$|code-cache$/.test(path);
+  for (const part of ["package.json", "dist/bin"]) {
+    cpSync(join(ROOT, part), join(checkout, part), { recursive: true, filter });
+  }
   const chunks = readdirSync(bundle).flatMap((name) => (name.endsWith(".cjs") ? join(bundle, name) : []));
   const chunk = chunks.find((path) => readFileSync(path, "utf8").includes(bug.find));
   if (chunk === undefined) throw new Error(`the bundle no longer has ${bug.find}`);
