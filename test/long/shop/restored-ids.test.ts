@@ -1,7 +1,8 @@
 import { equal } from "node:assert/strict";
-import { cp, writeFile } from "node:fs/promises";
+import { cp } from "node:fs/promises";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
+import { planKeeperIn } from "../../../src/raft/data-dir/markers.js";
 import { planShopRestore } from "../../../src/shop/state-machines.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { HOST } from "../../cluster/harness/real-cluster.js";
@@ -82,8 +83,8 @@ t.test("the distance follows the highest ids of every archived history", async (
 
 t.test("a resumed recovery keeps the larger distance for ids", async (t) => {
   const { rebuild, path } = await lostShop(t);
-  const marker = `folio recovery format=1 known-until=${Date.now()} safety-distance=1 id-distance=500\n`;
-  await writeFile(path("old/recovering"), marker);
+  const keeper = await planKeeperIn(path("old"));
+  await keeper.keep({ knownUntil: Date.now(), safetyDistance: 1, idDistance: 500 });
   t.match(
     await rebuild(["recover", "--new-cluster"], "old", "--safety-distance 10"),
     "start at order 504 and user 504",
