@@ -52,7 +52,7 @@ interface Limits {
   readonly timeoutMs?: number;
 }
 
-interface PathOptions extends Limits {
+interface PathOptions extends Limits, Pick<CallOptions, "repeatability"> {
   readonly query?: Query;
   readonly body?: unknown;
   /** An idempotency key, which allows a retry on another node. Reads are always retried. */
@@ -187,7 +187,8 @@ export class Connection {
     options: PathOptions,
     attempt: (base: URL, request: RestRequest) => Promise<Result>,
   ): Promise<Result> {
-    const mayRepeat = method === "GET" || options.key !== undefined;
+    const isRead = method === "GET" || options.repeatability === "read";
+    const mayRepeat = isRead || options.key !== undefined;
     const errors: FolioError[] = [];
     for (const base of this.bases) {
       try {
@@ -199,7 +200,7 @@ export class Connection {
         if (error.code !== "NOT_EXECUTED" && !(error.code === "OUTCOME_UNKNOWN" && mayRepeat)) break;
       }
     }
-    throw finalFailure(method, errors);
+    throw finalFailure(isRead, errors);
   }
 
   #request(
@@ -240,9 +241,9 @@ function isNoResponse(error: FolioError): boolean {
  * wins: the write may have happened, even if another node rejected the retry.
  * @param errors newest first
  */
-function finalFailure(method: string, errors: readonly FolioError[]): CallFailure {
-  const unknown = errors.find(({ code }) => code === "OUTCOME_UNKNOWN" && method !== "GET");
-  return new CallFailure(unknown ?? (errors[0] as FolioError), method === "GET");
+function finalFailure(isRead: boolean, errors: readonly FolioError[]): CallFailure {
+  const unknown = errors.find(({ code }) => code === "OUTCOME_UNKNOWN" && !isRead);
+  return new CallFailure(unknown ?? (errors[0] as FolioError), isRead);
 }
 
 /**
