@@ -19,7 +19,7 @@ t.test("rows without a digit are read, and mistyped ones are reported", async (t
 
 t.test("a row that contains a counter's text is never left out silently", async (t) => {
   for (const [template, valid, mistyped] of [
-    ["X-{SEQ:AAA..ZZZ}", "X-AAA", ["#X-AAB", "No. X-AAC", "X–AAD", "XAAE", "X AAF"]],
+    ["X-{SEQ:AAA..ZZZ}", "X-AAA", ["#X-AAB", "No. X-AAC", "X/AAD", "XAAE", "X AAF"]],
     ["{SITE}-{SEQ:AAA..ZZZ}", "HQ-AAA", ["HQ-AAB*", "HQ AAC"]],
     ["X-{SEQ:A..Z}", "X-A", ["X B"]],
   ] as const) {

@@ -14,6 +14,7 @@ t.test("any dash is read as the format's, unless the text fits as it is", async 
       t.same(summary(await placed(format("N-{SEQ:4}"), file.replaceAll("~", dash))), ["N-0002", "N-0001"]);
     }
   }
+  t.same(summary(await placed(format("X-{SEQ:AAA..ZZZ}"), "X–AAD\nX-AAA")), ["X-AAD", "X-AAA"]);
   t.same(summary(await placed(format("N–{SEQ:4}"), "N-0001")), ["N–0001"]);
   t.same(summary(await placed(format("N-{SITE}-{SEQ:4}"), "N-A–B-0001")), ["N-A–B-0001"]);
 });
