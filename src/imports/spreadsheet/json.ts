@@ -44,7 +44,8 @@ function objectRows(items: () => Iterable<Item>): Rows {
       const values = columnNames.map((name) => unwrap(Object.hasOwn(fields, name) ? fields[name] : null) ?? "");
       const cells = values.map((value) => (typeof value === "object" ? JSON.stringify(value) : String(value).trim()));
       const flaws = values.map((value) => (typeof value === "object" ? "nested" : undefined));
-      yield { cells, line: item.line, flaws: flaws.includes("nested") ? flaws : undefined };
+      const decimals = columnNames.map((name, index) => cells[index]?.includes(".") === true && isNumber(fields[name]));
+      yield { cells, line: item.line, flaws: flaws.includes("nested") ? flaws : undefined, decimals };
     }
   }
   return { ...toRows(read), columnNames };
@@ -81,6 +82,10 @@ function unwrap(field: unknown): unknown {
   // A date that isn't text counts milliseconds since 1970.
   const milliseconds = typeof value === "number" ? value : Number.parseInt(value?.$numberLong, 10);
   return new Date(milliseconds).toJSON() ?? field;
+}
+
+function isNumber(field: unknown): boolean {
+  return typeof field === "number" || (isObject(field) && ("$numberDouble" in field || "$numberDecimal" in field));
 }
 
 function parseJson(json: string, line: number | undefined): unknown {

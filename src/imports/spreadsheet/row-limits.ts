@@ -15,7 +15,7 @@ export function toRows(read: () => Iterable<Row>): Rows {
       for (const row of read()) {
         count += 1;
         checkLimits(row, count);
-        if (row.cells.some((cell) => cell !== "")) visit(row.cells, row.line, row.flaws);
+        if (row.cells.some((cell) => cell !== "")) visit(row.cells, row.line, row.flaws, row.decimals);
         if (count === limit) return;
       }
     },

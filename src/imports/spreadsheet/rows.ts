@@ -11,7 +11,7 @@ export type Flaw = "nested" | "formula" | "error" | "rounded";
 export type Flaws = readonly (Flaw | undefined)[];
 
 /** @param line the line of a text file or the row of a sheet, counted from 1 */
-export type VisitRow = (cells: readonly string[], line: number, flaws?: Flaws) => void;
+export type VisitRow = (cells: readonly string[], line: number, flaws?: Flaws, decimals?: Row["decimals"]) => void;
 
 /** The rows of any kind of file, as the text that a user would see. They can be iterated repeatedly. */
 export interface Rows {
@@ -34,6 +34,8 @@ export interface Row {
   readonly cells: readonly string[];
   readonly line: number;
   readonly flaws?: Flaws | undefined;
+  /** By column: the file stores the cell as a number, so the point in its text can't be a thousands separator. */
+  readonly decimals?: readonly boolean[] | undefined;
 }
 
 export function textsIn(rows: readonly Row[], index: number): readonly string[] {

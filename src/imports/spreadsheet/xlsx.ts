@@ -28,6 +28,7 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
   let rows = 0;
   let cells: string[] = [];
   let flaws: Flaw[] | undefined;
+  let decimals: boolean[] = [];
   let column = 0;
   let cell: OpenCell | undefined;
   let inside: "v" | "f" | undefined;
@@ -38,6 +39,7 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
         line = Number(attributes()["r"] ?? line + 1);
         cells = [];
         flaws = undefined;
+        decimals = [];
         column = 0;
       } else if (name === "c") {
         const { r = "", t: type = "n", s = "0" } = attributes();
@@ -61,14 +63,20 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
         const [shown, flaw] = cell.type === "inlineStr" ? [unescaped(text.value)] : readCell(cell, texts);
         if (shown.trim() !== "") setCell(cells, cell.column, shown.trim(), line);
         if (flaw !== undefined) flaws = Object.assign(flaws ?? [], { [cell.column]: flaw });
+        decimals[cell.column] = isDecimal(cell, shown);
         cell = undefined;
       } else if (name === "row" && cells.length > 0 && rows < limit) {
-        visit(cells, line, flaws);
+        visit(cells, line, flaws, decimals);
         rows += 1;
       }
     },
     isDone: () => rows >= limit,
   });
+}
+
+/** Compares the values, because a point may also come from the cell's format. */
+function isDecimal({ type, parts }: OpenCell, shown: string): boolean {
+  return type === "n" && shown.includes(".") && Number(shown) === Number(parts.v);
 }
 
 function setCell(cells: string[], column: number, shown: string, line: number): void {

@@ -17,7 +17,8 @@ import type { ListField } from "./product-columns.js";
  */
 const MARKED = /(?<=(?:^|[;\t\r\n])"*)'(?=[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])/g;
 
-export type Reader = (text: string) => string | number | { readonly expected: string };
+/** @param isDecimal the cell is a number in a workbook or in JSON, and has a decimal point */
+export type Reader = (text: string, isDecimal?: boolean) => string | number | { readonly expected: string };
 
 /** What a list says about how its numbers are written. */
 export interface NumberStyle {
@@ -32,7 +33,7 @@ export interface NumberStyle {
 
 /**
  * Builds the parser for a column.
- * @param texts all of the column's cells
+ * @param texts the column's cells, except numbers that only look ambiguous
  * @returns with `doubtful`, a cell that may be misread
  */
 export function readerOf(
@@ -42,7 +43,7 @@ export function readerOf(
 ): { readonly read: Reader; readonly doubtful?: string | undefined } {
   if (field.kind === "count") return countReader(field, texts.map(bareNumber), style);
   if (field.kind === "text") return { read: textReader(field) };
-  return { read: style.isExact ? exactAmount : (text) => writtenAmount(text, style) };
+  return { read: (text, isDecimal) => (style.isExact || isDecimal ? exactAmount(text) : writtenAmount(text, style)) };
 }
 
 function countReader({ name }: ListField, texts: readonly string[], { decimalMark, markOption, prices }: NumberStyle) {
@@ -53,9 +54,10 @@ function countReader({ name }: ListField, texts: readonly string[], { decimalMar
   // Removes thousands separators. If nothing settles the mark, it reads 1.200 as 1200, and 24.000 only beside such a
   // number. The first argument tells whether a text is a valid document number, which a quantity never is.
   const ungrouped = numberRepairer(() => false, texts);
-  const read: Reader = (cell) => {
+  const read: Reader = (cell, isDecimal) => {
     const text = bareNumber(cell);
-    const used = AMBIGUOUS.test(text) ? mark : markOf(text);
+    const written = AMBIGUOUS.test(text) ? mark : markOf(text);
+    const used = isDecimal ? "point" : written;
     const [whole = "", ...fraction] = used === undefined || used === "none" ? [text] : text.split(DECIMAL_MARKS[used]);
     const digits = used !== undefined && AMBIGUOUS.test(whole) ? whole.replace(/\D/, "") : ungrouped(whole);
     if (AMBIGUOUS.test(digits))

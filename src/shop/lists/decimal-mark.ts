@@ -40,7 +40,7 @@ export function notationOf(texts: readonly string[], ofPrices: DecimalMark | und
   const own = sharedMark(texts);
   if (own !== undefined) return { mark: own, isCertain: true };
   if (!texts.some((text) => /^\d+$/.test(text))) return { mark: ofPrices, isCertain: ofPrices !== undefined };
-  // Workbooks and JSON drop trailing zeros, so 1.125 kg can stand beside 5.
+  // Spreadsheets drop trailing zeros, so 1.125 kg can stand beside 5.
   const decimal = DECIMAL_MARKS[ofPrices ?? "point"];
   return { mark: "none", isCertain: !texts.some((text) => AMBIGUOUS.test(text) && text.includes(decimal)) };
 }

@@ -7,7 +7,7 @@ import { abridge, type Line, type Row, type Sheet, textsIn } from "../../imports
 import { TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import type { RowFault } from "./bad-rows.js";
 import { type Reader, readerOf } from "./cell-readers.js";
-import type { DecimalMark } from "./decimal-mark.js";
+import { AMBIGUOUS, type DecimalMark } from "./decimal-mark.js";
 import {
   type ColumnOptions,
   chooseColumns,
@@ -126,8 +126,8 @@ type Note = (text: string) => void;
 
 function tableOf(sheet: Sheet, header: Row, options: ListOptions, note: Note): ProductTable {
   const [above, below]: [Row[], Row[]] = [[], []];
-  sheet.each((cells, line, flaws) => {
-    if (line !== header.line) (line < header.line ? above : below).push({ cells, line, flaws });
+  sheet.each((cells, line, flaws, decimals) => {
+    if (line !== header.line) (line < header.line ? above : below).push({ cells, line, flaws, decimals });
   });
   const filled = new Set<number>();
   for (const { cells } of below) {
@@ -192,13 +192,15 @@ function readersOf({ names, rows, columns, isJson }: ProductTable, options: List
   const prices = textsIn(rows, columns.find(({ field }) => field.name === "price")?.index ?? -1);
   const style = { isExact: isJson, prices, decimalMark, markOption };
   return columns.map((column) => {
-    const { read, doubtful } = readerOf(column.field, textsIn(rows, column.index), style);
+    const { field, index } = column;
+    const telling = rows.filter(({ cells, decimals }) => !(decimals?.[index] && AMBIGUOUS.test(cells[index] ?? "")));
+    const { read, doubtful } = readerOf(field, textsIn(telling, index), style);
     if (doubtful !== undefined) {
       warn(
-        `Warning: ${doubtful} in "${names[column.index]}" is read as ${read(doubtful)}. If it has decimals, set ${markOption}.`,
+        `Warning: ${doubtful} in "${names[index]}" is read as ${read(doubtful)}. If it has decimals, set ${markOption}.`,
       );
     }
-    return { ...column, read, isNamed: Boolean(named[column.field.name]), unread: [] };
+    return { ...column, read, isNamed: Boolean(named[field.name]), unread: [] };
   });
 }
 
@@ -268,7 +270,7 @@ function readRow(row: Row, readers: readonly ColumnReader[], { names, idIndex, v
     const text = source.cells[index];
     if (!text || unreadable.has(index)) continue;
     const target = isForNew || (source !== row && !isNamed) ? forNew : product;
-    const value = read(text);
+    const value = read(text, source.decimals?.[index]);
     if (typeof value === "object" && target === product) {
       const fault = `${field.name}: expected ${value.expected}, found ${text.slice(0, TEXT_LENGTH_MAX)}`;
       problems.push({ cause: `Invalid ${fieldWord(field.name)}`, detail: `${subject}: ${fault}` });

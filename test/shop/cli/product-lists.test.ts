@@ -6,6 +6,7 @@ import t, { type Test } from "tap";
 import type { ProductResponse } from "../../../src/shop/domain/inventory/product-fields.js";
 import { readProductList } from "../../../src/shop/lists/product-list.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { workbook } from "../../imports/number-lists/workbook.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { startStockServer } from "../api/inventory/stock-edge.js";
 import { PRESTASHOP, SHOPIFY, WOOCOMMERCE } from "../product-exports.js";
@@ -190,6 +191,30 @@ t.test("--decimal-mark settles quantities and prices that nothing else does", as
   await load(list, "--decimal-mark", "point");
   await load(list.replace("A,", "B,"), "--decimal-mark", "comma");
   t.same(await stock(), ["A: 24 Cola at 1.5", "B: 24000 Cola at 1500"]);
+});
+
+t.test("a number in a workbook or in JSON keeps its decimals, whatever the decimal mark", async (t) => {
+  const products = [
+    { sku: "A", stock: 1.125, price: 2 },
+    { sku: "B", stock: 5, price: 1.125 },
+  ];
+  const json = JSON.stringify(products);
+  for (const [format, file] of Object.entries({
+    xlsx: workbook({ Products: [["sku", "stock", "price"], ...products.map(Object.values)] }),
+    JSON: Buffer.from(json),
+    MongoDB: Buffer.from(json.replaceAll("1.125", '{"$numberDecimal":"1.125"}')),
+  })) {
+    for (const decimalMark of [undefined, "point", "comma"] as const) {
+      const { rows, faults, warnings } = await readProductList(file, { decimalMark });
+      t.strictSame(
+        [rows.map(({ product }) => product), faults.map(({ cause }) => cause), warnings],
+        [[{ product_id: "B", available: 5, price: 1.125 }], ["Invalid quantity"], []],
+        `${format} with ${decimalMark ?? "no option"}`,
+      );
+    }
+  }
+  const { rows } = await readProductList(Buffer.from(json.replace("1.125", '"1.125"')));
+  t.equal(rows[0]?.product.available, 1125, "text may still have a thousands separator");
 });
 
 t.test("one run reports every bad row by cause, and a second imports the rest", async (t) => {
