@@ -93,8 +93,11 @@ const LISTS = [
   {
     what: "a list of products",
     names: ["sku", "name"] as const,
-    read: async (file: string | Buffer) =>
-      (await readProductList(Buffer.from(file))).rows.map(({ product }) => product.name),
+    read: async (file: string | Buffer) => {
+      const { rows, faults } = await readProductList(Buffer.from(file));
+      const [fault] = faults;
+      return fault === undefined ? rows.map(({ product }) => product.name) : `line ${fault.line}: ${fault.detail}`;
+    },
   },
 ];
 
@@ -158,8 +161,8 @@ t.test("a workbook's long number gets a warning if a spreadsheet may have rounde
     "INV2025-0003 1234567890123460",
   ]);
   t.match(list.notes, [/^Warning: .* column document_ref to 15 digits: lines 3\. /]);
-  const { notes } = await readProductList(workbook({ sheet: [["sku"], ...ids.map((id) => [id])] }));
-  t.match(notes, [/^Columns: /, /column sku to 15 digits: lines 3\. /]);
+  const { warnings } = await readProductList(workbook({ sheet: [["sku"], ...ids.map((id) => [id])] }));
+  t.match(warnings, [/column sku to 15 digits: lines 3\. /]);
 });
 
 t.test("a long number in E notation isn't padded with zeros in place of its lost digits", async (t) => {
