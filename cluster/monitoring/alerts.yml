@@ -1,4 +1,5 @@
 # Alert rules; docs/operations/alerts.md says what to do.
+# Every aggregation keeps the labels `cluster` and `namespace`, so that each cluster is judged separately.
 groups:
   - name: folio
     rules:
@@ -23,8 +24,12 @@ groups:
           description: Run folio doctor for the cause and what to do.
           runbook: docs/operations/alerts.md#foliodrawsstopped
 
+      # The last part finds a cluster whose nodes are all down while another cluster keeps `absent` from firing.
       - alert: FolioNoLeader
-        expr: max by (cluster, namespace) (raft_cluster_healthy{job="folio"}) == 0 or absent(raft_cluster_healthy{job="folio"})
+        expr: >-
+          max by (cluster, namespace) (raft_cluster_healthy{job="folio"}) == 0
+          or absent(raft_cluster_healthy{job="folio"})
+          or (max by (cluster, namespace) (up{job="folio"}) == 0 and on () raft_cluster_healthy{job="folio"})
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -33,7 +38,7 @@ groups:
           runbook: docs/operations/alerts.md#folionoleader
 
       - alert: FolioStateDiverged
-        expr: sum by (instance, what) (raft_state_divergence_total{job="folio"}) > 0
+        expr: sum by (cluster, namespace, instance, what) (raft_state_divergence_total{job="folio"}) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has diverged from the leader"
@@ -41,7 +46,7 @@ groups:
           runbook: docs/operations/alerts.md#foliostatediverged
 
       - alert: FolioCommandFailed
-        expr: time() - max by (message_id, command) (command_failure_timestamp_seconds{job="folio"}) < 86400
+        expr: time() - max by (cluster, namespace, message_id, command) (command_failure_timestamp_seconds{job="folio"}) < 86400
         labels: { severity: warning }
         annotations:
           summary: "Entry {{ $labels.message_id }} ({{ $labels.command }}) triggered a bug in Folio"
@@ -59,8 +64,9 @@ groups:
 
       - alert: FolioVoterMissing
         expr: >-
-          max(raft_voters{job="folio"}) - count(raft_role{job="folio",role=~"leader|follower|candidate"} == 1) > 0
-          unless on () up{job="folio"} == 0
+          max by (cluster, namespace) (raft_voters{job="folio"})
+          - count by (cluster, namespace) (raft_role{job="folio",role=~"leader|follower|candidate"} == 1) > 0
+          unless on (cluster, namespace) up{job="folio"} == 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -78,7 +84,7 @@ groups:
           runbook: docs/operations/alerts.md#folionodenotready
 
       - alert: FolioMemberBehind
-        expr: max by (member) (raft_member_lag_entries{job="folio"}) > 10000
+        expr: max by (cluster, namespace, member) (raft_member_lag_entries{job="folio"}) > 10000
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -87,7 +93,9 @@ groups:
           runbook: docs/operations/alerts.md#foliomemberbehind
 
       - alert: FolioLeaderChangesOften
-        expr: max(max_over_time(raft_term{job="folio"}[15m])) - min(min_over_time(raft_term{job="folio"}[15m])) > 5
+        expr: >-
+          max by (cluster, namespace) (max_over_time(raft_term{job="folio"}[15m]))
+          - min by (cluster, namespace) (min_over_time(raft_term{job="folio"}[15m])) > 5
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} elections in 15 minutes"
@@ -96,8 +104,10 @@ groups:
 
       - alert: FolioDrawsFail
         expr: >-
-          sum(rate(sequential_ids_generated_total{job="folio",status=~"not_executed|outcome_unknown|failed"}[5m]))
-          / sum(rate(sequential_id_generation_duration_seconds_count{job="folio"}[5m])) > 0.01
+          sum by (cluster, namespace) (rate(
+            {__name__=~"sequential_ids_generated_total|indirect_numbers_total",job="folio",status=~"not_executed|outcome_unknown|failed"}[5m]))
+          / sum by (cluster, namespace) (rate(
+            {__name__=~"sequential_id_generation_duration_seconds_count|indirect_number_duration_seconds_count",job="folio"}[5m])) > 0.01
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -107,7 +117,8 @@ groups:
 
       - alert: FolioDrawsSlow
         expr: >-
-          histogram_quantile(0.99, sum by (le) (rate(sequential_id_generation_duration_seconds_bucket{job="folio"}[5m]))) > 1
+          histogram_quantile(0.99, sum by (cluster, namespace, le) (rate(
+            {__name__=~"sequential_id_generation_duration_seconds_bucket|indirect_number_duration_seconds_bucket",job="folio"}[5m]))) > 1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -116,7 +127,7 @@ groups:
           runbook: docs/operations/alerts.md#foliodrawsslow
 
       - alert: FolioInternalErrors
-        expr: sum by (instance) (increase(requests_refused_total{job="folio",reason="INTERNAL_ERROR"}[10m])) > 0
+        expr: sum by (cluster, namespace, instance) (increase(requests_refused_total{job="folio",reason="INTERNAL_ERROR"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is returning internal errors"
@@ -124,7 +135,7 @@ groups:
           runbook: docs/operations/alerts.md#foliointernalerrors
 
       - alert: FolioNumbersRunOut
-        expr: max by (prefix) (sequence_range_used_ratio{job="folio"}) >= 0.9
+        expr: max by (cluster, namespace, prefix) (sequence_range_used_ratio{job="folio"}) >= 0.9
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.prefix }} has used {{ $value | humanizePercentage }} of its numbers"
@@ -132,7 +143,7 @@ groups:
           runbook: docs/operations/alerts.md#folionumbersrunout
 
       - alert: FolioValidityEnds
-        expr: min by (prefix) (sequence_valid_days_left{job="folio"}) <= 14
+        expr: min by (cluster, namespace, prefix) (sequence_valid_days_left{job="folio"}) <= 14
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.prefix }} {{ if lt $value 0.0 }}is past its last valid day{{ else }}is valid for {{ $value }} more day(s){{ end }}"
@@ -140,7 +151,7 @@ groups:
           runbook: docs/operations/alerts.md#foliovalidityends
 
       - alert: FolioClockAhead
-        expr: max by (instance) (cluster_time_ahead_seconds{job="folio"}) > 10
+        expr: max by (cluster, namespace, instance) (cluster_time_ahead_seconds{job="folio"}) > 10
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -158,7 +169,7 @@ groups:
           runbook: docs/operations/alerts.md#foliofilesnotchecked
 
       - alert: FolioKeysRunOut
-        expr: max(idempotency_keys{job="folio"} / idempotency_keys_max{job="folio"}) > 0.8
+        expr: max by (cluster, namespace) (idempotency_keys{job="folio"} / idempotency_keys_max{job="folio"}) > 0.8
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the idempotency keys are in use"
@@ -166,7 +177,7 @@ groups:
           runbook: docs/operations/alerts.md#foliokeysrunout
 
       - alert: FolioArchiveBehind
-        expr: max(archive_lag_seconds{job="folio"}) > 60
+        expr: max by (cluster, namespace) (archive_lag_seconds{job="folio"}) > 60
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -184,7 +195,9 @@ groups:
           runbook: docs/operations/alerts.md#folioarchiveproblem
 
       - alert: FolioBackupOld
-        expr: time() - max(backup_timestamp_seconds{job="folio"} > 0) > 2 * 86400 unless max(archive_enabled{job="folio"}) == 1
+        expr: >-
+          time() - max by (cluster, namespace) (backup_timestamp_seconds{job="folio"} > 0) > 2 * 86400
+          unless max by (cluster, namespace) (archive_enabled{job="folio"}) == 1
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -193,7 +206,9 @@ groups:
           runbook: docs/operations/alerts.md#foliobackupold
 
       - alert: FolioNoBackup
-        expr: max(backup_timestamp_seconds{job="folio"}) == 0 unless max(archive_enabled{job="folio"}) == 1
+        expr: >-
+          max by (cluster, namespace) (backup_timestamp_seconds{job="folio"}) == 0
+          unless max by (cluster, namespace) (archive_enabled{job="folio"}) == 1
         for: 26h
         labels: { severity: warning }
         annotations:

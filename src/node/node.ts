@@ -131,7 +131,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     ignoredSettings: () => ignoredSettings(config, sequence.tables, replica.level),
   });
   // Callers use this wrapper, which adds metrics and warnings about draws. The node's own tasks use `inner`.
-  const backend = new MeasuredBackend(inner, metrics.draws, metrics.origins, watchDraws(metrics, inner, logger));
+  const backend = measured(inner, metrics, logger);
   registerViews(metrics, options, { backend, host, sequence });
   reportFailedCommands(sequence, { state, registry: metrics.registry, logger });
   const administration = host.createAdministration();
@@ -217,6 +217,11 @@ function registerViews(
   registerDiskGauges(registry, config.dataDir);
   registerTransportCounters(registry, () => host.transportStats);
   if (logLines !== undefined) registerLogMetrics(registry, logLines);
+}
+
+function measured(inner: NodeBackend, metrics: NodeMetrics, logger: Logger): MeasuredBackend {
+  const listeners = { ...watchDraws(metrics, inner, logger), onProposed: metrics.numbers.measure };
+  return new MeasuredBackend(inner, metrics.draws, metrics.origins, listeners);
 }
 
 /** Watches the sequences' limits, time zones and cluster-wide settings until the node stops. */

@@ -77,6 +77,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
     access,
     configuredKeys,
     metrics: metrics.registry,
+    measureNumbers: metrics.numbers.measure,
     portOptions: (name) => portOptions(options, { access, monitors }, budget, name),
   };
   const opened = await Promise.all(parts.mounted.map((plugin) => plugin.open(host)));

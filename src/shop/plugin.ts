@@ -8,6 +8,7 @@ import { StockBackend } from "./backend/stock-backend.js";
 import { InventoryQueries } from "./domain/inventory/machine/queries.js";
 import { AuditTrail } from "./domain/orders/machine/audit-trail.js";
 import { OrdersQueries } from "./domain/orders/machine/queries.js";
+import { measureCommands } from "./node/metrics.js";
 import { inventoryPorts, openStore, servicePorts, userDirectoryOf } from "./node/ports.js";
 import type { ShopConfig } from "./settings/settings.js";
 import { shopMachines } from "./state-machines.js";
@@ -25,7 +26,12 @@ export const shop: Plugin = {
 async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>): Promise<OpenPlugin> {
   const { config, replica, numbers } = host;
   const { state, pauseRead } = host.stores;
-  const log = { replica, requestDeadlineMs: config.requestDeadlineMs, prepareDraws: () => numbers.prepareDraws() };
+  const log = {
+    replica,
+    requestDeadlineMs: config.requestDeadlineMs,
+    prepareDraws: () => numbers.prepareDraws(),
+    onProposed: measureCommands(host, machines.inventory),
+  };
   const products = new InventoryQueries(state, machines.inventory, pauseRead);
   const queries = new OrdersQueries(state, machines.orders, pauseRead);
   const stock = new StockBackend({ ...log, machine: machines.inventory, queries: products, orders: queries });

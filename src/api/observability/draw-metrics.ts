@@ -1,6 +1,8 @@
 import { Gauge, type Registry } from "prom-client";
-import { localName } from "../../sequence/tenants.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import type { CommandResult } from "../../sequence/result.js";
 import { BufferedCounter, BufferedDurations, type Observe, type Series } from "./buffered-metrics.js";
+import { ByPrefix } from "./by-prefix.js";
 
 /** The outcome of a draw: the `status` label. */
 export type DrawStatus = "success" | "replayed" | "refused" | "not_executed" | "outcome_unknown" | "failed";
@@ -16,33 +18,24 @@ export interface DrawOutcome {
 }
 
 const STATUSES: readonly DrawStatus[] = ["success", "replayed", "refused", "not_executed", "outcome_unknown", "failed"];
-/**
- * Limits the number of labels. Any caller can create a sequence just by drawing from it, so only sequences that were
- * defined explicitly get their own label, up to this many.
- */
-const LABELLED_PREFIXES_MAX = 100;
-const OTHER = "other";
 
-interface PrefixMetrics {
+export interface PrefixMetrics {
   readonly counters: Readonly<Record<DrawStatus, Series>>;
   readonly observe: Observe;
 }
 
 /** Counts draws. Labels are resolved once per prefix. */
 export class DrawMetrics {
-  readonly #generated: BufferedCounter;
-  readonly #duration: BufferedDurations;
-  readonly #labelled = new Map<string, PrefixMetrics>();
-  readonly #other: PrefixMetrics;
+  readonly #byPrefix: ByPrefix<PrefixMetrics>;
   #waiting = 0;
 
   constructor(registry: Registry) {
-    this.#generated = new BufferedCounter(registry, {
+    const generated = new BufferedCounter(registry, {
       name: "sequential_ids_generated_total",
       help: "Numbers issued (status success or replayed), and draws that issued no number (other statuses).",
       labelNames: ["prefix", "status"],
     });
-    this.#duration = new BufferedDurations(registry, {
+    const duration = new BufferedDurations(registry, {
       name: "sequential_id_generation_duration_seconds",
       help: "Time from proposing a draw to its result, whatever the outcome.",
       labelNames: ["prefix"],
@@ -53,7 +46,7 @@ export class DrawMetrics {
       collect: (): void => waiting.set(this.#waiting),
       registers: [registry],
     });
-    this.#other = this.#createMetrics(OTHER);
+    this.#byPrefix = metricsByPrefix(generated, duration);
   }
 
   /** Counts a draw as waiting. Each call must be followed by a record of its outcome. */
@@ -63,25 +56,30 @@ export class DrawMetrics {
 
   record(outcome: DrawOutcome): void {
     this.#waiting -= 1;
-    const { counters, observe } = this.#metricsFor(outcome);
+    const { counters, observe } = this.#byPrefix.of(outcome.prefix, outcome.explicit);
     counters[outcome.status].count += outcome.count;
     observe(outcome.durationSeconds);
   }
+}
 
-  #metricsFor({ prefix: fullPrefix, explicit }: DrawOutcome): PrefixMetrics {
-    // acme:INV is labelled INV. There may be very many tenants, and their ids shouldn't show in monitoring.
-    const prefix = localName(fullPrefix);
-    const known = this.#labelled.get(prefix);
-    if (known !== undefined) return known;
-    if (explicit !== true || this.#labelled.size >= LABELLED_PREFIXES_MAX) return this.#other;
-    const metrics = this.#createMetrics(prefix);
-    this.#labelled.set(prefix, metrics);
-    return metrics;
-  }
-
-  #createMetrics(prefix: string): PrefixMetrics {
+/** @param labels the values of any labels before `prefix` */
+export function metricsByPrefix(
+  numbers: BufferedCounter,
+  durations: BufferedDurations,
+  ...labels: readonly string[]
+): ByPrefix<PrefixMetrics> {
+  return new ByPrefix((prefix) => {
     // Every status starts at 0, or its first draw wouldn't show as an increase.
-    const series = STATUSES.map((status) => [status, this.#generated.series(prefix, status)]);
-    return { counters: Object.fromEntries(series), observe: this.#duration.series(prefix) };
-  }
+    const series = STATUSES.map((status) => [status, numbers.series(...labels, prefix, status)]);
+    return { counters: Object.fromEntries(series), observe: durations.series(...labels, prefix) };
+  });
+}
+
+export function statusOfRefusal(result: CommandResult | undefined): DrawStatus {
+  return result?.kind === "refused" && result.code === "NOT_EXECUTED" ? "not_executed" : "refused";
+}
+
+export function statusOfFailure(error: unknown): DrawStatus {
+  if (!(error instanceof OperatingFailure) || error.code === "INTERNAL_ERROR") return "failed";
+  return error.code === "NOT_EXECUTED" ? "not_executed" : "outcome_unknown";
 }

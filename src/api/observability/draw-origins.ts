@@ -1,15 +1,21 @@
 import type { Registry } from "prom-client";
+import type { Draw } from "../../sequence/command.js";
 import { BufferedCounter } from "./buffered-metrics.js";
 
 /** Callers can send any number of names, so only the first ones get their own label. */
-const LABELLED_MAX = 100;
+export const LABELLED_MAX = 100;
 
 /** The site and person that numbers are drawn for. */
-export interface DrawOrigin {
+interface DrawOrigin {
   readonly site: string;
   readonly partition: string;
   /** `generated_by`, or else the key's name. */
   readonly person: string;
+}
+
+export function drawOrigin({ scope, provenance }: Pick<Draw, "scope" | "provenance">): DrawOrigin {
+  const { site, partition } = scope;
+  return { site, partition, person: provenance.generatedBy || provenance.principal };
 }
 
 /** Counts numbers by site and by person. */

@@ -1,13 +1,12 @@
 import type { Consistency } from "../../lib/administration.js";
-import { OperatingFailure } from "../../lib/errors.js";
 import type { Command, Confirm, Draw, Reset } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import type { Query, QueryKind } from "../../sequence/query.js";
 import type { CommandResult, Drawn } from "../../sequence/result.js";
 import { tenantOf } from "../../sequence/tenants.js";
 import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../backend.js";
-import type { DrawMetrics, DrawOutcome, DrawStatus } from "./draw-metrics.js";
-import type { DrawOrigin, DrawOrigins } from "./draw-origins.js";
+import { type DrawMetrics, type DrawOutcome, statusOfFailure, statusOfRefusal } from "./draw-metrics.js";
+import { type DrawOrigins, drawOrigin } from "./draw-origins.js";
 
 export type NumberedDocument = Pick<Draw | Confirm, "kind" | "prefix" | "documentRef">;
 
@@ -16,6 +15,8 @@ export interface DrawListeners {
   readonly onDrawn?: readonly ((drawn: Drawn) => void)[];
   /** Called for each draw or confirmation that gets a number, including retries. */
   readonly onAnswered?: (call: NumberedDocument) => void;
+  /** Called for each command other than a draw, as soon as it is proposed. */
+  readonly onProposed?: (command: Command, result: Promise<CommandResult>) => void;
   /** Called when an import or a reset has created a tenant's sequence. */
   readonly onCopied?: (definition: Definition) => void;
 }
@@ -35,8 +36,14 @@ export class MeasuredBackend implements Backend {
   }
 
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
-    if (command.kind === "reserve") return this.#reserve(command, options);
     if (command.kind === "draw") return this.#draw(command, options);
+    const result = this.#proposeOther(command, options);
+    this.#listeners.onProposed?.(command, result);
+    return result;
+  }
+
+  #proposeOther(command: Command, options: ProposeOptions | undefined): Promise<CommandResult> {
+    if (command.kind === "reserve") return this.#reserve(command, options);
     if (command.kind === "confirm" && command.documentRef !== "") return this.#confirm(command, options);
     if (command.kind === "reset" && tenantOf(command.prefix) !== "") return this.#reset(command, options);
     const result = this.#inner.propose(command, options);
@@ -117,24 +124,14 @@ export class MeasuredBackend implements Backend {
   }
 }
 
-function drawOrigin({ scope, provenance }: Draw): DrawOrigin {
-  const { site, partition } = scope;
-  return { site, partition, person: provenance.generatedBy || provenance.principal };
-}
-
 function drawOutcome(command: Draw, result: CommandResult, durationSeconds: number): DrawOutcome {
   const { prefix } = command;
   if (result.kind === "drawn") {
     const status = result.replayed ? "replayed" : "success";
     return { prefix, explicit: result.definition.explicit, status, count: result.count, durationSeconds };
   }
-  const status = result.kind === "refused" && result.code === "NOT_EXECUTED" ? "not_executed" : "refused";
+  const status = statusOfRefusal(result);
   return { prefix, explicit: undefined, status, count: 1, durationSeconds };
-}
-
-function statusOfFailure(error: unknown): DrawStatus {
-  if (!(error instanceof OperatingFailure) || error.code === "INTERNAL_ERROR") return "failed";
-  return error.code === "NOT_EXECUTED" ? "not_executed" : "outcome_unknown";
 }
 
 function secondsSince(startedMs: number): number {

@@ -3,6 +3,7 @@ import type { Registry } from "prom-client";
 import type { ApiKeys } from "../../api/auth/api-keys.js";
 import type { SecurityWarning } from "../../api/backend.js";
 import type { PluginProtocol, PluginService } from "../../api/grpc/service-definitions.js";
+import type { NumberMetrics } from "../../api/observability/number-metrics.js";
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import type { Config } from "../../config/config.js";
 import type { SenderCheck } from "../../lib/sender.js";
@@ -52,6 +53,8 @@ export interface PluginHost {
   readonly configuredKeys: Pick<ConfiguredKeys, "current" | "onChange">;
   /** A plugin registers its metrics here. */
   readonly metrics: Registry;
+  /** Counts the numbers that one of the plugin's transactions draws or voids. */
+  readonly measureNumbers: NumberMetrics["measure"];
   /** The options for one of the plugin's ports. @param name the port's name in the log */
   portOptions(name: string): PortOptions;
 }

@@ -33,13 +33,14 @@ import { acts, type Outcome, readable, refuses } from "../domain/orders/outcome.
 import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
 import type { CreditedLine, CreditNote, Order, User } from "../domain/orders/state.js";
 import { creditReference, type NumberPart, OrderParts, type OrderPartsOptions } from "./order-parts.js";
-import { orderPart, type Part, proposeParts } from "./parts.js";
+import { type OnProposed, orderPart, type Part, proposeParts } from "./parts.js";
 
 interface OrdersBackendOptions extends OrderPartsOptions {
   readonly replica: Pick<Replica, "propose" | "read" | "level">;
   readonly queries: OrdersQueries;
   readonly trail: AuditTrail;
   readonly requestDeadlineMs: number;
+  readonly onProposed?: OnProposed;
   /** The seller printed on invoices. */
   readonly seller?: string | undefined;
   /** The currency of the prices in stock; "" if they apply in any currency. */
@@ -363,7 +364,7 @@ export class OrdersBackend implements OrdersPort {
   }
 
   #propose(parts: readonly Part[]): Promise<unknown> {
-    return proposeParts(this.#options.replica, parts, this.#options.requestDeadlineMs);
+    return proposeParts(this.#options, parts, this.#options.requestDeadlineMs);
   }
 
   async user(id: number): Promise<User | undefined> {

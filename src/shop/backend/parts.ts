@@ -16,10 +16,20 @@ import { encodeCommand as encodeOrderCommand, ORDERS_MACHINE_ID } from "../domai
 export interface Part extends CommandPart {
   /** The lowest level that supports it. */
   readonly level: number;
+  /** The payload before it was encoded, if the part is for the sequences. */
+  readonly numbering?: Command;
 }
 
+/** Called as soon as a command is proposed. */
+export type OnProposed = (parts: readonly Part[], result: Promise<unknown>) => void;
+
 export function sequencePart(command: Command): Part {
-  return { machine: SEQUENCE_MACHINE_ID, payload: encodeSequenceCommand(command), level: sequenceLevelOf(command) };
+  return {
+    machine: SEQUENCE_MACHINE_ID,
+    payload: encodeSequenceCommand(command),
+    level: sequenceLevelOf(command),
+    numbering: command,
+  };
 }
 
 export function stockPart(command: StockCommand): Part {
@@ -33,12 +43,14 @@ export function orderPart(body: OrdersCommand["body"], author: OrdersCommand["au
 
 /** Proposes the parts as one command, if the cluster's level supports all of them. */
 export function proposeParts(
-  replica: Pick<Replica, "propose" | "level">,
+  { replica, onProposed }: { readonly replica: Pick<Replica, "propose" | "level">; readonly onProposed?: OnProposed },
   parts: readonly Part[],
   deadlineMs: number,
 ): Promise<unknown> {
   const [first, ...joined] = parts.map(({ machine, payload }) => ({ machine, payload }));
   invariant(first !== undefined, "a command has a part");
   const level = Math.max(...parts.map((part) => part.level));
-  return proposeAtLevel(replica, joined.length === 0 ? first : { ...first, joined }, { level, deadlineMs });
+  const result = proposeAtLevel(replica, joined.length === 0 ? first : { ...first, joined }, { level, deadlineMs });
+  onProposed?.(parts, result);
+  return result;
 }

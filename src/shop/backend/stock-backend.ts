@@ -12,7 +12,7 @@ import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import type { EventPage, Product, ProductPage, Share } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
-import { type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
+import { type OnProposed, type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
 
 /** Long lists are split into parts of this many items, so that applying one entry doesn't delay Raft's heartbeats. */
 const ITEMS_PER_ENTRY = 100;
@@ -33,6 +33,7 @@ interface StockBackendOptions {
   readonly queries: InventoryQueries;
   readonly orders: Pick<OrdersQueries, "unshipped">;
   readonly requestDeadlineMs: number;
+  readonly onProposed?: OnProposed;
   /** Proposes the cluster's initial settings if they are missing, since a draw needs them. @throws OperatingFailure */
   readonly prepareDraws: () => void;
 }
@@ -142,7 +143,7 @@ export class StockBackend implements StockPort {
   }
 
   #propose(parts: readonly Part[], deadlineMs: number): Promise<unknown> {
-    return proposeParts(this.#options.replica, parts, deadlineMs);
+    return proposeParts(this.#options, parts, deadlineMs);
   }
 
   async product(productId: string): Promise<Product | undefined> {

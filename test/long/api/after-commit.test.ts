@@ -31,7 +31,11 @@ const KEYS = { clients: ["client-key"], admins: [ADMIN["x-api-key"]] };
 async function failingNode(t: Test) {
   const { replica, numbers, backend: orders } = await startServices(t);
   const settings = { autoCreate: true, idempotencyRetentionMs: 60_000, idempotencyKeysMax: 5000 };
-  await proposeParts(replica, [sequencePart({ kind: "seedSettings", provenance: NO_PROVENANCE, ...settings })], 1000);
+  await proposeParts(
+    { replica },
+    [sequencePart({ kind: "seedSettings", provenance: NO_PROVENANCE, ...settings })],
+    1000,
+  );
   let recoveredAt = replica.appliedIndex;
   const hasCommitted = () => replica.appliedIndex > recoveredAt;
   const untilCommit =
@@ -45,7 +49,7 @@ async function failingNode(t: Test) {
   numbers.run = untilCommit(numbers.run.bind(numbers));
   const reading = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHealthy: true };
   const backend: Backend = {
-    propose: (command) => proposeParts(replica, [sequencePart(command)], 1000) as Promise<CommandResult>,
+    propose: (command) => proposeParts({ replica }, [sequencePart(command)], 1000) as Promise<CommandResult>,
     query: async (query) => ({ ...reading, answer: await numbers.run(query, replica.time) }),
     cluster: () => ({ ...new ScriptedBackend().cluster(), level: replica.level }),
   };

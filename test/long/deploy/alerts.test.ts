@@ -134,25 +134,47 @@ async function alertRules(): Promise<readonly Rule[]> {
   return groups.flatMap(({ rules }) => rules);
 }
 
-/** Builds a promtool test in which exactly these alerts fire at the end. */
+/** A second, healthy cluster with the same instance names. It is older and far busier, and has an archive. */
+const NEIGHBOUR: Series = {
+  ...Object.fromEntries(Object.entries(HEALTHY).map(([name, values]) => [name, values.replace("+600x", "+600000x")])),
+  'raft_term{job="folio",instance="a"}': `90x${STEPS}`,
+  'archive_enabled{job="folio",instance="a"}': `1x${STEPS}`,
+};
+
+/** The labels of the cluster under test, and of its neighbour if it has one. */
+const SETUPS: readonly (readonly [own: string, neighbour?: string])[] = [
+  [""],
+  ['cluster="live",', 'cluster="staging",'],
+  ['namespace="live",', 'namespace="staging",'],
+];
+
+function labelled(series: Series, labels: string) {
+  return Object.entries(series).map(([name, values]) => ({ series: name.replace("{", `{${labels}`), values }));
+}
+
+/** Builds promtool tests in which exactly these alerts fire at the end, and only for the cluster under test. */
 function testOf({ series, every = "1m" }: Situation, firing: readonly string[]): string {
   const last = Number.parseInt(every, 10) * STEPS;
   return stringify({
     rule_files: [join(MONITORING, "alerts.yml")],
     evaluation_interval: every,
-    tests: [
-      {
-        interval: every,
-        input_series: Object.entries({ ...HEALTHY, ...series }).map(([name, values]) => ({ series: name, values })),
-        promql_expr_test: [
-          {
-            expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
-            eval_time: `${last}${every.slice(-1)}`,
-            exp_samples: firing.map((alertname) => ({ labels: `{alertname="${alertname}"}`, value: 1 })),
-          },
-        ],
-      },
-    ],
+    tests: SETUPS.map(([own, neighbour]) => ({
+      interval: every,
+      input_series: [
+        ...labelled({ ...HEALTHY, ...series }, own),
+        ...(neighbour === undefined ? [] : labelled(NEIGHBOUR, neighbour)),
+      ],
+      promql_expr_test: [
+        {
+          expr: 'count by (alertname, cluster, namespace) (ALERTS{alertstate="firing"})',
+          eval_time: `${last}${every.slice(-1)}`,
+          exp_samples: [...new Set(firing)].map((alertname) => ({
+            labels: `{${own}alertname="${alertname}"}`,
+            value: firing.filter((name) => name === alertname).length,
+          })),
+        },
+      ],
+    })),
   });
 }
 
@@ -168,6 +190,28 @@ t.test("each alert scenario fires the expected alert and no others", { skip: noP
   const quiet = join(folder, "quiet.yml");
   await writeFile(quiet, testOf({ series: {} }, []));
   await t.resolves(promtool("test", "rules", quiet), "no alert fires for a healthy cluster");
+});
+
+t.test("reservations that fail or are slow alert like draws", { skip: noPrometheus }, async (t) => {
+  const labels = 'job="folio",instance="a",prefix="INV",source="reservation"';
+  const series = {
+    [`indirect_numbers_total{${labels},status="not_executed"}`]: `0+60x${STEPS}`,
+    [`indirect_number_duration_seconds_count{${labels}}`]: `0+60x${STEPS}`,
+    [`indirect_number_duration_seconds_bucket{${labels},le="0.1"}`]: `0x${STEPS}`,
+    [`indirect_number_duration_seconds_bucket{${labels},le="2.5"}`]: `0+60x${STEPS}`,
+    [`indirect_number_duration_seconds_bucket{${labels},le="+Inf"}`]: `0+60x${STEPS}`,
+  };
+  const file = join(temporaryFolder(t), "reservations.yml");
+  await writeFile(file, testOf({ series }, ["FolioDrawsFail", "FolioDrawsSlow"]));
+  await t.resolves(promtool("test", "rules", file));
+});
+
+t.test("a cluster whose nodes are all down has no leader", { skip: noPrometheus }, async (t) => {
+  const down = Object.keys(HEALTHY).map((name) => [name, name.startsWith("up{") ? `0x${STEPS}` : "_"]);
+  const firing = ["FolioDrawsStopped", "FolioNoLeader", "FolioNodeDown", "FolioNodeDown"];
+  const file = join(temporaryFolder(t), "down.yml");
+  await writeFile(file, testOf({ series: Object.fromEntries(down) }, firing));
+  await t.resolves(promtool("test", "rules", file));
 });
 
 t.test("each alert links to a runbook section with its meaning, diagnosis and remedy", async (t) => {

@@ -25,10 +25,12 @@ interface Dashboard {
   readonly panels: readonly { readonly title: string; readonly targets: readonly { readonly expr: string }[] }[];
 }
 
-/** Values for the variables that Grafana derives from the time range. */
+/** Values for the variables that Grafana derives from the time range, and from targets without labels. */
 const VARIABLES: readonly (readonly [string, string])[] = [
   ["$__rate_interval", "10s"],
   ["$__range", "1m"],
+  ["$cluster", ""],
+  ["$namespace", ""],
 ];
 
 async function dashboards(): Promise<readonly Dashboard[]> {
@@ -104,6 +106,33 @@ t.test("the usage dashboard shows an event even if it has occurred only once", {
     await writeFile(file, stringify({ tests }));
     await t.resolves(promtool("test", "rules", file), name);
   }
+});
+
+t.test(
+  "the last day includes first batches, reservations and orders, but no other cluster",
+  { skip: noPrometheus },
+  async (t) => {
+    const panel = queriesOf(await dashboards()).find(({ name }) => name.endsWith("Numbers in the last day"));
+    const labels = 'job="folio",status="success",prefix="INV"';
+    const input_series = Object.entries({
+      [`sequential_ids_generated_total{${labels}}`]: 500,
+      [`indirect_numbers_total{${labels},source="reservation"}`]: 20,
+      [`indirect_numbers_total{${labels},source="transaction"}`]: 3,
+      [`sequential_ids_generated_total{${labels},namespace="staging"}`]: 7000,
+    }).map(([series, value]) => ({ series, values: `_x30 ${value}x30` }));
+    const shown = { expr: panel?.expression, eval_time: "60m", exp_samples: [{ labels: "{}", value: 523 }] };
+    const file = join(temporaryFolder(t), "day.yml");
+    await writeFile(file, stringify({ tests: [{ interval: "1m", input_series, promql_expr_test: [shown] }] }));
+    await t.resolves(promtool("test", "rules", file));
+  },
+);
+
+t.test("every panel selects only the chosen cluster", async (t) => {
+  const isMixed = (selector: string) => !selector.includes('cluster="",namespace=""');
+  const mixed = queriesOf(await dashboards()).filter(
+    ({ expression }) => expression.match(/{.*?}/g)?.some(isMixed) ?? true,
+  );
+  t.same(mixed, []);
 });
 
 async function firing(prometheus: Prometheus): Promise<readonly string[]> {

@@ -19,7 +19,7 @@ t.test("a command with several parts is rejected until the cluster's level suppo
       const replica = new LoneReplica(level);
       // The fake replica fails every proposal with this code, which shows that the command got past the level check.
       replica.failure = ["OUTCOME_UNKNOWN", "proposed"];
-      return proposeParts(replica, parts, 1000);
+      return proposeParts({ replica }, parts, 1000);
     };
     await t.rejects(proposedAt(level - 1), { code: "NOT_EXECUTED" }, `${name} is rejected at level ${level - 1}`);
     await t.rejects(proposedAt(level), { code: "OUTCOME_UNKNOWN" }, `it reaches the replica at level ${level}`);

@@ -2,6 +2,7 @@ import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 import { Counter, collectDefaultMetrics, Gauge, Registry } from "prom-client";
 import { DrawMetrics } from "../../../api/observability/draw-metrics.js";
 import { DrawOrigins } from "../../../api/observability/draw-origins.js";
+import { NumberMetrics } from "../../../api/observability/number-metrics.js";
 import { RequestMetrics } from "../../../api/observability/request-metrics.js";
 import type { ReplicaEvents } from "../../../raft/host.js";
 import { RangeMetrics } from "./ranges.js";
@@ -13,6 +14,7 @@ export interface NodeMetrics {
   readonly draws: DrawMetrics;
   /** Counts drawn numbers by site and by person. */
   readonly origins: DrawOrigins;
+  readonly numbers: NumberMetrics;
   readonly ranges: RangeMetrics;
   readonly requests: RequestMetrics;
   readonly replica: ReplicaEvents;
@@ -31,6 +33,7 @@ export function createMetrics(): NodeMetrics {
     registry,
     draws: new DrawMetrics(registry),
     origins: new DrawOrigins(registry),
+    numbers: new NumberMetrics(registry),
     ranges: new RangeMetrics(registry),
     requests: new RequestMetrics(registry),
     replica: replicaMetrics(registry),

@@ -1,5 +1,5 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
-import { Command, type Outcome, Result } from "../../../../generated/folio/inventory/v1/inventory.js";
+import { Command, type Movement, type Outcome, Result } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
 import type { Catalog } from "../../../../lib/messages.js";
 import type { SenderCheck } from "../../../../lib/sender.js";
@@ -35,6 +35,7 @@ export class InventoryMachine implements Machine {
   readonly #senderRefusal: SenderCheck;
   readonly #catalog: Catalog;
   readonly #writer = new BinaryWriter();
+  readonly #movements = new WeakMap<object, readonly Movement[]>();
   #announcedEvents: number;
 
   /**
@@ -56,7 +57,15 @@ export class InventoryMachine implements Machine {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
     if (problem !== undefined) return this.#applied(refuseCommand(command, problem), context);
-    return this.#applied(yield* applying(this.tables, command, withRules(context)), context);
+    this.tables.movements = [];
+    const applied = this.#applied(yield* applying(this.tables, command, withRules(context)), context);
+    this.#movements.set(Object(applied.result), this.tables.movements);
+    return applied;
+  }
+
+  /** What the command with this result added to the stock's history. */
+  movementsOf(result: unknown): readonly Movement[] {
+    return this.#movements.get(Object(result)) ?? [];
   }
 
   /** Says what this part of a transaction would do, without doing it. All parts are prepared before any is applied. */

@@ -12,6 +12,7 @@ import {
 } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
 import { type StateStore, Table } from "../../../../raft/machine.js";
+import type { Movement } from "../history.js";
 import type { IdempotencyEntry, KnownStore, Product, StockEvent, StockState } from "../state.js";
 import {
   COUNTS_KEY,
@@ -55,6 +56,8 @@ export class StockTables implements StockState {
    */
   #countsAreDirty = false;
   observer: ProductObserver | undefined;
+  /** Collects the movements of the command that is being applied. No result depends on it. */
+  movements: Movement[] = [];
   /** Changes whenever the list of product ids may have changed. It isn't stored, and no result depends on it. */
   listVersion = 0;
   /** Caches the oldest idempotency key while it is still valid, since every new key checks it. */
@@ -190,7 +193,9 @@ export class StockTables implements StockState {
     const { productId } = product;
     const offset = this.#mutableCounts().events++;
     this.#state.put(eventKey(offset), StoredEvent.encode({ ...event, productId, product }, this.#writer).finish());
-    if (event.movement !== undefined) this.#state.put(productEventKey(productId, offset), NOTHING);
+    if (event.movement === undefined) return;
+    this.#state.put(productEventKey(productId, offset), NOTHING);
+    this.movements.push(event.movement);
   }
 
   share(storeId: string, productId: string): number {
