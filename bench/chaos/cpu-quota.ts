@@ -1,7 +1,8 @@
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { errorText } from "../../src/lib/thrown.js";
 import { childrenOf } from "../lib/processor-time.js";
-import { UsageError } from "../load/options.js";
+import { UsageError } from "../lib/usage.js";
 
 const CPU_CGROUPS = "/sys/fs/cgroup/cpu";
 /** The kernel's default, which Docker and Kubernetes keep. */
@@ -53,7 +54,7 @@ function limitGroups(groups: readonly (readonly number[])[], cores: number): () 
   } catch (error) {
     lift();
     const needs = `--cores needs Linux with cgroup v1, and permission to write to ${CPU_CGROUPS}`;
-    throw new UsageError(`${needs}: ${(error as Error).message}`);
+    throw new UsageError(`${needs}: ${errorText(error)}`);
   }
   return lift;
 }

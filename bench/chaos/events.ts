@@ -1,3 +1,4 @@
+import { errorText } from "../../src/lib/thrown.js";
 import { type Call, issuing, type Violation } from "./history.js";
 
 /** An event that issued numbers: a draw, a batch or a reservation. */
@@ -40,7 +41,7 @@ export class EventReader {
         this.#reached.set(sequence, event.last);
       }
     } catch (error) {
-      const message = `the events of ${sequence} ended with "${(error as Error).message}"`;
+      const message = `the events of ${sequence} ended with "${errorText(error)}"`;
       this.failures.push({ rule: "expected errors only", message, calls: [] });
     }
   }

@@ -3,10 +3,11 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSyn
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
+import { errorText } from "../../src/lib/thrown.js";
 import { isInstalled } from "../lib/child.js";
+import { machine } from "../lib/printing.js";
+import { UsageError } from "../lib/usage.js";
 import { folioVersion } from "../lib/version.js";
-import { UsageError } from "../load/options.js";
-import { machine } from "../load/report.js";
 import { CHECKS } from "./checks.js";
 import { requireCpuQuota } from "./cpu-quota.js";
 import { plant } from "./history.js";
@@ -53,7 +54,7 @@ function prepareRun(options: ChaosOptions): void {
       appendFileSync(path, "");
       if (isNew) rmSync(realpathSync(path));
     } catch (error) {
-      throw new UsageError(`--${option} can't be written: ${(error as Error).message}`);
+      throw new UsageError(`--${option} can't be written: ${errorText(error)}`);
     }
   }
 }

@@ -1,10 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { initialMemberIds } from "../../src/cli/launcher/control.js";
+import { errorText } from "../../src/lib/thrown.js";
 import type { GoSystem } from "../drivers/go-load.js";
 import { html, htmlPage, type Plot, plotElement } from "../lib/html.js";
+import { machine, plainTable } from "../lib/printing.js";
 import { folioVersion } from "../lib/version.js";
-import { machine, plainTable } from "../load/report.js";
 import { type Generator, prepareGenerator } from "../offered/generators.js";
 import { Callers } from "./callers.js";
 import { FIGURES, type FigureName } from "./figures.js";
@@ -47,7 +48,7 @@ async function measure(figure: FigureName, system: LocalSystem, generator: Gener
     const [unserved] = await callers.probe();
     if (unserved !== undefined) throw new Error(`the cluster doesn't serve ${when}: ${JSON.stringify(unserved)}`);
   };
-  const fail = (error: unknown) => result.failures.push(`FAILED: ${(error as Error).message}`);
+  const fail = (error: unknown) => result.failures.push(`FAILED: ${errorText(error)}`);
   let fromMs = now();
   try {
     await probe("at the start");

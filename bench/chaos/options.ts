@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
-import { addressOf, oneOf, UsageError, wholeNumber } from "../load/options.js";
+import { errorText } from "../../src/lib/thrown.js";
+import { addressOf, oneOf, UsageError, wholeNumber } from "../lib/usage.js";
 import { INTERFACES } from "../offered/generators.js";
 import { FIGURE_NAMES, FIGURES, type FigureName } from "./figures.js";
 import { PLANTS, type Plant } from "./history.js";
@@ -191,7 +192,7 @@ function readArguments(parameters: readonly string[]) {
   try {
     return parseArgs({ args: [...parameters], options }).values;
   } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
+    throw new UsageError(errorText(error));
   }
 }
 

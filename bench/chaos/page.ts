@@ -1,5 +1,5 @@
 import { type Html, html, htmlPage, type Plot, plotElement } from "../lib/html.js";
-import type { machine } from "../load/report.js";
+import type { machine } from "../lib/printing.js";
 import { headline } from "./checks.js";
 import type { Plant, Violation } from "./history.js";
 import { BUCKET_MS, describeResult, type FaultSummary, remarks, type SystemReport, targetName } from "./report.js";

@@ -1,4 +1,4 @@
-import { machine, plainTable } from "../load/report.js";
+import { machine, plainTable } from "../lib/printing.js";
 import { type CheckResult, checkResults, concernsSafety, headline, overloadWarning } from "./checks.js";
 import { checkEvents } from "./events.js";
 import {

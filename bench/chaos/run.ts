@@ -3,6 +3,7 @@ import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { initialMemberIds } from "../../src/cli/launcher/control.js";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
+import { errorText } from "../../src/lib/thrown.js";
 import { Callers, type CallRate, PATIENCE_MS } from "./callers.js";
 import { type Rule, type Unchecked, unchecked } from "./checks.js";
 import { type DrawEvent, EventReader } from "./events.js";
@@ -203,7 +204,7 @@ class Runner {
       try {
         await this.#inject(index, planned, inject);
       } catch (error) {
-        this.#fail("recovery", `the run ended early, at ${planned.kind}: ${(error as Error).message}`);
+        this.#fail("recovery", `the run ended early, at ${planned.kind}: ${errorText(error)}`);
       }
       if (this.#violations.length > 0) return;
     }

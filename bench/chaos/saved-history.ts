@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { decodeText } from "../../src/imports/spreadsheet/encoding.js";
-import { UsageError } from "../load/options.js";
+import { errorText } from "../../src/lib/thrown.js";
+import { UsageError } from "../lib/usage.js";
 import { type Rule, unchecked } from "./checks.js";
 import type { Call } from "./history.js";
 import type { Run } from "./run.js";
@@ -70,7 +71,7 @@ function parseCalls(bytes: Buffer): Map<string, Call[]> {
       if (!systems.has(system)) systems.set(system, []);
       systems.get(system)?.push(call);
     } catch (error) {
-      throw new Error(`line ${line}: ${(error as Error).message}`);
+      throw new Error(`line ${line}: ${errorText(error)}`);
     }
   }
   if (systems.size === 0) throw new Error("it has no calls");
@@ -94,7 +95,7 @@ function readFile<Content>(path: string, parse: (bytes: Buffer) => Content): Con
   try {
     return parse(decodeText(readFileSync(path)).bytes);
   } catch (error) {
-    throw new UsageError(`--check can't use ${path}: ${(error as Error).message}`);
+    throw new UsageError(`--check can't use ${path}: ${errorText(error)}`);
   }
 }
 

@@ -1,6 +1,6 @@
 import { variableNames } from "../../src/config/config.js";
 import { secretVariables } from "../../src/config/secret-files.js";
-import { UsageError } from "../load/options.js";
+import { UsageError } from "../lib/usage.js";
 
 /** Variables of docs/configuration.md for every node that the benchmark starts. */
 export type Settings = Readonly<Record<string, string>>;

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { errorText } from "../../src/lib/thrown.js";
 import { compareTally, drawFor, NOTHING, type Tally } from "./fill.js";
 import { type Footprint, measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";
@@ -80,7 +81,7 @@ async function checkLogsAtRest(cluster: LocalCluster, dataDir: string, limit: nu
     await until("every log is cut to its limit", isCut);
     return [];
   } catch (error) {
-    return [`${(error as Error).message}: they hold ${entries.join(", ")} entries, with LOG_ENTRIES_MAX=${limit}`];
+    return [`${errorText(error)}: they hold ${entries.join(", ")} entries, with LOG_ENTRIES_MAX=${limit}`];
   }
 }
 

@@ -1,8 +1,8 @@
 import { cpus, loadavg } from "node:os";
 import Table from "cli-table3";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
+import { UsageError } from "../lib/usage.js";
 import { folioVersion } from "../lib/version.js";
-import { UsageError } from "../load/options.js";
 import { archive } from "./archive.js";
 import { backup } from "./backup.js";
 import { bounded } from "./bounded.js";

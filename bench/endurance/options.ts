@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
-import { UsageError, wholeNumber } from "../load/options.js";
+import { errorText } from "../../src/lib/thrown.js";
+import { UsageError, wholeNumber } from "../lib/usage.js";
 import type { Parameters, Scenario } from "./scenario.js";
 
 export interface EnduranceOptions {
@@ -110,6 +111,6 @@ function readParameters(parameters: readonly string[]) {
       },
     });
   } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error));
+    throw new UsageError(errorText(error));
   }
 }

@@ -5,6 +5,7 @@ import { freePorts } from "../../cluster/free-ports.js";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { nodeCommand } from "../../src/cli/launcher/node-process.js";
+import { errorText } from "../../src/lib/thrown.js";
 import { builtProgram } from "../chaos/systems/local-folio.js";
 import { autocannonLoad } from "../drivers/autocannon-load.js";
 import { buildGoClient, type GoClient, type GoSystem } from "../drivers/go-load.js";
@@ -16,6 +17,7 @@ import { streamLoad } from "../drivers/stream-load.js";
 import { wrkLoad } from "../drivers/wrk-load.js";
 import { isInstalled } from "../lib/child.js";
 import { generatedAt, leaderOf, pidsOf } from "../lib/measured-cluster.js";
+import { UsageError } from "../lib/usage.js";
 import { ETCD, etcd, PUT_GUARANTEE } from "../systems/etcd.js";
 import type { OtherSystem } from "../systems/other-system.js";
 import { postgresql } from "../systems/postgresql.js";
@@ -24,7 +26,7 @@ import { type Compared, type Contender, compare, Others } from "./comparison.js"
 import { type Kill, killLeader } from "./leader-kills.js";
 import { drawFromMany, type Spread } from "./many-sequences.js";
 import { measure } from "./measure.js";
-import { type BenchOptions, help, parseOptions, type SystemName, UsageError } from "./options.js";
+import { type BenchOptions, help, parseOptions, type SystemName } from "./options.js";
 import { pageOf } from "./page.js";
 import { type FreshSystem, measureArrivals } from "./random-arrivals.js";
 import {
@@ -305,7 +307,7 @@ function prepareOutputs({ json, page }: BenchOptions): void {
       appendFileSync(path, "");
       if (isNew) rmSync(path);
     } catch (error) {
-      throw new UsageError(`--${option} takes a file that can be written: ${(error as Error).message}`);
+      throw new UsageError(`--${option} takes a file that can be written: ${errorText(error)}`);
     }
   }
 }

@@ -1,6 +1,7 @@
 import { rate } from "../drivers/load.js";
 import { html, htmlPage, type Plot, plotElement } from "../lib/html.js";
-import { formatTables, machine, type Results } from "./report.js";
+import { machine } from "../lib/printing.js";
+import { formatTables, type Results } from "./report.js";
 
 type TitledPlot = Plot & { readonly title: string };
 

@@ -1,7 +1,7 @@
-import { cpus } from "node:os";
 import Table from "cli-table3";
 import { type LoadOutcome, type Protocol, rate, withWork } from "../drivers/load.js";
 import type { Sharing, TimeLine } from "../lib/metrics.js";
+import { machine, plainTable } from "../lib/printing.js";
 import { ETCD } from "../systems/etcd.js";
 import { POSTGRESQL, WITH_STANDBY } from "../systems/postgresql.js";
 import type { Compared } from "./comparison.js";
@@ -78,16 +78,6 @@ export function asCompared({
 
 function decimal(value: number | undefined, digits: number): string {
   return value === undefined || !Number.isFinite(value) ? "-" : value.toFixed(digits);
-}
-
-export function plainTable(head: readonly string[], rows: readonly (readonly (string | number)[])[]): string {
-  const output = new Table({
-    head: [...head],
-    style: { head: [], border: [], compact: true },
-    colAligns: head.map((_, column) => (column === 0 ? "left" : "right")),
-  });
-  for (const row of rows) output.push([...row]);
-  return output.toString();
 }
 
 /** The table of all systems, with each one's guarantee. */
@@ -266,12 +256,6 @@ export function formatTables({
     shown(kills, killTable),
     shown(workloads, workloadTable),
   ].flat();
-}
-
-/** Describes this machine, so that runs can be compared. */
-export function machine() {
-  const processors = cpus();
-  return { node: process.version, processors: processors.length, model: processors[0]?.model ?? "unknown" };
 }
 
 /** All results as JSON, with the machine and the options. */

@@ -1,7 +1,8 @@
 import { clientId, disagreement, type LoadGenerator, medianRun, tooManyFailed } from "../drivers/load.js";
 import { generatedAt } from "../lib/measured-cluster.js";
+import { UsageError } from "../lib/usage.js";
 import type { Compared } from "./comparison.js";
-import { type BenchOptions, SERVER_PREFIX as prefix, UsageError } from "./options.js";
+import { type BenchOptions, SERVER_PREFIX as prefix } from "./options.js";
 import { GUARANTEE } from "./report.js";
 
 type Headers = Readonly<Record<string, string>>;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { buildGoProgram, type GoSystem } from "../drivers/go-load.js";
-import { UsageError } from "../load/options.js";
+import { UsageError } from "../lib/usage.js";
 import type { Draw, Plan } from "./plan.js";
 
 /** The three client libraries, and single calls without retries. */

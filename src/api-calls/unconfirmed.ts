@@ -1,3 +1,4 @@
+import { errorText } from "../lib/thrown.js";
 import type { Api } from "./calls.js";
 import { collect, items } from "./pages.js";
 import { type PeriodReport, periodName, rangeText } from "./period-report.js";
@@ -124,7 +125,7 @@ export async function unconfirmedWarning(client: Api, report: PeriodReport): Pro
   } catch (error) {
     // A warning must not prevent the close.
     const warning = unconfirmedText(report, report.unconfirmed ?? 0);
-    return [warning, `The unconfirmed numbers couldn't be listed: ${(error as Error).message}`];
+    return [warning, `The unconfirmed numbers couldn't be listed: ${errorText(error)}`];
   }
 }
 

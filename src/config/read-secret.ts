@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
+import { errorText } from "../lib/thrown.js";
 import { ConfigError, plainText, quoted } from "./parsers.js";
 
 const BYTES_MAX = 65_536;
@@ -19,9 +20,6 @@ export function readSecretLines(variable: string, path: string): readonly string
       .split("\n")
       .map((line) => line.trim());
   } catch (error) {
-    throw new ConfigError(
-      variable,
-      `${variable} is ${quoted(path)}, which cannot be read: ${(error as Error).message}.`,
-    );
+    throw new ConfigError(variable, `${variable} is ${quoted(path)}, which cannot be read: ${errorText(error)}.`);
   }
 }

@@ -2,6 +2,7 @@ import { createContext } from "preact";
 import { useCallback, useContext, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../api-calls/responses.js";
 import { readToday, type Today } from "../api-calls/today.js";
+import { asError } from "../lib/thrown.js";
 import type { Access } from "./access.js";
 import type { Connection, Download } from "./api/connection.js";
 import { count } from "./format.js";
@@ -102,7 +103,7 @@ export function useLoaded<Value>(
         const value = await latest.current(signal);
         if (!signal.aborted) setState({ subject, round, value });
       } catch (failure) {
-        const error = failure instanceof Error ? failure : new Error(String(failure));
+        const error = asError(failure);
         if (!signal.aborted)
           setState((before) => ({ ...(before.subject === subject ? before : { subject }), round, error }));
       }

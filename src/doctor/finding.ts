@@ -1,3 +1,5 @@
+import { errorText } from "../lib/thrown.js";
+
 export interface Finding {
   /** The subject: "the cluster", a node or a sequence. */
   readonly about: string;
@@ -10,6 +12,6 @@ export interface Finding {
 
 /** The finding for a check that couldn't run. Without it, the user would assume that the check had passed. */
 export function unchecked(what: string, error: unknown): Finding {
-  const problem = `couldn't check ${what}: ${(error as Error).message}`;
+  const problem = `couldn't check ${what}: ${errorText(error)}`;
   return { about: "the cluster", problem, remedy: "run folio doctor again" };
 }

@@ -2,6 +2,7 @@ import { type Api, isUnsupported } from "../api-calls/calls.js";
 import { errorCode, FORBIDDEN } from "../api-calls/errors.js";
 import type { Body, Request } from "../api-calls/responses.js";
 import { folioCommand } from "../lib/shell-word.js";
+import { errorText } from "../lib/thrown.js";
 
 /** Messages about imports that stopped before the end of their list. The command line and the console share them. */
 
@@ -63,7 +64,7 @@ export async function checkUnfinished(client: Api, prefix: string, period: strin
   } catch (error) {
     // The close itself reports a wrong prefix, period or key.
     const isReported = ["NOT_FOUND", "VALIDATION_ERROR", ...FORBIDDEN].includes(errorCode(error));
-    const failure = `The period couldn't be checked for unfinished imports: ${(error as Error).message}`;
+    const failure = `The period couldn't be checked for unfinished imports: ${errorText(error)}`;
     return { warnings: isReported ? [] : [failure], hasOpenEnd: false };
   }
 }

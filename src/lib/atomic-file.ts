@@ -1,6 +1,7 @@
 import { mkdirSync, statSync } from "node:fs";
 import { type FileHandle, link, open, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { errorText } from "./thrown.js";
 
 /** Replaces a file durably. A reader, or a process that starts after a crash, finds either the old file or the new one. */
 export async function writeFileAtomic(path: string, text: string, mode = 0o600): Promise<void> {
@@ -57,7 +58,7 @@ export class FolderFailure extends Error {
  * @returns the folders created, topmost first
  * @throws FolderFailure
  */
-export function makeFolders(folder: string): readonly string[] {
+export function makeUnsyncedDirectory(folder: string): readonly string[] {
   const missing: string[] = [];
   let current = absolute(folder);
   while (!isFolder(current, folder)) {
@@ -79,7 +80,7 @@ function make(each: string, folder: string): boolean {
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "EEXIST" && isFolder(each, folder)) return false;
-    throw folderFailure(folder, (error as Error).message);
+    throw folderFailure(folder, errorText(error));
   }
 }
 
@@ -111,7 +112,7 @@ function folderFailure(folder: string, why: string): FolderFailure {
  * @returns the directories created, topmost first
  */
 export async function makeDirectory(directory: string): Promise<readonly string[]> {
-  const made = makeFolders(directory);
+  const made = makeUnsyncedDirectory(directory);
   for (const each of made) await syncDirectory(dirname(each));
   return made;
 }

@@ -1,4 +1,5 @@
 import type { Logger } from "pino";
+import { errorText } from "../lib/thrown.js";
 import type { StartedMemberChange } from "../raft/host.js";
 import type { NodeBackend } from "./backend.js";
 
@@ -14,7 +15,7 @@ export function noteMemberChange(
   const { principal = NODE, requestId = "" } = by ?? {};
   const provenance = { principal, clientId: "", generatedBy: "", correlationId: "", requestId };
   backend.proposeInternal({ kind: "noteMember", provenance, action, nodeId, address }).catch((error: unknown) => {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorText(error);
     logger.warn(
       { action, nodeId, principal, reason },
       "the membership change could not be recorded in the audit trail",

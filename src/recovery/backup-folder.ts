@@ -3,6 +3,7 @@ import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { invariant } from "../lib/assert.js";
 import { ChoiceNeeded } from "../lib/recovery-errors.js";
+import { errorText } from "../lib/thrown.js";
 import { readSnapshotFile, type SnapshotHeader, scanProgress } from "../raft/offline.js";
 
 // The files of `folio backup`.
@@ -120,7 +121,7 @@ async function listBackups(folder: string, notice: Notice): Promise<readonly Bac
         break;
       }
     } catch (error) {
-      notice(`skipping unreadable backup ${path}: ${(error as Error).message}`);
+      notice(`skipping unreadable backup ${path}: ${errorText(error)}`);
     }
   }
   return backups.sort((a, b) => b.header.position.index - a.header.position.index);

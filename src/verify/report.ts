@@ -1,4 +1,5 @@
 import { propertiesOf } from "../lib/properties.js";
+import { errorText } from "../lib/thrown.js";
 import { civilFromDays } from "../sequence/definition/civil-date.js";
 import { type Days, daysOfPeriod, dayText } from "../sequence/definition/closed-periods.js";
 import { type Definition, defaultDefinition } from "../sequence/definition/definition.js";
@@ -194,7 +195,7 @@ export class ReportCheck {
     try {
       step();
     } catch (error) {
-      this.#faults.push(`the figures can't be computed: ${(error as Error).message}`);
+      this.#faults.push(`the figures can't be computed: ${errorText(error)}`);
       this.#records = undefined;
       this.#unsealed = undefined;
     }

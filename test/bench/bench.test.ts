@@ -6,8 +6,9 @@ import { disagreement } from "../../bench/drivers/load.js";
 import { streamLoad } from "../../bench/drivers/stream-load.js";
 import { parseWrk } from "../../bench/drivers/wrk-load.js";
 import { parseMetrics, sharing } from "../../bench/lib/metrics.js";
+import { UsageError } from "../../bench/lib/usage.js";
 import { EchoProcess } from "../../bench/load/echo-process.js";
-import { parseOptions, UsageError } from "../../bench/load/options.js";
+import { parseOptions } from "../../bench/load/options.js";
 import { callAtRandom } from "../../bench/load/random-arrivals.js";
 import { type Row, table, timeLineTable } from "../../bench/load/report.js";
 

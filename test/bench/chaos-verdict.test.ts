@@ -13,7 +13,7 @@ import type { System } from "../../bench/chaos/system.js";
 import { alarmsInLog } from "../../bench/chaos/systems/alarms.js";
 import { dropUnsynced, type LevelBinding, recordSyncs } from "../../bench/chaos/systems/power-cut.js";
 import { seeded } from "../../bench/lib/random.js";
-import { UsageError } from "../../bench/load/options.js";
+import { UsageError } from "../../bench/lib/usage.js";
 import { until } from "../cluster/harness/wait.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { CORRECT, call, runWith } from "./chaos-runs.js";

@@ -10,8 +10,8 @@ import { BUCKET_MS, summarize } from "../../bench/chaos/report.js";
 import { aim, type Run } from "../../bench/chaos/run.js";
 import { FAULT_KINDS, plannedFaults, planSchedule } from "../../bench/chaos/schedule.js";
 import { localInjectors } from "../../bench/chaos/system.js";
+import { machine } from "../../bench/lib/printing.js";
 import { seeded } from "../../bench/lib/random.js";
-import { machine } from "../../bench/load/report.js";
 import { CORRECT, call, runWith } from "./chaos-runs.js";
 
 function parse(line: string): ChaosOptions {

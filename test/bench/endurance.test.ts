@@ -12,7 +12,7 @@ import { parseEnduranceOptions } from "../../bench/endurance/options.js";
 import { Answers, median, type Stretch, stalledMs } from "../../bench/endurance/pauses.js";
 import { figuresOf, transfer } from "../../bench/endurance/transfer.js";
 import { seeded } from "../../bench/lib/random.js";
-import { UsageError } from "../../bench/load/options.js";
+import { UsageError } from "../../bench/lib/usage.js";
 import { FolioError } from "../../src/client/error.js";
 
 /** A successful draw that a caller started at `invoked`, and that returned `counter` at `returned` (both in ms). */

@@ -10,6 +10,7 @@ import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { LaunchError } from "../../../src/cli/launcher/errors.js";
 import { host } from "../../../src/cli/launcher/launcher.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
+import { errorText } from "../../../src/lib/thrown.js";
 import { runProgram } from "../../lib/child.js";
 import { httpCall } from "../http-call.js";
 import { describeSettings, type Settings } from "../settings.js";
@@ -154,7 +155,7 @@ export async function composeFolio(
         if (image === undefined) await project.compose("build", "folio-1");
         await project.compose("up", "--detach", "--no-build", ...nodes.map((node) => `folio-${node}`));
       } catch (error) {
-        throw new LaunchError(`--compose needs Docker with Compose 2.24.4 or later: ${(error as Error).message}`);
+        throw new LaunchError(`--compose needs Docker with Compose 2.24.4 or later: ${errorText(error)}`);
       }
       await forAll(nodes, ready);
     },

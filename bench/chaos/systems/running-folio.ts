@@ -2,7 +2,8 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import type { FolioError } from "../../../src/client/index.js";
-import { UsageError } from "../../load/options.js";
+import { errorText } from "../../../src/lib/thrown.js";
+import { UsageError } from "../../lib/usage.js";
 import { sequencesNamed } from "../callers.js";
 import type { Violation } from "../history.js";
 import { DEADLINE_MS, type System } from "../system.js";
@@ -24,7 +25,7 @@ function readAuthority(path: string): string {
     if (!pem.includes("-----BEGIN CERTIFICATE-----")) throw new Error(`${path} has none`);
     return pem;
   } catch (error) {
-    throw new UsageError(`--ca takes a file with a certificate in PEM format: ${(error as Error).message}`);
+    throw new UsageError(`--ca takes a file with a certificate in PEM format: ${errorText(error)}`);
   }
 }
 

@@ -1,5 +1,6 @@
 import { type Static, Type } from "typebox";
-import type { SeriesCount, SeriesRef } from "../../sequence/queries/gaps.js";
+import type { SeriesCount } from "../../sequence/queries/gaps.js";
+import type { SeriesRef } from "../../sequence/state/series.js";
 import { PREFIX_SYNTAX } from "../../sequence/text.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";

@@ -1,4 +1,5 @@
 import { performance } from "node:perf_hooks";
+import { errorText } from "../../lib/thrown.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
 import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
@@ -123,7 +124,7 @@ async function drawConcurrently(numbers: DemoNumbers, { callers, calls }: Load):
       try {
         drawn.push(await numbers.next(scope));
       } catch (error) {
-        failures.push(error instanceof Error ? error.message : String(error));
+        failures.push(errorText(error));
       }
       latenciesMs.push(performance.now() - calledMs);
     }

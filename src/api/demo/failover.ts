@@ -1,6 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Administration } from "../../lib/administration.js";
+import { errorText } from "../../lib/thrown.js";
 import type { Backend, MemberView } from "../backend.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
 import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
@@ -107,7 +108,7 @@ async function drawUntil(signal: AbortSignal, numbers: DemoNumbers, run: string)
         );
         drawnAtMs.push(performance.now());
       } catch (error) {
-        failures.push(error instanceof Error ? error.message : String(error));
+        failures.push(errorText(error));
       }
       longestMs = Math.max(longestMs, performance.now() - startedMs);
     }

@@ -9,6 +9,7 @@ import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits } from "../../client/failover.js";
 import { FolioRestClient } from "../../client/rest/client.js";
 import { plainList, plainText } from "../../config/parsers.js";
+import { errorText } from "../../lib/thrown.js";
 import { withTrustedIntermediates } from "../../lib/tls/authorities.js";
 import { CLUSTER_FOLDER, localServers } from "../launcher/control.js";
 import { addOutputOption, type OutputFormat } from "../output/output.js";
@@ -124,7 +125,7 @@ function readCertificate(path: string): string {
     const text = readFileSync(path, "utf8");
     if (text.includes("-----BEGIN CERTIFICATE-----")) return withTrustedIntermediates(text);
   } catch (error) {
-    throw new FolioError("VALIDATION_ERROR", `--ca: ${(error as Error).message}`, { field: "ca" });
+    throw new FolioError("VALIDATION_ERROR", `--ca: ${errorText(error)}`, { field: "ca" });
   }
   throw new FolioError("VALIDATION_ERROR", `--ca: ${path} contains no PEM certificate`, { field: "ca" });
 }

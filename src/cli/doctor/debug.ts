@@ -13,6 +13,7 @@ import { ConfigError, plainList, plainText } from "../../config/parsers.js";
 import { secretVariables, withSecretFiles } from "../../config/secret-files.js";
 import { diagnose, formatFinding } from "../../doctor/diagnose.js";
 import type { NodeReport } from "../../doctor/node-report.js";
+import { errorText } from "../../lib/thrown.js";
 import { fileStamp } from "../../lib/time.js";
 import { addServerOptions } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
@@ -75,7 +76,7 @@ function readVariables(file: string): void {
   try {
     process.loadEnvFile(file);
   } catch (error) {
-    throw new CommandFailure(exitCode.usage, `--env ${file} cannot be read: ${(error as Error).message}`);
+    throw new CommandFailure(exitCode.usage, `--env ${file} cannot be read: ${errorText(error)}`);
   }
 }
 

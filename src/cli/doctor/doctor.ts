@@ -19,6 +19,7 @@ import { readStops } from "../../doctor/stops.js";
 import { readOverlaps, readTypos } from "../../doctor/typos.js";
 import { readOpenEnds } from "../../doctor/unfinished-imports.js";
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { errorText } from "../../lib/thrown.js";
 import { findStartupError } from "../../raft/data-dir/local-folders.js";
 import type { AuditChoice } from "../../sequence/audit-trail.js";
 import { typoRemedy } from "../../sequence/prefix-typos.js";
@@ -109,7 +110,7 @@ function connectUntil(options: ConnectionOptions, endsAt: number): Api {
         return await connect({ ...options, deadline }).call(name, request);
       } catch (error) {
         if (!["NOT_EXECUTED", "OUTCOME_UNKNOWN"].includes(errorCode(error))) throw error;
-        throw new Error(`${(error as Error).message} (--deadline allows more time)`, { cause: error });
+        throw new Error(`${errorText(error)} (--deadline allows more time)`, { cause: error });
       }
     },
   };
@@ -165,7 +166,7 @@ async function tenantNotes(client: Api): Promise<string[]> {
     const findings = tenantFindings(ids, ids, open !== undefined);
     return findings.slice(0, NOTES_MAX).map(({ message }) => message);
   } catch (error) {
-    return isUnsupported(error) ? [] : [`couldn't check the tenants' ids: ${(error as Error).message}`];
+    return isUnsupported(error) ? [] : [`couldn't check the tenants' ids: ${errorText(error)}`];
   }
 }
 
@@ -212,7 +213,7 @@ async function numbersIssuedTwice(client: Api, notes: string[]): Promise<readonl
     return findings;
   } catch (error) {
     if (isUnsupported(error)) return [];
-    const problem = `couldn't check for numbers issued twice: ${(error as Error).message}`;
+    const problem = `couldn't check for numbers issued twice: ${errorText(error)}`;
     return [
       ...findings,
       {

@@ -3,8 +3,9 @@ import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, request, type Server, type ServerResponse } from "node:http";
 import { join } from "node:path";
-import { makeFolders, writeFileAtomic } from "../../lib/atomic-file.js";
+import { makeUnsyncedDirectory, writeFileAtomic } from "../../lib/atomic-file.js";
 import { propertiesOf } from "../../lib/properties.js";
+import { errorText } from "../../lib/thrown.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import { localPorts } from "./ports.js";
 
@@ -135,7 +136,7 @@ export async function askLauncher(dataDir: string, wanted: ControlRequest): Prom
     throw new LaunchError(message);
   } catch (error) {
     if (error instanceof LaunchError) throw error;
-    throw new LaunchError(`cannot reach the local cluster in ${dataDir}: ${(error as Error).message}`);
+    throw new LaunchError(`cannot reach the local cluster in ${dataDir}: ${errorText(error)}`);
   }
 }
 
@@ -229,7 +230,7 @@ function writeClusterFile(dataDir: string, shape: ClusterLayout & Partial<Member
 export async function saveOrCheckLayout(dataDir: string, { nodes, portOffset }: ClusterLayout): Promise<Members> {
   const saved = readClusterFile(dataDir);
   if (saved === undefined) {
-    makeFolders(dataDir);
+    makeUnsyncedDirectory(dataDir);
     await writeClusterFile(dataDir, { nodes, portOffset });
     return { ids: initialMemberIds(nodes), joined: [] };
   }

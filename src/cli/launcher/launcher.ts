@@ -2,7 +2,7 @@ import { existsSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { ownProcessors, workerCountFor } from "../../config/worker-count.js";
-import { makeFolders } from "../../lib/atomic-file.js";
+import { makeUnsyncedDirectory } from "../../lib/atomic-file.js";
 import { fileStamp } from "../../lib/time.js";
 import { majority } from "../../raft/host.js";
 import { initialMemberIds, type Members } from "./control.js";
@@ -133,7 +133,7 @@ export class LocalCluster {
   async #startAll(needed: (members: number) => number): Promise<readonly Absence[]> {
     this.#stopRequested = false;
     process.off("exit", this.#killOnExit).on("exit", this.#killOnExit);
-    makeFolders(this.#options.dataDir);
+    makeUnsyncedDirectory(this.#options.dataDir);
     await requireFreePorts(this.ids, this.#options.ports, host);
     try {
       // Wait for every start, so that none is still in progress while the nodes are being stopped.

@@ -13,6 +13,7 @@ import { founderWarnings } from "../../config/single-node-check.js";
 import { workerCount } from "../../config/worker-count.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { ListenFailure } from "../../lib/errors.js";
+import { asError, errorText } from "../../lib/thrown.js";
 import { claimNodeIdentity } from "../../node/join/membership.js";
 import { type RunningNode, startNode } from "../../node/node.js";
 import type { NodeOptions } from "../../node/options.js";
@@ -70,7 +71,7 @@ function readVariables(file: string, command: Command): void {
   try {
     process.loadEnvFile(file);
   } catch (error) {
-    command.error(`folio: ${quoted(file)} cannot be read: ${(error as Error).message}`, { exitCode: exitCode.usage });
+    command.error(`folio: ${quoted(file)} cannot be read: ${errorText(error)}`, { exitCode: exitCode.usage });
   }
 }
 
@@ -202,7 +203,7 @@ async function runNode(version: string, saveCode?: () => void): Promise<void> {
     collectLessOften();
     systemd.watchStart(() => node.backend.cluster());
   } catch (error) {
-    fatal(error instanceof Error ? error : new Error(String(error)));
+    fatal(asError(error));
   }
 }
 

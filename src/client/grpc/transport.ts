@@ -11,6 +11,7 @@ import {
   type GetNextResponse,
   SequentialIDServiceService as rpcs,
 } from "../../generated/sequentialid/sequential_id.js";
+import { errorText } from "../../lib/thrown.js";
 import { checkClientOptions, checkValue, invalid } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
@@ -315,7 +316,7 @@ class ResponseStream<Response extends object> {
     const failure = (error: unknown) => {
       if (error instanceof FolioError) return error;
       if (isServiceError(error)) return folioErrorOf(error, address, requestId);
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorText(error);
       const isUnanswered = error instanceof Silence;
       return new FolioError("NOT_EXECUTED", `${address}: ${reason}`, { requestId, isUnanswered, cause: error });
     };

@@ -8,6 +8,7 @@ import { securityReport } from "../../doctor/security-report.js";
 import { readStops } from "../../doctor/stops.js";
 import { readOverlaps, readTypos } from "../../doctor/typos.js";
 import { readOpenEnds } from "../../doctor/unfinished-imports.js";
+import { errorText } from "../../lib/thrown.js";
 import type { Connection } from "../api/connection.js";
 
 /** Problems that need attention, as `folio doctor` finds them. */
@@ -93,7 +94,7 @@ async function probe(connection: Connection, base: string): Promise<NodeReport &
     const readings = { health: await health?.json(), metrics: metrics?.ok === true ? await metrics.text() : "" };
     return { ...nothing, ...readings, cluster: await cluster.json(), failure: "" };
   } catch (error) {
-    return { ...nothing, failure: (error as Error).message };
+    return { ...nothing, failure: errorText(error) };
   }
 }
 

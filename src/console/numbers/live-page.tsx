@@ -1,5 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { AuditEntry } from "../../api-calls/responses.js";
+import { asError } from "../../lib/thrown.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Chart } from "../components/chart.js";
 import { Empty, Failure } from "../components/feedback.js";
@@ -125,7 +126,7 @@ function useRecentDraws(connection: Connection, prefix: string): RecentDraws {
         } catch (error) {
           if (signal.aborted) return;
           after = cursorAfterError(error, after);
-          setRecent((before) => ({ ...before, error: error instanceof Error ? error : new Error(String(error)) }));
+          setRecent((before) => ({ ...before, error: asError(error) }));
           await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
         }
       }

@@ -2,6 +2,7 @@ import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import type { Body, Request } from "../../api-calls/responses.js";
+import { errorText } from "../../lib/thrown.js";
 import type { JoinedList } from "../read-files.js";
 import type { Finding } from "../reconciling/findings.js";
 import { findCorrections } from "../reconciling/issued-numbers.js";
@@ -159,7 +160,7 @@ async function sendCorrections(prefix: string, corrections: readonly Finding[], 
       await sender.watch(sender.client.call("correctDate", request, REPEATABLE), { kind: "correction" });
     } catch (error) {
       if (errorCode(error) !== "CONFLICT") throw error;
-      rejected.push(`${firstFullNumber}: ${(error as Error).message}`);
+      rejected.push(`${firstFullNumber}: ${errorText(error)}`);
     }
   });
   if (rejected.length === 0) return;

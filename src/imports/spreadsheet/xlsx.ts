@@ -1,4 +1,5 @@
 import { formulaText } from "../../lib/spreadsheet-formula.js";
+import { errorText } from "../../lib/thrown.js";
 import { ListError } from "./errors.js";
 import { EXACT_DIGITS, isLongInteger, numberText, withZerosAfterExactDigits } from "./long-digits.js";
 import { COLUMNS_MAX, type Flaw, ROWS_MAX, type Sheet, type VisitRow } from "./rows.js";
@@ -140,8 +141,6 @@ function withListErrors<Result>(read: () => Result): Result {
     return read();
   } catch (error) {
     if (error instanceof ListError) throw error;
-    throw new ListError(
-      `the Excel workbook is corrupt (${(error as Error).message}): save it again, or export it as CSV`,
-    );
+    throw new ListError(`the Excel workbook is corrupt (${errorText(error)}): save it again, or export it as CSV`);
   }
 }

@@ -5,6 +5,7 @@ import { flagField } from "../../api/schema/fields.js";
 import { PUBLIC_NAMES, toSettingChange } from "../../api/schema/setting-names.js";
 import { fieldCheck } from "../../api/schema/validator.js";
 import { settingProperties } from "../../api/sequences/definition-schema.js";
+import { errorText } from "../../lib/thrown.js";
 import {
   DEFINITION_SETTINGS,
   type Definition,
@@ -89,7 +90,7 @@ function withYamlErrors<Result>(read: () => Result): Result {
     return read();
   } catch (error) {
     if (error instanceof RangeError) throw new SequencesFileError("it is nested too deeply");
-    throw new SequencesFileError(`it is not valid YAML: ${(error as Error).message}`);
+    throw new SequencesFileError(`it is not valid YAML: ${errorText(error)}`);
   }
 }
 

@@ -7,6 +7,7 @@ import type { RequestMetrics } from "../../api/observability/request-metrics.js"
 import { Batcher } from "../../lib/batcher.js";
 import { ListenFailure } from "../../lib/errors.js";
 import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { errorText } from "../../lib/thrown.js";
 import { Interrupted } from "../../raft/host.js";
 import { limitAcceptQueues } from "./accept-queue.js";
 import type { Admission } from "./admission.js";
@@ -57,7 +58,7 @@ export function workerPoolFactory({
     return (host) => new WorkerPool({ ...options, ...host, folder });
   } catch (error) {
     // For example, in a container that can write only to its data directory.
-    const why = (error as Error).message;
+    const why = errorText(error);
     logger.warn(`this node has no worker processes, because it can't create a temporary folder: ${why}`);
     return undefined;
   }

@@ -4,6 +4,7 @@ import type { Config } from "../../config/config.js";
 import { connectionsMax } from "../../config/connection-limits.js";
 import { addressAt } from "../../config/parsers.js";
 import { listenFailure } from "../../lib/errors.js";
+import { errorText } from "../../lib/thrown.js";
 import { openSecurity } from "../join/tls.js";
 import { PLUGINS } from "../plugins/registry.js";
 import { createLogger } from "../telemetry/logger.js";
@@ -75,7 +76,7 @@ export async function runWorker(config: Config): Promise<void> {
     await grpc.listen(host, grpcPort);
     post({ kind: "listens" });
   } catch (error) {
-    post({ kind: "fails", sentence: (error as Error).message });
+    post({ kind: "fails", sentence: errorText(error) });
     process.disconnect();
   }
 }

@@ -1,4 +1,5 @@
 import type { Timers } from "../../lib/clock.js";
+import { asError } from "../../lib/thrown.js";
 import type { ReplicatedState } from "../state-machine/replicated-state.js";
 import type { FlowControl } from "./flow/flow-control.js";
 import { LIMITS, type ReplicaOptions, type ReplicaPorts } from "./options.js";
@@ -86,7 +87,7 @@ export class Lifecycle {
     try {
       run();
     } catch (error) {
-      this.fail(error instanceof Error ? error : new Error(String(error)));
+      this.fail(asError(error));
     }
   }
 

@@ -37,8 +37,3 @@ export function writtenByNewerVersion(location: string, finding: string, readabl
     `${finding} (in ${location}), written by a newer version of Folio; this one reads up to version ${readable}.`,
   );
 }
-
-/** Wraps a thrown value in an Error unless it is one. */
-export function asError(reason: unknown): Error {
-  return reason instanceof Error ? reason : new Error(String(reason));
-}

@@ -1,9 +1,8 @@
 import { totalDistance } from "../../sequence/draws/skips.js";
 import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
-import { NO_FLOOR } from "../../sequence/state/series.js";
+import { NO_FLOOR, type SeriesRef } from "../../sequence/state/series.js";
 import type { LostCounter, RestoreSkip } from "../../sequence/state/state.js";
 import { counterId, type Reach, type Skipping } from "./issued.js";
-import type { CounterName } from "./known-series.js";
 
 // The lost or replaced cluster may itself come from a restore, and some of its series may not have skipped that
 // restore's safety distance yet. The new cluster inherits those pending skips. A skip consists of a distance and "lost
@@ -43,7 +42,7 @@ export function inheritFromReplaced(
 }
 
 /** The lost counter and the distance that the series still had to skip in the archived or replaced data. */
-export function inheritedBy(inherited: readonly Inherited[], series: CounterName) {
+export function inheritedBy(inherited: readonly Inherited[], series: SeriesRef) {
   const pending = inherited.map(({ skips, restoredIndexes, covered }) => {
     // The entry in which this series last skipped. It still owes the skips of restores that began (`since`) later.
     const restoredIndex = restoredIndexes.get(counterId(series)) ?? 0;

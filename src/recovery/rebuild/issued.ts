@@ -9,16 +9,16 @@ import { decodeCommand } from "../../sequence/machine/codec/commands.js";
 import { ALL_SERIES } from "../../sequence/machine/codec/row-keys.js";
 import { seriesOfRow } from "../../sequence/machine/codec/rows.js";
 import { SequenceMachine } from "../../sequence/machine/sequence-machine.js";
+import type { SeriesRef } from "../../sequence/state/series.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import type { HistoryEnd, Restore } from "../../sequence/state/state.js";
 import { type History, hasApplied } from "../archive/histories.js";
 import type { ShopUsage } from "../state-machines.js";
-import type { CounterName } from "./known-series.js";
 
 // What a state says about the numbers that were issued, for a restore that must not repeat them.
 
 /** How far one series got in some state. A restore must continue above that. */
-export interface Reach extends CounterName {
+export interface Reach extends SeriesRef {
   /** The highest counter that was or may have been issued. */
   readonly highest: number;
   /** How many slots that is from the sequence's start. */
@@ -105,7 +105,7 @@ export async function readSkipping(state: StateStore): Promise<Skipping | undefi
   return { clusterId: readHeader(state).configuration?.clusterId, skips: restore.skips, restoredIndexes };
 }
 
-export function counterId({ prefix, period, scopeKey }: CounterName): string {
+export function counterId({ prefix, period, scopeKey }: SeriesRef): string {
   return `${prefix}/${period}/${scopeKey}`;
 }
 
@@ -120,7 +120,7 @@ export async function readReaches(
   const machine = new SequenceMachine(state);
   const reaches = new Map<string, Reach>();
   // Raises a series' reach to at least `counter`.
-  const note = (name: CounterName, counter: number, isDraw: boolean, format?: NumberFormat) => {
+  const note = (name: SeriesRef, counter: number, isDraw: boolean, format?: NumberFormat) => {
     const { prefix, period, scopeKey } = name;
     const { start = 1, step = 1, ranges = [] } = machine.tables.sequence(prefix)?.definition ?? {};
     const before = reaches.get(counterId(name));
@@ -234,7 +234,7 @@ function usedFormat(use: Use): NumberFormat | undefined {
   return use.kind === "confirmed" ? use.written?.definition : use.definition;
 }
 
-function seriesOf(use: Use): CounterName {
+function seriesOf(use: Use): SeriesRef {
   const scopeKey = "definition" in use ? scopeKeyOf(use.definition.scope, use.scope) : (use.scopeKey ?? "");
   return { prefix: use.prefix, period: use.period, scopeKey };
 }

@@ -7,18 +7,10 @@ import { localDate } from "../../sequence/definition/time-zone.js";
 import { reaches } from "../../sequence/draws/select-series.js";
 import { definitionRange, seriesRange } from "../../sequence/machine/codec/row-keys.js";
 import { decodeDefinition, seriesOfRow } from "../../sequence/machine/codec/rows.js";
-
-/** Identifies one counter of a sequence, as its row key does. */
-export interface CounterName {
-  readonly prefix: string;
-  /** "" when it never resets, else 2026, 2026-11 or 2026-11-20. */
-  readonly period: string;
-  /** "" when the scope is global, else "site=HQ". */
-  readonly scopeKey: string;
-}
+import type { SeriesRef } from "../../sequence/state/series.js";
 
 /** A series that may have been drawn from since the surviving state. */
-export interface CandidateSeries extends CounterName {
+export interface CandidateSeries extends SeriesRef {
   /**
    * true: it has a row. false: it may exist only in the lost data, because its period started later or other data has
    * it.
@@ -56,7 +48,7 @@ export async function candidateSeries(
   state: StateStore,
   definition: Definition,
   window: Window,
-  others: readonly CounterName[] = [],
+  others: readonly SeriesRef[] = [],
 ): Promise<readonly CandidateSeries[]> {
   const { prefix, scope } = definition;
   const candidates: CandidateSeries[] = [];

@@ -14,7 +14,7 @@ import { skipBeforeDraw } from "../../sequence/draws/skips.js";
 import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/result.js";
 import { floorFor } from "../../sequence/state/ledger.js";
-import { NO_FLOOR, nextCounter, roomFrom } from "../../sequence/state/series.js";
+import { NO_FLOOR, nextCounter, roomFrom, type SeriesRef } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { HistoryEnd, LostCounter } from "../../sequence/state/state.js";
 import {
@@ -26,11 +26,11 @@ import {
   inheritFromReplaced,
 } from "./inherited-skips.js";
 import { byPrefix, counterId, mergeReaches, type Reach, type ReplacedData, type Skipping } from "./issued.js";
-import { type CandidateSeries, type CounterName, candidateSeries, definitionsOf, type Window } from "./known-series.js";
+import { type CandidateSeries, candidateSeries, definitionsOf, type Window } from "./known-series.js";
 import type { EncodedCommands, OfflineNode } from "./offline-node.js";
 
 /** The outcome of skipping one series. */
-export interface SkippedSeries extends CounterName {
+export interface SkippedSeries extends SeriesRef {
   /**
    * true: it had a row. false: it may exist only in the lost data, because its period started later or other data has
    * it.
@@ -169,7 +169,7 @@ async function resetKnownSeries(node: OfflineNode, state: StateStore, options: R
 }
 
 /** Looks up the counter that a series must pass because of these numbers; NO_FLOOR if there is none. */
-function highestIn(definition: Definition, drawn: readonly Reach[]): (series: CounterName) => number {
+function highestIn(definition: Definition, drawn: readonly Reach[]): (series: SeriesRef) => number {
   const highest = new Map(mergeReaches(drawn).map((reach) => [counterId(reach), reach.highest]));
   // The lost data may have changed the reset rule or scope. Its series may then have produced the same texts as any
   // series here, so all must pass their highest counter.

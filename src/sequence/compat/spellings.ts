@@ -11,7 +11,7 @@ import type { SequenceState } from "../state/state.js";
 // Before `normalizesTexts`, each spelling of a site or document had its own rows. Those rows are never migrated, so
 // lookups must still find them.
 
-interface SeriesRef {
+interface SeriesLookup {
   readonly definition: Definition;
   readonly place: { readonly period: string };
   /** Normalized. */
@@ -25,7 +25,7 @@ interface SeriesRef {
  */
 export function highestOfOtherSpellings(
   state: Pick<SequenceState, "series">,
-  { definition, place, scope, found }: SeriesRef,
+  { definition, place, scope, found }: SeriesLookup,
   given: NormalForms & { readonly scope: ScopeValues },
   rules: Rules,
 ): number {

@@ -11,7 +11,14 @@ import { messageIdOf } from "../state/idempotency-record.js";
 import { NOTHING_ISSUED, recordReach, type Sequence } from "../state/ledger.js";
 import { normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { type EndNote, type ListEnd, NO_FLOOR, type NumberRange, type Series } from "../state/series.js";
+import {
+  type EndNote,
+  type ListEnd,
+  NO_FLOOR,
+  type NumberRange,
+  type Series,
+  type SeriesRef,
+} from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { futureRefusal, rejectsImportsAboveCounter } from "./import-rules.js";
 import { type DrawTarget, resolveDrawTarget } from "./select-series.js";
@@ -29,7 +36,7 @@ export interface LastListed {
 }
 
 /** Where the list of an unfinished import ends in a series. */
-export interface UnfinishedImport extends Pick<Series, "prefix" | "period" | "scopeKey"> {
+export interface UnfinishedImport extends SeriesRef {
   readonly counter: number;
   readonly fullNumber: string;
   /** The series has passed the end, so the missing numbers are a gap. */
@@ -112,7 +119,7 @@ function withLowerEnd(earlier: ListEnd, counter: number, series: Series | undefi
 /** Stores a series' end in its row, or in a separate one if the series doesn't exist yet. */
 export function putEnd(
   state: SequenceState,
-  name: Pick<Series, "prefix" | "period" | "scopeKey">,
+  name: SeriesRef,
   series: Series | undefined,
   listEnd: ListEnd | undefined,
 ): void {
@@ -174,7 +181,7 @@ export function forgetEnd(state: SequenceState, series: Series): void {
 /** The end that no import has reached yet. A draw may have skipped past it. */
 export function endOf(
   state: Pick<SequenceState, "listEnd">,
-  name: Pick<Series, "prefix" | "period" | "scopeKey">,
+  name: SeriesRef,
   series: Series | undefined,
 ): ListEnd | undefined {
   return series === undefined ? state.listEnd(name) : series.listEnd;

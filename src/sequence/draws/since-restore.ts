@@ -1,7 +1,5 @@
-import type { Series } from "../state/series.js";
+import type { SeriesRef } from "../state/series.js";
 import type { Restore, SequenceState, SinceRestore } from "../state/state.js";
-
-export type SeriesName = Pick<Series, "prefix" | "period" | "scopeKey">;
 
 const NOTHING: SinceRestore = { index: 0, skipPoints: [], importedIndex: 0 };
 
@@ -14,7 +12,7 @@ export function isSkipping(restore: Restore | undefined): restore is Restore {
  * Reads what has happened to the series since the restore. Ending the skipping or deleting a sequence leaves these rows
  * behind, because a command can't scan the store. Such stale rows are recognized by their entry index, and ignored.
  */
-export function sinceRestore(state: SequenceState, name: SeriesName): SinceRestore {
+export function sinceRestore(state: SequenceState, name: SeriesRef): SinceRestore {
   const oldest = state.restore()?.skips.at(-1);
   const stored = oldest && state.sinceRestore(name);
   if (oldest === undefined || stored === undefined) return NOTHING;
@@ -23,7 +21,7 @@ export function sinceRestore(state: SequenceState, name: SeriesName): SinceResto
 }
 
 /** Whether the series has had an import since the latest restore. */
-export function wasImportedSinceRestore(state: SequenceState, name: SeriesName): boolean {
+export function wasImportedSinceRestore(state: SequenceState, name: SeriesRef): boolean {
   const newest = state.restore()?.skips[0];
   return newest !== undefined && sinceRestore(state, name).importedIndex >= newest.since;
 }
@@ -32,7 +30,7 @@ export function wasImportedSinceRestore(state: SequenceState, name: SeriesName):
  * Records that the series had an import since the restore. An import that adds no number counts too: the operator has
  * listed the series' numbers, and none of them was lost.
  */
-export function noteImport(state: SequenceState, name: SeriesName, index: number): void {
+export function noteImport(state: SequenceState, name: SeriesRef, index: number): void {
   if (!isSkipping(state.restore()) || wasImportedSinceRestore(state, name)) return;
   state.putSinceRestore(name, { ...sinceRestore(state, name), index, importedIndex: index });
 }

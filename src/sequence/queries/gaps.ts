@@ -1,6 +1,7 @@
 import type { AuditRecord } from "../audit-trail.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Absent, Kind } from "../query-kind.js";
+import type { SeriesRef } from "../state/series.js";
 import type { SlotState } from "../state/slot-states.js";
 import type { FormattedNumber } from "./audit.js";
 
@@ -85,12 +86,6 @@ export interface GapPosition {
   readonly scopeKey: string;
   readonly epoch: number;
   readonly counter: number;
-}
-
-export interface SeriesRef {
-  readonly prefix: string;
-  readonly period: string;
-  readonly scopeKey: string;
 }
 
 export interface SeriesCount extends SeriesRef {

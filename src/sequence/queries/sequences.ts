@@ -2,11 +2,11 @@ import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import type { UnfinishedImport } from "../draws/list-ends.js";
-import type { SeriesName } from "../draws/since-restore.js";
 import type { Limit, Stop } from "../draws/stops.js";
 import type { Absent, Kind, OrShared } from "../query-kind.js";
 import type { Refused } from "../refusal.js";
 import type { KeyHolder } from "../state/api-keys.js";
+import type { SeriesRef } from "../state/series.js";
 
 /** The current state of sequences, tenants and keys. */
 export interface SequenceQueries {
@@ -135,7 +135,7 @@ export interface SequenceQueries {
   >;
 
   /** The counters that have neither skipped a restore's safety distance nor had an import since that restore. */
-  pendingSkips: Kind<unknown, { isSkipping: boolean; counters: readonly SeriesName[]; isMore: boolean }>;
+  pendingSkips: Kind<unknown, { isSkipping: boolean; counters: readonly SeriesRef[]; isMore: boolean }>;
 
   /** The callers that have API keys stored in the cluster. */
   keyHolders: Kind<unknown, { holders: readonly KeyHolder[] }>;

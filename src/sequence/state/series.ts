@@ -12,11 +12,17 @@ export interface NumberRange {
 /** No floor; below every counter. */
 export const NO_FLOOR = -1;
 
-/** One counter: (prefix, period, scope). Created by its first draw or reset, and changed in place by apply. */
-export interface Series {
+/** Identifies one counter of a sequence, as its row key does. */
+export interface SeriesRef {
   readonly prefix: string;
+  /** "" if it never resets, else a name such as 2026 or 2026-11. */
   readonly period: string;
+  /** "" if the scope is global, else a text such as "site=HQ". */
   readonly scopeKey: string;
+}
+
+/** One counter. Created by its first draw or reset, and changed in place by apply. */
+export interface Series extends SeriesRef {
   /** Starts at 0, and grows whenever the counter goes back over issued numbers. */
   epoch: number;
   /**

@@ -5,7 +5,7 @@ import type { IdempotencyRecord, KeyScope, KeyUsage, Lanes } from "./idempotency
 import type { FormerSequence, Sequence } from "./ledger.js";
 import type { Reservation } from "./reservation.js";
 import type { KeyedReset } from "./reset-record.js";
-import type { ListEnd, NumberRange, Run, Series } from "./series.js";
+import type { ListEnd, NumberRange, Run, Series, SeriesRef } from "./series.js";
 import type { Settings } from "./settings.js";
 import type { ChangePosition, Pool, SlotDates, SlotMark } from "./slot-mark.js";
 
@@ -121,12 +121,12 @@ export interface SequenceState {
    * The last number that an unfinished import will add to a series that doesn't exist yet. `newSeries` copies it into
    * the series.
    */
-  listEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
+  listEnd(series: SeriesRef): ListEnd | undefined;
   /** Like `listEnd`, but also finds what a deleted sequence left behind. */
-  storedListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">): ListEnd | undefined;
-  putListEnd(series: Pick<Series, "prefix" | "period" | "scopeKey">, end: ListEnd | undefined): void;
+  storedListEnd(series: SeriesRef): ListEnd | undefined;
+  putListEnd(series: SeriesRef, end: ListEnd | undefined): void;
   /** Adds the series to the index of unfinished imports, or removes it. */
-  indexUnfinished(series: Pick<Series, "prefix" | "period" | "scopeKey">, isUnfinished: boolean): void;
+  indexUnfinished(series: SeriesRef, isUnfinished: boolean): void;
   /**
    * Whether an import dropped this document id from these numbers, because the document had already drawn another
    * number.
@@ -182,8 +182,8 @@ export interface SequenceState {
    * Can return a leftover from an earlier restore or a deleted sequence. Use draws/since-restore.ts, which ignores
    * those.
    */
-  sinceRestore(series: Pick<Series, "prefix" | "period" | "scopeKey">): SinceRestore | undefined;
-  putSinceRestore(series: Pick<Series, "prefix" | "period" | "scopeKey">, value: SinceRestore): void;
+  sinceRestore(series: SeriesRef): SinceRestore | undefined;
+  putSinceRestore(series: SeriesRef, value: SinceRestore): void;
 
   /** Indexes the entry in the sequence's audit trail. */
   indexAudit(prefix: string, index: number): void;

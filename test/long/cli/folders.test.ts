@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
-import { makeFolders } from "../../../src/lib/atomic-file.js";
+import { makeUnsyncedDirectory } from "../../../src/lib/atomic-file.js";
 import {
   asideOrder,
   requireEmpty,
@@ -40,16 +40,16 @@ const folio = `unset NODE_OPTIONS; exec '${process.execPath}' '${cliEntry}'`;
 t.test("folders are created one level at a time, and a failure gives the reason", { skip }, async (t) => {
   const folder = t.testdir({ there: {} });
   const wanted = join(folder, "there", "a", "b");
-  t.same(makeFolders(wanted), [join(folder, "there", "a"), wanted]);
+  t.same(makeUnsyncedDirectory(wanted), [join(folder, "there", "a"), wanted]);
   t.ok(statSync(wanted).isDirectory());
-  t.same(makeFolders(wanted), []);
+  t.same(makeUnsyncedDirectory(wanted), []);
   writeFileSync(join(folder, "file"), "");
   const below = join(folder, "file", "a");
-  t.throws(() => makeFolders(below), {
+  t.throws(() => makeUnsyncedDirectory(below), {
     name: "FolderFailure",
     message: `the folder ${below} cannot be created: ${join(folder, "file")} is not a folder`,
   });
-  t.throws(() => makeFolders(noPlace), {
+  t.throws(() => makeUnsyncedDirectory(noPlace), {
     name: "FolderFailure",
     message: /cannot be created: .*ENOENT.*\/proc\/folio-test/,
   });

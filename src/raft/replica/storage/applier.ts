@@ -1,5 +1,6 @@
 import { invariant } from "../../../lib/assert.js";
 import type { Clock } from "../../../lib/clock.js";
+import { asError } from "../../../lib/thrown.js";
 import type { Configuration, LogIndex, Position } from "../../core/types.js";
 import type { OwnOutcomes, ReplicatedState } from "../../state-machine/replicated-state.js";
 import type { StateStore } from "../../storage/state-store.js";
@@ -148,7 +149,7 @@ export class Applier {
     try {
       return this.#continueEntry(Number.POSITIVE_INFINITY);
     } catch (error) {
-      this.#options.failed(error instanceof Error ? error : new Error(String(error)));
+      this.#options.failed(asError(error));
       return false;
     }
   }

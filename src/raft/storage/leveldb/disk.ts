@@ -3,7 +3,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { Level } from "level";
 import { invariant } from "../../../lib/assert.js";
 import { makeDirectory, syncDirectory } from "../../../lib/atomic-file.js";
-import { asError, codeOf, damaged, unreadable } from "../corruption.js";
+import { asError } from "../../../lib/thrown.js";
+import { codeOf, damaged, unreadable } from "../corruption.js";
 import {
   type Disk,
   type DiskOperation,

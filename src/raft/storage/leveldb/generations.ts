@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
+import { asError } from "../../../lib/thrown.js";
 import type { NodeId } from "../../core/types.js";
-import { asError } from "../corruption.js";
 import type { Disk } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
 import type { StateGenerations } from "../state/generations.js";

@@ -1,6 +1,6 @@
 import type { Level, Iterator as LevelIterator } from "level";
 import { invariant } from "../../../lib/assert.js";
-import { asError } from "../corruption.js";
+import { asError } from "../../../lib/thrown.js";
 import type { DiskRow, DiskView } from "../disk.js";
 import { endOfPage } from "../state/page.js";
 

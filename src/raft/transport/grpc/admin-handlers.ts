@@ -1,4 +1,5 @@
 import { type handleUnaryCall, type sendUnaryData, status } from "@grpc/grpc-js";
+import { errorText } from "../../../lib/thrown.js";
 import { decodeChangeRequest, encodeChangeReply, encodeDescription } from "../codec/membership.js";
 import type { ChangeMembersRequest, TransportEvents } from "../transport.js";
 
@@ -60,7 +61,7 @@ function decodeOrReject(bytes: Buffer, callback: sendUnaryData<Buffer>): ChangeM
   try {
     return decodeChangeRequest(bytes);
   } catch (error) {
-    callback({ code: status.INVALID_ARGUMENT, details: error instanceof Error ? error.message : String(error) });
+    callback({ code: status.INVALID_ARGUMENT, details: errorText(error) });
     return undefined;
   }
 }

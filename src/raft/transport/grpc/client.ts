@@ -1,4 +1,5 @@
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import { errorText } from "../../../lib/thrown.js";
 import { decodeChangeReply, decodeDescription, encodeChangeRequest } from "../codec/membership.js";
 import { DIALLER_OPTIONS, PEER_SERVICE } from "../protocol.js";
 import {
@@ -67,7 +68,7 @@ export class PeerClient implements PeerCalls {
         try {
           resolve(decode(reply));
         } catch (unreadable) {
-          const details = unreadable instanceof Error ? unreadable.message : String(unreadable);
+          const details = errorText(unreadable);
           reject(
             new PeerCallFailure("unanswered", `${address} sent a response that this version cannot read: ${details}`),
           );

@@ -3,6 +3,7 @@ import { Server, ServerCredentials, type ServerDuplexStream, type ServerWritable
 import { listenFailure } from "../../../lib/errors.js";
 import type { ConnectionLimit } from "../../../lib/net/connection-limit.js";
 import { http2ServersOf, IdleConnections } from "../../../lib/net/idle-connections.js";
+import { errorText } from "../../../lib/thrown.js";
 import { belongsToNode } from "../../../lib/tls/node-names.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { decodeFetch } from "../codec/frames.js";
@@ -157,7 +158,7 @@ function readLeastIndex(call: SnapshotCall): LogIndex | StreamEnd {
   try {
     return decodeFetch(call.request);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorText(error);
     return { code: status.INVALID_ARGUMENT, details: `malformed request: ${reason}` };
   }
 }

@@ -1,5 +1,6 @@
 import type { Client, ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import { invariant } from "../../../lib/assert.js";
+import { errorText } from "../../../lib/thrown.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
 import { decodeChunk, encodeFetch } from "../codec/frames.js";
 import { FETCH_OPTIONS, identify, identityOf, PEER_SERVICE } from "../protocol.js";
@@ -119,7 +120,7 @@ export class GrpcSnapshotFetch implements SnapshotFetch {
     try {
       return decodeChunk(bytes);
     } catch (error) {
-      this.#end(`malformed chunk: ${error instanceof Error ? error.message : String(error)}`);
+      this.#end(`malformed chunk: ${errorText(error)}`);
       return undefined;
     }
   }

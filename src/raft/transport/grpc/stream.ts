@@ -1,4 +1,5 @@
 import { type ClientDuplexStream, type ServerDuplexStream, status } from "@grpc/grpc-js";
+import { errorText } from "../../../lib/thrown.js";
 import { decodeFrame, encodeFrames } from "../codec/frames.js";
 import type { StreamEnds } from "../codec/messages.js";
 import { FRAME_LIMIT_BYTES } from "../protocol.js";
@@ -171,7 +172,7 @@ export class PeerStream {
     try {
       return decodeFrame(bytes, ends);
     } catch (error) {
-      const details = `malformed frame: ${error instanceof Error ? error.message : String(error)}`;
+      const details = `malformed frame: ${errorText(error)}`;
       this.#options.counters.streamsMalformed += 1;
       this.#end(details, status.INVALID_ARGUMENT);
       return undefined;

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { indexKey, type RowRange } from "../../../raft/machine.js";
 import type { KeyScope } from "../../state/idempotency-record.js";
-import type { NumberRange, Series } from "../../state/series.js";
+import type { NumberRange, Series, SeriesRef } from "../../state/series.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
 import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js";
 
@@ -61,8 +61,6 @@ const PLAIN = /^[A-Za-z0-9._=~-]*$/;
 /** Longer texts are replaced by their hash: LevelDB compares whole keys, and callers choose these texts. */
 const PART_LENGTH_MAX = 120;
 const WIDTH = 16;
-
-export type SeriesRef = Pick<Series, "prefix" | "period" | "scopeKey">;
 
 export function definitionKey(prefix: string): string {
   return `m1/d/${sortKey(prefix)}`;

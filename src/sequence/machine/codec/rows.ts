@@ -31,7 +31,7 @@ import {
   sharedFloor,
 } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
-import { type DayCount, NO_DAYS, type Series } from "../../state/series.js";
+import { type DayCount, NO_DAYS, type Series, type SeriesRef } from "../../state/series.js";
 import { MARKED_STATES } from "../../state/slot-states.js";
 import { seriesKey } from "./row-keys.js";
 
@@ -130,7 +130,7 @@ export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array 
   return StoredSeries.encode(stored as typeof stored & { recentDays: DayCount[] }, writer).finish();
 }
 
-export function decodeSeries(key: Pick<Series, "prefix" | "period" | "scopeKey">, bytes: Uint8Array): Series {
+export function decodeSeries(key: SeriesRef, bytes: Uint8Array): Series {
   const stored = StoredSeries.decode(bytes);
   // Field by field, in the order of `newSeries`: spreading takes twenty times as long.
   return {

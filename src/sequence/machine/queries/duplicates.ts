@@ -3,18 +3,10 @@ import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { mayShareTexts } from "../../definition-checks/uniqueness.js";
 import type { NumberSlot } from "../../format/parse.js";
 import type { FormattedNumber } from "../../queries/audit.js";
-import type { Run, Series } from "../../state/series.js";
+import type { Run, Series, SeriesRef } from "../../state/series.js";
 import { sizeOf } from "../../state/slot-ranges.js";
 import type { Pause } from "../audit/reader.js";
-import {
-  epochOfFills,
-  epochOfRow,
-  fillsRange,
-  runsRange,
-  type SeriesRef,
-  seriesKey,
-  seriesRange,
-} from "../codec/row-keys.js";
+import { epochOfFills, epochOfRow, fillsRange, runsRange, seriesKey, seriesRange } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { NumberSearch, SlotReading } from "./number-search.js";

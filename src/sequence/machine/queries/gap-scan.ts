@@ -1,11 +1,11 @@
 import { eachRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import { declaresUnused } from "../../definition-checks/profiles.js";
-import type { Gap, GapPosition, SeriesCount, SeriesRef } from "../../queries/gaps.js";
+import type { Gap, GapPosition, SeriesCount } from "../../queries/gaps.js";
 import type { FoundNumber } from "../../queries/numbers.js";
 import type { Found, Query } from "../../query.js";
 import { marksOfShortRun, runFrom, type SlotMark, stateOf } from "../../slots/slots.js";
-import type { NumberRange, Run, Series } from "../../state/series.js";
+import type { NumberRange, Run, Series, SeriesRef } from "../../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../../state/slot-ranges.js";
 import type { SlotState } from "../../state/slot-states.js";
 import { selects, sortKey } from "../../tenants.js";

@@ -1,11 +1,11 @@
 import type { StateRow, StateStore } from "../../../raft/machine.js";
-import type { NumberRange } from "../../state/series.js";
+import type { NumberRange, SeriesRef } from "../../state/series.js";
 import { auditRows, commandsFor, entryOfRow } from "../audit/audit-rows.js";
 import { mergeSpans, type Span } from "../audit/journal-scan.js";
 import { pacing } from "../audit/pace.js";
 import type { Pause } from "../audit/reader.js";
 import { decodeResult } from "../codec/results.js";
-import { type SeriesRef, seriesKey } from "../codec/row-keys.js";
+import { seriesKey } from "../codec/row-keys.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 
 /** Each page of a list reads these entries again, so there mustn't be many. */

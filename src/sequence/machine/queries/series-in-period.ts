@@ -1,8 +1,9 @@
 import { eachRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import { ALL_DAYS, daysOfPeriod } from "../../definition/closed-periods.js";
 import type { Definition } from "../../definition/definition.js";
+import type { SeriesRef } from "../../state/series.js";
 import type { Pause } from "../audit/reader.js";
-import { type SeriesRef, seriesKey, seriesRange, seriesRangeIn } from "../codec/row-keys.js";
+import { seriesKey, seriesRange, seriesRangeIn } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 
 /**

@@ -12,7 +12,7 @@ import { compareMessageIds, positionOf } from "../../report/records.js";
 import { EXPIRED_REASON, type SkippedPart, skippedParts } from "../../report/skipped-parts.js";
 import type { NumberRange } from "../../result.js";
 import { type ChangePosition, hasSlot, isImportedSlot, markOf } from "../../slots/slots.js";
-import type { Series } from "../../state/series.js";
+import type { Series, SeriesRef } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { indexFrom, replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
 import { type Pace, pacing } from "../audit/pace.js";
@@ -319,11 +319,7 @@ export class SlotHistory {
    * Lists the entry of the epoch's last row up to the counter. A reset that was undone leaves its row behind, say at 8.
    * If a batch then draws 5 to 12, the last row up to 9 is the reset's. So the row before a reset's is a candidate too.
    */
-  async #nearestEntries(
-    series: Pick<Series, "prefix" | "period" | "scopeKey">,
-    epoch: number,
-    counter: number,
-  ): Promise<number[]> {
+  async #nearestEntries(series: SeriesRef, epoch: number, counter: number): Promise<number[]> {
     const entries: number[] = [];
     const { gte, lt } = slotRangeUpTo(series, epoch, counter);
     // A number that was drawn alone has its own row, and reading that costs a fraction of a scan.

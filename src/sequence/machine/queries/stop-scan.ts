@@ -9,10 +9,11 @@ import { type Prospect, type Standing, standingOf } from "../../draws/next-draw.
 import { futureDateLimit, mayStop, rangeLimit, validityLimit } from "../../draws/stops.js";
 import type { Found } from "../../query.js";
 import type { Sequence } from "../../state/ledger.js";
+import type { SeriesRef } from "../../state/series.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 import { tenantOf } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
-import { definitionKey, definitionRange, type SeriesRef, seriesRangeFrom } from "../codec/row-keys.js";
+import { definitionKey, definitionRange, seriesRangeFrom } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 import { scratchOver } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";

@@ -10,11 +10,11 @@ import { dateRefusal, scopeRefusal } from "../../draws/select-series.js";
 import { numberRenderer } from "../../format/render.js";
 import type { Found, Query } from "../../query.js";
 import type { Sequence } from "../../state/ledger.js";
-import type { Series } from "../../state/series.js";
+import type { Series, SeriesRef } from "../../state/series.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 import { isPattern, selects } from "../../tenants.js";
 import type { Pause } from "../audit/reader.js";
-import { rangeBySeries, type SeriesRef, seriesKey, seriesOfKey } from "../codec/row-keys.js";
+import { rangeBySeries, seriesKey, seriesOfKey } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
 import type { SequenceTables } from "../tables/tables.js";
 

@@ -1,4 +1,4 @@
-import type { SeriesRef } from "../codec/row-keys.js";
+import type { SeriesRef } from "../../state/series.js";
 
 /** A few seconds of log entries under full load. Searching them all still costs far less than a scan. */
 const ROWS_KEPT = 1024;

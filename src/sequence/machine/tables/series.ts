@@ -7,18 +7,10 @@ import {
 import type { WireWriter } from "../../../lib/protobuf-writer.js";
 import { type StateStore, storedUnderKey, Table } from "../../../raft/machine.js";
 import type { Sequence } from "../../state/ledger.js";
-import type { Run, Series } from "../../state/series.js";
+import type { Run, Series, SeriesRef } from "../../state/series.js";
 import type { CorrectedDate, SkippedDay, SlotDates } from "../../state/slot-mark.js";
 import type { Fills } from "../../state/state.js";
-import {
-  correctedDateKey,
-  filledSlotKey,
-  fillsKey,
-  type SeriesRef,
-  seriesKey,
-  skippedDaysKey,
-  slotKey,
-} from "../codec/row-keys.js";
+import { correctedDateKey, filledSlotKey, fillsKey, seriesKey, skippedDaysKey, slotKey } from "../codec/row-keys.js";
 import { decodeSeries, encodeSeries } from "../codec/rows.js";
 
 /**

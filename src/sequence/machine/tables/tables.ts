@@ -26,7 +26,14 @@ import { emptyKeyUsage, type IdempotencyRecord, type KeyScope, type KeyUsage } f
 import type { FormerSequence, Sequence } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import type { KeyedReset } from "../../state/reset-record.js";
-import { type ListEnd, type NumberRange, newSeries, type Run, type Series } from "../../state/series.js";
+import {
+  type ListEnd,
+  type NumberRange,
+  newSeries,
+  type Run,
+  type Series,
+  type SeriesRef,
+} from "../../state/series.js";
 import type { Settings } from "../../state/settings.js";
 import type { ChangePosition } from "../../state/slot-mark.js";
 import type { DefinitionListener, LastBackup, Restore, SequenceState, SinceRestore } from "../../state/state.js";
@@ -60,7 +67,6 @@ import {
   resetKey,
   runKey,
   SETTINGS_KEY,
-  type SeriesRef,
   sinceRestoreKey,
   slotKey,
   suspensionKey,
