@@ -20,13 +20,14 @@ export function dashRepairer(fits: (text: string) => boolean, formats: readonly 
 
 export type MeantNumber = PlacedCounter & { readonly fullNumber: string };
 
-const SEPARATORS = /[\p{P}\p{Dash}\s]+/gu;
+/** With Japanese input, the hyphen key types the long vowel mark U+30FC. After kana, that is part of a word. */
+const SEPARATORS = /(?:[\p{P}\p{Dash}\s]|(?<![\p{sc=Hiragana}\p{sc=Katakana}])\u30fc)+/gu;
 /** Limits the backtracking over sites and other free text. */
 const TEXT_LENGTH_MAX = 100;
 
 /**
  * Returns a function that finds the number from which a text differs at most in letter case, character width, spaces,
- * punctuation and the counter's leading zeros.
+ * punctuation and leading zeros.
  */
 export function lookAlikeReader(format: Definition): (text: string) => MeantNumber | undefined {
   const { items, scopeFields } = templateOf(format);
@@ -50,6 +51,8 @@ export function lookAlikeReader(format: Definition): (text: string) => MeantNumb
 function itemPattern(item: TemplateItem, needsSeparators: boolean): string {
   if (item.kind === "scope") return ".+?";
   if (item.kind === "counter") return item.letters === undefined ? "\\d+" : `\\w{${item.width}}`;
+  // A month or day without its zero is only clear between separators.
+  if (item.kind === "date" && fixedWidth(item) === 2) return "\\w{2}|(?<= )\\d(?= )";
   if (item.kind !== "literal") return `\\w{${fixedWidth(item) ?? "1,2"}}`;
   const characters = [...item.text.normalize("NFKC").replace(SEPARATORS, needsSeparators ? " " : "")];
   return characters.map((character) => `\\u{${character.codePointAt(0)?.toString(16)}}`).join(" ?");
@@ -58,5 +61,5 @@ function itemPattern(item: TemplateItem, needsSeparators: boolean): string {
 function respell(item: TemplateItem, piece: string): string {
   if (item.kind === "literal") return item.text;
   if (item.kind === "counter" && item.letters === undefined) return writeCounter(item, Number(piece));
-  return item.kind === "scope" ? piece : piece.toUpperCase();
+  return item.kind === "scope" ? piece : piece.toUpperCase().padStart(fixedWidth(item) ?? 0, "0");
 }

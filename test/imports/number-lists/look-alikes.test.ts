@@ -43,3 +43,15 @@ t.test("a number is recognised in lower case and with other separators, but not 
   t.doesNotThrow(() => fc.assert(property, { numRuns: 200, seed: 1 }));
   t.equal(lookAlikeReader(format("{YYYY}-{SEQ:4}"))("900001"), undefined);
 });
+
+t.test("a number is recognised without its month's zero, and with the dash of a Japanese keyboard", async (t) => {
+  for (const [template, text, meant] of [
+    ["N-{YYYY}-{MM}-{SEQ:4}", "N-2025-3-0004", "N-2025-03-0004"],
+    ["N-{YYYY}-{MM}-{SEQ:4}", "N-2025-3004", undefined],
+    ["N-{SEQ:4}", "N\u30fc0004", "N-0004"],
+    ["N-{SEQ:4}", "N\uff700004", "N-0004"],
+    ["N-{SITE}-{SEQ:4}", "n-センター-4", "N-センター-0004"],
+  ] as const) {
+    t.equal(lookAlikeReader(format(template))(text)?.fullNumber, meant, text);
+  }
+});
