@@ -40,6 +40,7 @@ const rules = [
 
 /** How often a file may read the local clock, and why. None of these resolves a day or an age for a running cluster. */
 const localUses = {
+  "src/console/api/connection.ts": [1, "when the user sent a write, which may have reached no node"],
   "src/imports/read-files.ts": [1, "an example of the format, in an error message"],
   "src/imports/number-lists/date-column.ts": [1, "rules out two-digit years that are far in the future"],
   "src/cli/backup/backup.ts": [2, "the names of files, and a log line"],

@@ -1,3 +1,4 @@
+import { EarlierWrites } from "./writes/earlier-writes.js";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../api-calls/responses.js";
 import { selects } from "../sequence/tenants.js";
@@ -57,6 +58,7 @@ function CurrentPage({ address }: { readonly address: Address }) {
   if (page?.isOffered?.(shared) === false) return <Empty>This page isn't available for this key or tenant.</Empty>;
   return (
     <>
+<EarlierWrites />
       {shared.isSuspended && <p class="failure no-print">{shared.tenant} is suspended, so it gets no new numbers.</p>}
       {page?.view(address) ?? <SequencesPage query={address.query} />}
     </>

@@ -1,3 +1,7 @@
+import { OpenWrites } from "../writes/open-writes.js";
+import { propertiesOf } from "../../lib/properties.js";
+import { SINGLE_USE_ID } from "../../lib/single-use-id.js";
+import { randomHex } from "../../client/idempotency-lanes.js";
 import { type Api, bodyOf, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
 import type { Cluster } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
@@ -50,6 +54,8 @@ interface Limits {
   readonly signal?: AbortSignal | undefined;
   /** Overrides the default timeout for slow calls. */
   readonly timeoutMs?: number;
+  /** For a write without a key: if the browser resends it, the node reports an unknown outcome instead of running it. */
+  readonly isSingleUse?: boolean;
 }
 
 interface PathOptions extends Limits, Pick<CallOptions, "repeatability"> {
@@ -70,6 +76,7 @@ type Listener = (key: string) => void;
  * over to them, so the page outlives its node. Behind a proxy, failover is left to the proxy.
  */
 export class Connection {
+readonly openWrites = new OpenWrites();
   /** The base URL of the node that served the page. */
   readonly #home: string;
   readonly #listeners = new Set<Listener>();
@@ -177,11 +184,26 @@ export class Connection {
     return [...this.#bases.filter((base) => !isCooling(base)), ...this.#bases.filter(isCooling)];
   }
 
+  /** Sends a request, and remembers a write until its outcome is known. */
+  #call<Result>(
+    method: string,
+    path: string,
+    options: PathOptions,
+    attempt: (base: URL, request: RestRequest) => Promise<Result>,
+  ): Promise<Result> {
+    const send = () => this.#failOver(method, path, options, attempt);
+    const { body, key } = options;
+    const { dry_run: isDryRun, reset_key: anyKey = key } = propertiesOf(body);
+    if (method === "GET" || isDryRun || path.endsWith("sequences/plan")) return send();
+    const request = anyKey === undefined ? undefined : { body, key };
+    return this.openWrites.track({ id: `${path} ${anyKey ?? ""}`, path, sentAt: new Date().toISOString(), request }, send);
+  }
+
   /**
    * Sends a request, failing over to the next node if that is safe. Each node is tried at most once, because pages poll
    * anyway and the user can click again.
    */
-  async #call<Result>(
+  async #failOver<Result>(
     method: string,
     path: string,
     options: PathOptions,
@@ -206,14 +228,16 @@ export class Connection {
   #request(
     method: string,
     path: string,
-    { query = {}, body, key, headers, signal, timeoutMs }: PathOptions,
+    { query = {}, body, key, headers, signal, timeoutMs, isSingleUse }: PathOptions,
   ): RestRequest {
+    // The resend of a conditional write would be rejected as if another user had made the change.
+    const id = isSingleUse || headers?.["if-match"] ? SINGLE_USE_ID + randomHex(8) : undefined;
     return {
       method,
       path,
       query: Object.fromEntries(Object.entries(query).filter(([, value]) => value !== "")),
       body,
-      headers: { "x-api-key": this.#apiKey || undefined, "idempotency-key": key, ...headers },
+      headers: { "x-api-key": this.#apiKey || undefined, "idempotency-key": key, "x-request-id": id, ...headers },
       timeoutMs: timeoutMs ?? (method === "GET" ? READ_TIMEOUT_MS : CHANGE_TIMEOUT_MS),
       fetch: pageFetch(signal),
     };

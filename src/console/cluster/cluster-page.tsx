@@ -107,7 +107,7 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
             title={`Make node ${id} the leader`}
             action="Hand over"
             if={kind === "voter" && !isLeader && reachable && leader !== null}
-            save={() => report(connection.call("transferLeadership", { id }))}
+            save={() => report(connection.call("transferLeadership", { id }, { isSingleUse: true }))}
           >
             <p>
               Node {leader} hands over once node {id} has caught up. Clients wait a few milliseconds and see no error.
@@ -118,7 +118,7 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
             title={`Make node ${id} a voter`}
             action="Make it a voter"
             if={kind === "learner"}
-            save={() => report(connection.call("promoteMember", { id: String(id) }))}
+            save={() => report(connection.call("promoteMember", { id: String(id) }, { isSingleUse: true }))}
           >
             <p>
               Node {id} will count toward the majority. There will be {voters + 1} voters, of which{" "}
@@ -131,7 +131,7 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
             title={`Remove node ${id}`}
             action="Remove node"
             isDangerous
-            save={() => report(connection.call("removeMember", { id: String(id) }))}
+            save={() => report(connection.call("removeMember", { id: String(id) }, { isSingleUse: true }))}
           >
             <p>{describeRemoval(node, voters, isLeader)}</p>
           </DialogButton>
@@ -154,7 +154,7 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
 function AddNode() {
   const { connection, may, showToast } = useShared();
   const add = async ({ id, address = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    showToast((await connection.call("addMember", { id: Number(id), address, voter: true })).message);
+    showToast((await connection.call("addMember", { id: Number(id), address, voter: true }, { isSingleUse: true })).message);
   };
   return (
     <DialogButton label="Add a node" title="Add a node" action="Add node" if={may("administrator")} save={add}>

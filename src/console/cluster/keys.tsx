@@ -29,15 +29,15 @@ export function Keys() {
   const { value, error, reload } = useLoaded(load, "keys");
   useEffect(() => connection.onKey(reload), [connection, reload]);
   const create = async ({ name = "", role = "", prefixes = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    setNewKey(await connection.call("makeKey", { name, role, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) }));
+    setNewKey(await connection.call("makeKey", { name, role, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) }, { isSingleUse: true }));
     reload();
   };
   const replace = async ({ name }: Holder): Promise<void> => {
-    setNewKey(await connection.call("rotateKey", { name, overlap_seconds: DAY_SECONDS }));
+    setNewKey(await connection.call("rotateKey", { name, overlap_seconds: DAY_SECONDS }, { isSingleUse: true }));
     reload();
   };
   const revoke = async ({ name }: Holder): Promise<void> => {
-    await connection.call("endKey", { name });
+    await connection.call("endKey", { name }, { isSingleUse: true });
     showToast(`Revoked all keys of ${name}`);
     reload();
   };

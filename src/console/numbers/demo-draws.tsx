@@ -16,7 +16,7 @@ export function DemoDraws() {
     void write.run(async ({ key }) => {
       // A plain draw would create the sequence without the reuse of released numbers, which the demos rely on.
       const definition = await unless(["NOT_FOUND"], connection.call("getDefinition", { prefix }));
-      if (definition === undefined) await connection.call("demoBasic", {});
+      if (definition === undefined) await connection.call("demoBasic", {}, { isSingleUse: true });
       await connection.call("drawNumber", { prefix, ...scope }, { idempotencyKey: key });
     });
   return (

@@ -85,11 +85,11 @@ export function Explain({ found, onDone }: ExplainProps) {
   const about = `${fullNumber} of ${prefix}`;
   const explain = async ({ reason = "", generated_by }: Readonly<Record<string, string>>): Promise<void> => {
     const request = { prefix, reason, generated_by, full_number: fullNumber, message_id: found.message_id };
-    await connection.call("explain", request).catch((failure: CallFailure) => {
+    await connection.call("explain", request, { isSingleUse: true }).catch((failure: CallFailure) => {
       // During a rolling upgrade, the cluster may not support explanations for numbers yet. Attach the explanation to
       // the number's document instead.
       if (documentRef === "" || !(failure.code === "NOT_EXECUTED" || isUnsupported(failure))) throw failure;
-      return connection.call("explain", { prefix, reason, generated_by, document_ref: documentRef });
+      return connection.call("explain", { prefix, reason, generated_by, document_ref: documentRef }, { isSingleUse: true });
     });
     showToast(`Your explanation for ${about} was recorded`);
     onDone();

@@ -16,7 +16,7 @@ export function submitLabel({ recovery }: Write, usual: string): string {
   return recovery === "retry" ? "Send again" : usual;
 }
 
-const ADVICE: Readonly<Record<Recovery, string>> = {
+export const ADVICE: Readonly<Record<Recovery, string>> = {
   retry: "It is safe to send the same request again: it takes effect only once.",
   reloaded: "The form now shows the current state. Check it before you continue.",
   stale: "Check the current state before you try again.",

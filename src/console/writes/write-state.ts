@@ -60,16 +60,17 @@ export function isOutcomeUnknown(error: unknown): boolean {
 /**
  * Runs a form's writes, so that a second click never repeats an effect.
  * @param onAbandoned called if an outcome is unknown, and the form is no longer there to say so
+ * @param resumed a request from before a reload, which has its own keys and an unknown outcome
  */
-export function useWriteState(options: WriteOptions, onAbandoned?: () => void): Write {
-  const [state, setState] = useState<State>({ isBusy: false });
+export function useWriteState(options: WriteOptions, onAbandoned?: () => void, resumed?: Send): Write {
+  const [state, setState] = useState<State>({ isBusy: false, recovery: resumed && "retry" });
   // A second click can arrive before the next render.
   const current = useRef(state);
   const update = (next: State): void => {
     current.current = next;
     setState(next);
   };
-  const kept = useRef<{ readonly send: Send; readonly key: string }>(undefined);
+  const kept = useRef<{ readonly send: Send; readonly key: string } | undefined>(resumed && { send: resumed, key: "" });
   const isUnmounted = useRef(false);
   useEffect(
     () => () => {

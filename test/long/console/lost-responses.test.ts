@@ -13,6 +13,11 @@ function asOlderNode(route: Route): Promise<void> {
   return route.fulfill({ status: 400, json: { code: "VALIDATION_ERROR", errors: [{ field: "idempotency-key" }] } });
 }
 
+function withoutResetKeys(route: Route): Promise<void> {
+  if (route.request().postDataJSON().reset_key === undefined) return route.continue();
+  return route.fulfill({ status: 400, json: { code: "VALIDATION_ERROR", errors: [{ field: "reset_key" }] } });
+}
+
 t.test("a second click after a lost response leaves one effect", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);
   const proxy = await lossyProxyTo(t, await app.listen({ host: "127.0.0.1", port: 0 }));
@@ -102,7 +107,30 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await submit("Cancel");
   });
 
-  await t.test("a forced reset shows the counter again, and force is unticked", async (t) => {
+  await t.test("a forced reset keeps its key, also after a reload", async (t) => {
+    await openSequence("K");
+    await callRest("POST", "/batch", { prefix: "K", count: 5 });
+    await press("Set the next number");
+    await field("Next number").fill("1");
+    await field("Reason").fill("test numbers");
+    await dialog.getByLabel("Force it").check();
+    await submitAndLose("Set number", /reset$/);
+    await callRest("POST", "/next", { prefix: "K" });
+    await Promise.all([page.waitForResponse(/reset$/), submitAndLose("Send again", /reset$/)]);
+    await page.reload();
+    await see("You sent the next number for K");
+    await shoot("reloaded");
+    const warning = (text: string) => page.getByRole("alert").filter({ hasText: text });
+    await warning("for K").getByRole("button", { name: "Send again" }).click();
+    await see("It went through");
+    t.same(await kinds("K"), ["configured", "drawn", "reset", "drawn"]);
+    t.same(await warning("a reservation").getByRole("button").allTextContents(), ["Dismiss"], "it had no key");
+    for (const text of ["a draw for D", "a reservation"]) await warning(text).getByText("Dismiss").click();
+    t.equal(await page.getByText(UNKNOWN).count(), 0);
+  });
+
+  await t.test("on an older cluster, a forced reset shows the counter again, and force is unticked", async (t) => {
+    await page.route("**/reset", withoutResetKeys);
     await openSequence("A");
     await callRest("POST", "/batch", { prefix: "A", count: 5 });
     await press("Set the next number");
@@ -123,7 +151,7 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await dialog.getByLabel("Force it").check();
     await page.route("**/reset", async (route) => {
       await page.route("**/status/A*", (read) => read.abort());
-      await route.continue();
+      await withoutResetKeys(route);
     });
     await submitAndLose("Set number", /reset$/);
     t.equal(await dialog.getByRole("button", { name: "Set number" }).count(), 0);
@@ -193,5 +221,22 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await press("Buy for 1.00");
     await see(/Bought at attempt \d; 8 left/);
     t.match(centre.inventory.tables.product("A"), { available: 8 });
+
+    await press("Add Lamp to the cart");
+    storeProxy.lose(/updates$/, Infinity);
+    await press("Buy for 1.00");
+    await see("No response yet");
+    await page.reload();
+    await see(UNKNOWN);
+    storeProxy.lose(/updates$/, 0);
+    await press("Send again");
+    await see("Bought; 7 left.");
+    await page.reload();
+    await see("The cart is empty.");
+
+    await press("Add Lamp to the cart");
+    await Promise.all([storeProxy.hangUp(async () => undefined), press("Buy for 1.00")]);
+    await see(/Bought.*; 6 left/);
+    t.match(centre.inventory.tables.product("A"), { available: 6 });
   });
 });

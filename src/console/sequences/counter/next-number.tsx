@@ -1,5 +1,7 @@
-import { useState } from "preact/hooks";
-import type { Definition } from "../../../api-calls/responses.js";
+import { sendReset } from "./send-reset.js";
+import type { Attempt } from "../../writes/write-state.js";
+import { useRef, useState } from "preact/hooks";
+import type { Definition, Request } from "../../../api-calls/responses.js";
 import { readToday } from "../../../api-calls/today.js";
 import type { Connection } from "../../api/connection.js";
 import { DialogButton } from "../../components/dialog-button.js";
@@ -30,8 +32,12 @@ export function NextNumber({ definition, onDone }: TaskProps) {
     // If the counter can't be read, the form must not offer the reset again.
     await connection.call("getStatus", statusRequest(definition, scopeValue));
   };
-  const set = async (fields: Readonly<Record<string, string>>): Promise<void> => {
-    const number = await resetTo(connection, definition, fields);
+  const sent = useRef<PlannedReset>(undefined);
+  const set = async (fields: Readonly<Record<string, string>>, attempt: Attempt): Promise<void> => {
+    // A retry skips the checks, because its first attempt may have moved the counter.
+    if (!attempt.isRetry || sent.current === undefined) sent.current = await planReset(connection, definition, fields);
+    const { request, number } = sent.current;
+    await sendReset(connection, request, attempt);
     showToast(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is ${number}`);
     onDone();
   };
@@ -42,6 +48,7 @@ export function NextNumber({ definition, onDone }: TaskProps) {
       action="Set number"
       if={scope === "site" ? may("operator") : may("operator", "allSites")}
       isDangerous
+isRepeatable
       save={set}
       reload={reload}
     >
@@ -69,12 +76,18 @@ export function NextNumber({ definition, onDone }: TaskProps) {
   );
 }
 
-/** Makes the reset. `repeat`, `wider` and `digits` are the checkboxes in Preview. @returns the next full number */
-async function resetTo(
+interface PlannedReset {
+readonly request: Request<"resetCounter">;
+/** The next full number afterwards. */
+readonly number: string;
+}
+
+/** Checks the form. `repeat`, `wider` and `digits` are the checkboxes in Preview. */
+async function planReset(
   connection: Connection,
   definition: Definition,
   { next = "", repeat, wider, digits, reason = "", ...fields }: Readonly<Record<string, string>>,
-): Promise<string> {
+): Promise<PlannedReset> {
   const { prefix, scope, step } = definition;
   const lists = await loadLists();
   // The reset may create a tenant's copy of the sequence. This throws if that tenant's id looks mistyped.
@@ -90,8 +103,7 @@ async function resetTo(
   const request = { ...fields, prefix, reason, new_value: typed.counter - step, force: repeat === "on" };
   if (wider !== "on" && lists.widthWarning(definition, request.new_value, status.current_counter))
     throw new Error("Nothing was changed. Correct the number, or confirm that it should be longer.");
-  await connection.call("resetCounter", { ...request, period: typed.slot?.period || undefined });
-  return lists.numberWriter(series, day)(typed.counter);
+return { request: { ...request, period: typed.slot?.period || undefined }, number: lists.numberWriter(series, day)(typed.counter) };
 }
 
 /** Version 0 is a tenant's copy that doesn't exist yet. `or_shared` gets the status that it would start with. */

@@ -22,7 +22,7 @@ export function Reserve({ definition, onDone, onClose }: TaskProps & { readonly 
       // Older nodes reject the key. A retry must keep it, because a newer node may have taken the first attempt.
       if (isRetry || !rejectsKey(failure)) throw failure;
       dropKey();
-      return connection.call("reserve", request);
+      return connection.call("reserve", request, { isSingleUse: true });
     });
     const { full_numbers: numbers, expires_at: expiry } = reserved;
     const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;

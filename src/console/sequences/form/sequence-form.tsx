@@ -1,3 +1,4 @@
+import type { Attempt } from "../../writes/write-state.js";
 import { useRef, useState } from "preact/hooks";
 import { unless } from "../../../api-calls/errors.js";
 import type { Definition, Status } from "../../../api-calls/responses.js";
@@ -118,11 +119,11 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
 
   // `isOnce` is the checkbox that limits the first number to the current period (see FirstNumber).
   const isNew = definition === undefined;
-  const save = async ({ digits, unprotected }: Answers, _attempt: unknown, form: HTMLFormElement): Promise<void> => {
+  const save = async ({ digits, unprotected }: Answers, attempt: Attempt, form: HTMLFormElement): Promise<void> => {
     const { fields: read, warnings } = await withIntegers(connection, definition, fields);
     readings.confirm(warnings, digits);
     if (!isNew) protections.confirm(await removedProtections(connection, read), unprotected);
-    await send(read, isNew && isOnce && canStartOnce(read)).catch((failure: unknown) => {
+    await send(read, isNew && isOnce && canStartOnce(read), attempt).catch((failure: unknown) => {
       const isRejected = failure instanceof CallFailure && [400, 409].includes(failure.status);
       throw isRejected ? new Error(explain(failure.message, read, form)) : failure;
     });

@@ -1,12 +1,13 @@
+import { sendReset } from "../counter/send-reset.js";
 import { useRef, useState } from "preact/hooks";
-import { unless } from "../../../api-calls/errors.js";
+import { errorCode, unless } from "../../../api-calls/errors.js";
 import type { Definition, Status } from "../../../api-calls/responses.js";
 import { useShared } from "../../state.js";
-import { isOutcomeUnknown } from "../../writes/write-state.js";
+import { type Attempt, isOutcomeUnknown } from "../../writes/write-state.js";
 import { type Fields, toSettings } from "./form-fields.js";
 
 /**
- * Saves the sequence form. Creating a sequence can take two writes, and neither has an idempotency key. So after a
+ * Saves the sequence form. Creating a sequence can take two writes, and the first has no key. So after a
  * failure, `reload` reads how far it got, and the next `save` only does the rest.
  * @param definition undefined to create a sequence
  * @param onChanged called if `reload` finds that an existing sequence was changed while the form was open
@@ -29,30 +30,34 @@ export function useSaving(
   const define = async (request: ReturnType<typeof toSettings>): Promise<void> => {
     const { prefix } = request;
     const version = saved.current?.prefix === prefix ? saved.current.version : 0;
-    if (definition === undefined && version > 0) {
+    const isInForce = async () => {
       const { sequences } = await connection.call("planSequences", { sequences: [request], preview: true });
-      if (sequences[0]?.outcome === "unchanged") return;
-    }
+      return sequences[0]?.outcome === "unchanged";
+    };
+    if (definition === undefined && version > 0 && (await isInForce())) return;
     const wasAbsent = version === 0 && (await read(prefix)) === undefined;
     const headers = version > 0 ? { "if-match": `"${version}"` } : { "if-none-match": "*" };
     try {
       saved.current = await connection.call("setDefinition", request, { headers });
-      ownPrefix.current = prefix;
     } catch (failure) {
       if (wasAbsent && isOutcomeUnknown(failure)) ownPrefix.current = prefix;
-      throw failure;
+      // If the browser has resent the request by itself, it conflicts with the sequence that it created.
+      const isOwn = wasAbsent && errorCode(failure) === "PRECONDITION_FAILED" && (await isInForce());
+      if (!isOwn) throw failure;
+      saved.current = await read(prefix);
     }
+    ownPrefix.current = prefix;
   };
 
   /** With `startsOnce`, the sequence is saved with `start` 1, and only its current counter is set to the first number. */
-  const save = async (fields: Fields, startsOnce: boolean): Promise<void> => {
+  const save = async (fields: Fields, startsOnce: boolean, attempt: Attempt): Promise<void> => {
     const { prefix, start, ...settings } = toSettings(fields);
     await define({ ...settings, prefix, start: startsOnce ? 1 : start });
     const hasStarted =
       sentStart.current === start && created?.prefix === prefix && created.current_counter >= start - 1;
     if (!startsOnce || hasStarted) return;
     const reset = { prefix, new_value: start - 1, reason: `the sequence started at ${start}` };
-    await connection.call("resetCounter", reset).catch((cause: Error) => {
+    await sendReset(connection, reset, attempt).catch((cause: Error) => {
       if (isOutcomeUnknown(cause)) sentStart.current = start;
       throw new Error(`${prefix} was created, but may still start at 1: ${cause.message}`, { cause });
     });

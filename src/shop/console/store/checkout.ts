@@ -1,3 +1,5 @@
+import { tabList } from "../../../console/writes/tab-storage.js";
+import { randomHex } from "../../../client/idempotency-lanes.js";
 import { FolioError } from "../../../client/error.js";
 import { isOutcomeUnknown, type Send } from "../../../console/writes/write-state.js";
 import type { Product, SaleResponse, StoreCalls } from "./calls.js";
@@ -20,10 +22,18 @@ interface Purchase {
 /** A line's request, which must stay the same while its outcome is unknown. */
 interface Sale {
   readonly line: Line;
+readonly key: string;
   version: number;
   /** Each version conflict is a definite rejection, after which the sale needs a new key. */
   conflicts: number;
   isInDoubt: boolean;
+}
+
+/** The sales of a checkout that hasn't finished. They survive a reload. */
+export const OPEN_SALES = tabList<Sale>("folio-sales");
+
+export function toSale(line: Line): Sale {
+  return { line, key: randomHex(16), version: line.product.version, conflicts: 0, isInDoubt: false };
 }
 
 /**
@@ -31,15 +41,20 @@ interface Sale {
  * that line's request when it is sent again.
  * @param report shows each step to the buyer
  */
-export function checkout(calls: StoreCalls, lines: readonly Line[], report: (line: Line) => void): Send {
-  const sales = lines.map((line): Sale => ({ line, version: line.product.version, conflicts: 0, isInDoubt: false }));
-  const open = new Map(sales.entries());
-  return async ({ key }) => {
-    for (const [index, sale] of open) {
+export function checkout(calls: StoreCalls, sales: readonly Sale[], report: (line: Line) => void): Send {
+  const open = new Set(sales);
+  return async () => {
+    for (const sale of open) {
       const show = (purchase: Purchase) => report({ ...sale.line, purchase });
-      show(await buy(calls, sale, `${key}-${index}`, (text) => show({ state: "under way", text })));
-      open.delete(index);
+      const send = () => {
+        // The page may be reloaded before the response arrives.
+        OPEN_SALES.write([...open].map((one) => ({ ...one, isInDoubt: one === sale })));
+        return sendOnce(calls, sale);
+      };
+      show(await buy(sale, send, (text) => show({ state: "under way", text })));
+      open.delete(sale);
     }
+    OPEN_SALES.write([]);
   };
 }
 
@@ -49,9 +64,9 @@ const UNKNOWN: readonly unknown[] = ["timeout", "internal_error", undefined];
 const UNCHECKED: readonly unknown[] = ["server_error", "unauthenticated"];
 
 /** Buys one line, and retries after a version conflict or a lost response. @throws FolioError OUTCOME_UNKNOWN */
-async function buy(calls: StoreCalls, sale: Sale, key: string, onProgress: (text: string) => void): Promise<Purchase> {
+async function buy(sale: Sale, send: () => Promise<SaleResponse>, onProgress: (text: string) => void): Promise<Purchase> {
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
-    const { applied, newQuantity = 0, newVersion, errorType, errorMessage } = await sendOnce(calls, sale, key);
+    const { applied, newQuantity = 0, newVersion, errorType, errorMessage } = await send();
     const bought = attempt === 1 ? "Bought" : `Bought at attempt ${attempt}`;
     if (applied === true) return { state: "bought", text: `${bought}; ${newQuantity} left.` };
     sale.isInDoubt = UNKNOWN.includes(errorType) || (sale.isInDoubt && UNCHECKED.includes(errorType));
@@ -68,7 +83,7 @@ async function buy(calls: StoreCalls, sale: Sale, key: string, onProgress: (text
   throw new FolioError("OUTCOME_UNKNOWN", "the store did not confirm the sale");
 }
 
-function sendOnce(calls: StoreCalls, { line, version, conflicts }: Sale, key: string): Promise<SaleResponse> {
+function sendOnce(calls: StoreCalls, { line, version, conflicts, key }: Sale): Promise<SaleResponse> {
   const { productId } = line.product;
   return calls
     .sell({ productId, delta: -line.quantity, version, idempotencyKey: `${key}-${conflicts}` })

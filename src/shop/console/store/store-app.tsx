@@ -1,7 +1,7 @@
 import { useCallback, useEffect, useState } from "preact/hooks";
 import { useWriteState, type Write } from "../../../console/writes/write-state.js";
 import { KeyNeeded, type Product, type ProductList, type StoreCalls, type SyncStatus } from "./calls.js";
-import { checkout, type Line } from "./checkout.js";
+import { checkout, type Line, OPEN_SALES, toSale } from "./checkout.js";
 
 const EVERY_MS = 1000;
 const PAGE = 50;
@@ -44,12 +44,14 @@ function useLive(calls: StoreCalls, offset: number) {
 /** A store's sales page. It lists the products and buys a cart's lines one by one, even while the store is offline. */
 export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   const [offset, setOffset] = useState(0);
-  const [cart, setCart] = useState<Cart>(new Map());
+const [earlier] = useState(OPEN_SALES.read);
+const [cart, setCart] = useState<Cart>(new Map(earlier.map(({ line }) => [line.product.productId, line])));
   const { list, syncStatus, error, read } = useLive(calls, offset);
-  const write = useWriteState({ isRepeatable: true });
   const put = useCallback((line: Line) => {
     setCart((lines) => new Map(lines).set(line.product.productId, line));
   }, []);
+const resumed = earlier.length === 0 ? undefined : checkout(calls, earlier, put);
+const write = useWriteState({ isRepeatable: true }, undefined, resumed);
   const add = (product: Product) => {
     const line = cart.get(product.productId);
     const isNew = line === undefined || line.purchase !== undefined;
@@ -60,11 +62,12 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
     const lines = [...cart.values()]
       .filter(({ purchase }) => purchase?.state !== "bought")
       .map(({ product, quantity }) => ({ product: known.get(product.productId) ?? product, quantity }));
-    await write.run(checkout(calls, lines, put));
+    await write.run(checkout(calls, lines.map(toSale), put));
     await read();
   };
   const empty = () => {
     write.discard();
+OPEN_SALES.write([]);
     setCart(new Map());
   };
   return (
