@@ -1,6 +1,6 @@
 import type { FolioErrorCode } from "../client/error.js";
 
-/** The exit codes that scripts rely on. Every --help lists them. */
+/** The exit codes that scripts rely on. cli/exit-codes.ts says what they mean for each command. */
 export const exitCode = {
   ok: 0,
   unexpected: 1,
@@ -13,19 +13,6 @@ export const exitCode = {
 } as const;
 
 export type ExitCode = (typeof exitCode)[keyof typeof exitCode];
-
-export const exitCodeHelp = `
-Exit codes:
-  0  success
-  1  unexpected error, or the output could not be saved
-  2  invalid command, value, file or folder, or not confirmed
-  3  no such prefix or member
-  4  conflict: version changed, maximum reached, idempotency key reused,
-     or file or folder in use
-  5  the API key is missing, invalid, or doesn't have the required role
-  6  not executed: no node reachable, no leader, or too many requests;
-     safe to retry
-  7  outcome unknown: the error message says how to go on safely`;
 
 export function exitCodeOf(code: FolioErrorCode): ExitCode {
   switch (code) {

@@ -1,5 +1,5 @@
-import { exitCodeHelp } from "../api-calls/exit-code.js";
 import { PROGRAM_NAME } from "./base/program-name.js";
+import { exitCodeHelp } from "./exit-codes.js";
 
 /** The text of `folio --help`. It names every command, and fits in 40 lines of 80 columns (test/cli/help.test.ts). */
 export const overview = `Usage: folio COMMAND [options]
@@ -28,5 +28,5 @@ More commands:
 
 Run folio COMMAND --help for details, and folio --version for the version.
 Without a global install, type ${PROGRAM_NAME} instead of folio.
-${exitCodeHelp}
+${exitCodeHelp()}
 `;

@@ -6,6 +6,7 @@ import { escapeInvisible } from "../lib/escape-invisible.js";
 import { installRaftWording } from "../recovery/raft-wording.js";
 import { withHint, withoutUnsafeSuggestions } from "./base/unknown-command.js";
 import { EFFECTS, type Effect, fullName } from "./effects.js";
+import { EXIT_CODES, exitCodeHelp } from "./exit-codes.js";
 import { overview } from "./help.js";
 import { setOutputRole } from "./output/output-guard.js";
 
@@ -16,9 +17,15 @@ export function buildProgram(version: string, subcommands: readonly Command[]): 
     .showHelpAfterError("(run folio --help for more)")
     .configureHelp({ formatHelp: () => overview });
   for (const subcommand of subcommands) program.addCommand(subcommand);
+  for (const subcommand of subcommands) addExitCodes(subcommand);
   overrideExits(program);
   program.configureOutput({ outputError: (text, write) => write(withoutUnsafeSuggestions(withHint(text))) });
   return program;
+}
+
+function addExitCodes(command: Command): void {
+  command.addHelpText("after", () => exitCodeHelp(EXIT_CODES[fullName(command)]));
+  for (const subcommand of command.commands) addExitCodes(subcommand);
 }
 
 /** Stops Commander from exiting the process (with 1 for every usage error) and from suggesting destructive commands. */

@@ -1,4 +1,3 @@
-import { EarlierWrites } from "./writes/earlier-writes.js";
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../api-calls/responses.js";
 import { selects } from "../sequence/tenants.js";
@@ -19,6 +18,7 @@ import { SequencePage } from "./sequences/sequence-page.js";
 import { SequencesPage } from "./sequences/sequences-page.js";
 import { type Shared, SharedContext, useLoaded, useShared } from "./state.js";
 import { TenantSwitcher, useTenant } from "./tenants/switcher.js";
+import { EarlierWrites } from "./writes/earlier-writes.js";
 
 const CLUSTER_EVERY_MS = 1000;
 const TOAST_MS = 6000;
@@ -58,7 +58,7 @@ function CurrentPage({ address }: { readonly address: Address }) {
   if (page?.isOffered?.(shared) === false) return <Empty>This page isn't available for this key or tenant.</Empty>;
   return (
     <>
-<EarlierWrites />
+      <EarlierWrites />
       {shared.isSuspended && <p class="failure no-print">{shared.tenant} is suspended, so it gets no new numbers.</p>}
       {page?.view(address) ?? <SequencesPage query={address.query} />}
     </>

@@ -20,11 +20,11 @@ const ITEM = `folio-key ${location.pathname}`;
 function keepKeyForTab(connection: Connection): void {
   try {
     connection.setKey(sessionStorage.getItem(ITEM) ?? "");
-connection.onKey((key) => {
-if (key !== sessionStorage.getItem(ITEM)) connection.openWrites.changeCaller(key === "");
-if (key === "") sessionStorage.removeItem(ITEM);
-else sessionStorage.setItem(ITEM, key);
-});
+    connection.onKey((key) => {
+      if (key !== sessionStorage.getItem(ITEM)) connection.openWrites.changeCaller(key === "");
+      if (key === "") sessionStorage.removeItem(ITEM);
+      else sessionStorage.setItem(ITEM, key);
+    });
   } catch {
     // The browser blocks storage, so the key stays in memory.
   }

@@ -33,3 +33,11 @@ t.test("the help of commands that an operator may run names that role", async (t
     t.match((await folio(`${name} --help`)).stdout, "(operators)", name);
   }
 });
+
+t.test("a command's help has its own exit codes, once", async (t) => {
+  const codes = async (name: string) => (await folio(`${name} --help`)).stdout.split("Exit codes:").slice(1);
+  t.match(await codes("verify"), [/4 {2}a file was altered[^\d]*$/]);
+  t.match(await codes("reconcile"), [/4 {2}the list differs/]);
+  t.match(await codes("validate"), [/1 {2}a series has a problem/]);
+  t.match(await codes("doctor"), [/1 {2}the cluster has problems/]);
+});

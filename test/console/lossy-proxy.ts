@@ -1,6 +1,6 @@
-import { buffer } from "node:stream/consumers";
 import { createServer, request as forward } from "node:http";
 import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
 import type { Test } from "tap";
 import { once } from "../cluster/harness/wait.js";
 
@@ -32,7 +32,7 @@ export async function lossyProxyTo(t: Test, origin: string): Promise<LossyProxy>
     const onward = forward(`${origin}${url}`, { method, headers: request.headers, agent: false }, (answer) => {
       // A gateway's 502 always reaches the page.
       if (isLost) answer.resume().on("end", () => response.writeHead(502).end());
-else if (cut) answer.resume().on("end", () => void cut.meanwhile().finally(() => response.destroy()));
+      else if (cut) answer.resume().on("end", () => void cut.meanwhile().finally(() => response.destroy()));
       else answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
     });
     onward.on("error", () => response.destroy());
@@ -45,7 +45,10 @@ else if (cut) answer.resume().on("end", () => void cut.meanwhile().finally(() =>
   t.teardown(() => server.close().closeAllConnections());
   return {
     origin: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-hangUp: (meanwhile) => new Promise((onResent) => { hangUp = { meanwhile, onResent }; }),
+    hangUp: (meanwhile) =>
+      new Promise((onResent) => {
+        hangUp = { meanwhile, onResent };
+      }),
     lose: (path, count = 1) => {
       losses = { path, count };
     },

@@ -1,5 +1,4 @@
 import { Command } from "commander";
-import { exitCodeHelp } from "../../api-calls/exit-code.js";
 import { checkUnfinished } from "../../imports/unfinished.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue, withDates } from "../base/dates.js";
@@ -20,8 +19,7 @@ export function periodsCommand(): Command {
     .addCommand(listCommand())
     .addCommand(closeCommand())
     .addCommand(openCommand())
-    .hook("preSubcommand", rejectUnknownCommand)
-    .addHelpText("after", exitCodeHelp);
+    .hook("preSubcommand", rejectUnknownCommand);
 }
 
 function listCommand(): Command {

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { Command } from "commander";
 import { expandZone } from "../../api/sequences/zone-transitions.js";
 import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp } from "../../api-calls/exit-code.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import { countCells, fingerprint, type PeriodReport, periodName } from "../../api-calls/period-report.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { folioCommand } from "../../lib/shell-word.js";
@@ -52,7 +52,7 @@ export function verifyCommand(): Command {
   return addOutputOption(command)
     .addHelpText(
       "after",
-      `\nExamples:\n  $ folio verify INV-2026-11.json\n  $ folio verify *.json --key KEY1,KEY2,KEY3\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json\n${exitCodeHelp}`,
+      `\nExamples:\n  $ folio verify INV-2026-11.json\n  $ folio verify *.json --key KEY1,KEY2,KEY3\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json`,
     )
     .action(verify);
 }

@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp } from "../../api-calls/exit-code.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import { type Abandonment, describeArchive, type HistoryFacts, startAfresh } from "../../recovery/archives.js";
 import { localPorts } from "../../recovery/local-ports.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
@@ -34,8 +34,7 @@ restored from which, but not which one is production.
 This command only reads the objects' names. \`folio restore --dry-run\` checks their contents.
 
 Examples:
-  $ folio archive s3://backups/folio
-${exitCodeHelp}`;
+  $ folio archive s3://backups/folio`;
 
 function writeHistories(histories: readonly HistoryFacts[]): void {
   for (const history of histories) {
@@ -95,8 +94,7 @@ The numbers of a history that was given up may be issued again, so run \`folio a
 \`folio restore --cluster ID\` can still restore such a history. Waiting nodes continue within seconds.
 
 Examples:
-  $ folio start-afresh s3://backups/folio
-${exitCodeHelp}`;
+  $ folio start-afresh s3://backups/folio`;
 
 async function confirm({ location, what, histories, unknownKept }: Abandonment): Promise<void> {
   writeLine(`This would give up ${histories.length > 0 ? "these histories" : what} in ${location}:`);

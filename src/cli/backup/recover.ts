@@ -1,6 +1,6 @@
 import { Command, CommanderError, Option } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp } from "../../api-calls/exit-code.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import { localPorts } from "../../recovery/local-ports.js";
 import { type Outlook, type Recovered, type RecoveryRequest, recover } from "../../recovery/recover.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
@@ -61,8 +61,7 @@ skips the numbers in that archive, which it replays in TMPDIR.
 
 Examples:
   $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1
-  $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1 --safety-distance 1000 --yes
-${exitCodeHelp}`;
+  $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1 --safety-distance 1000 --yes`;
 
 /** Written to stderr: it is for the operator's decision, not part of the result. */
 function writeOutlook({ facts, losses, alternative, resumption }: Outlook): void {

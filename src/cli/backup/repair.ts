@@ -1,5 +1,4 @@
 import { Command, Option } from "commander";
-import { exitCodeHelp } from "../../api-calls/exit-code.js";
 import { parseAddresses } from "../../config/parsers.js";
 import { type RepairReport, type RepairRequest, repair } from "../../recovery/repair.js";
 import { milliseconds, nodeId } from "../base/option-values.js";
@@ -49,8 +48,7 @@ interrupted, run it again. Without a majority, recover from a surviving node (fo
 A single-node cluster can only be restored from a backup.
 
 Example:
-  $ folio repair --rejoin --data-dir ./data/node-3 --node-id 3 --join 10.0.0.1:7070,10.0.0.2:7070
-${exitCodeHelp}`;
+  $ folio repair --rejoin --data-dir ./data/node-3 --node-id 3 --join 10.0.0.1:7070,10.0.0.2:7070`;
 
 function addresses(text: string): readonly string[] {
   for (const part of text.split(",")) peerAddress(part.trim());

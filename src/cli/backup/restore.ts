@@ -1,5 +1,4 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import { exitCodeHelp } from "../../api-calls/exit-code.js";
 import { localPorts } from "../../recovery/local-ports.js";
 import {
   DistanceNeeded,
@@ -111,8 +110,7 @@ ADMIN_API_KEYS and create new ones. If no key has been revoked since, use --keep
 Examples:
   $ folio restore s3://backups/folio --dry-run
   $ folio restore s3://backups/folio --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance auto
-  $ folio restore folio.backup --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance 10000
-${exitCodeHelp}`;
+  $ folio restore folio.backup --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance 10000`;
 
 /**
  * Parses --until. There is no running cluster to ask for the time, so "yesterday" uses this machine's clock and time

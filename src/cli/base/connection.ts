@@ -4,7 +4,7 @@ import { Writable } from "node:stream";
 import { type Command, Option } from "commander";
 import { bodyOf, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp } from "../../api-calls/exit-code.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits } from "../../client/failover.js";
 import { FolioRestClient } from "../../client/rest/client.js";
@@ -28,7 +28,7 @@ export interface ConnectionOptions {
 }
 
 /**
- * Adds the connection options, and appends the examples and exit codes to the command's help.
+ * Adds the connection options, and appends the examples to the command's help.
  * @param variable the environment variable that --server falls back to
  */
 export function addServerOptions(command: Command, examples: readonly string[], variable = "FOLIO_SERVER"): Command {
@@ -52,7 +52,7 @@ export function addServerOptions(command: Command, examples: readonly string[], 
     );
   return addOutputOption(command, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(
     "after",
-    `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`,
+    `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}`,
   );
 }
 

@@ -52,12 +52,7 @@ Nodes reload changed certificates within a minute. The CA is reused as long as c
 
 Examples:
   $ folio certs ./certs
-  $ folio certs ./certs --peers 1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 --hosts folio.example
-
-Exit codes:
-  0  success
-  1  a file could not be written
-  2  invalid command or value`;
+  $ folio certs ./certs --peers 1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 --hosts folio.example`;
 
 function nodesIn({ peers, hosts, joiners }: CertsOptions): readonly NodeToCertify[] {
   const extraHosts = plainList(hosts).map((text) => {

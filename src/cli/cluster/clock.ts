@@ -1,5 +1,4 @@
 import { Command } from "commander";
-import { exitCodeHelp } from "../../api-calls/exit-code.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
@@ -12,8 +11,7 @@ export function clockCommand(): Command {
   return new Command("clock")
     .description("correct the cluster's clock after it ran fast (administrators)")
     .addCommand(setBackCommand())
-    .hook("preSubcommand", rejectUnknownCommand)
-    .addHelpText("after", exitCodeHelp);
+    .hook("preSubcommand", rejectUnknownCommand);
 }
 
 interface SetBackOptions extends ConnectionOptions {

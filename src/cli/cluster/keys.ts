@@ -1,7 +1,6 @@
 import { Command, Option } from "commander";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
 import { isUnsupported } from "../../api-calls/calls.js";
-import { exitCodeHelp } from "../../api-calls/exit-code.js";
 import { first, items } from "../../api-calls/pages.js";
 import type { Body } from "../../api-calls/responses.js";
 import { plainList } from "../../config/parsers.js";
@@ -44,7 +43,7 @@ export function keysCommand(): Command {
     .addCommand(createCommand("make"), { hidden: true })
     .addCommand(revokeCommand("end"), { hidden: true })
     .hook("preSubcommand", rejectUnknownCommand)
-    .addHelpText("after", `${ROLES_HELP}\n${exitCodeHelp}`);
+    .addHelpText("after", ROLES_HELP);
 }
 
 function listCommand(): Command {

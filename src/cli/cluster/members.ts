@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp } from "../../api-calls/exit-code.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import type { Body, Cluster, Member } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { checkScaleDown } from "../../doctor/scale-down.js";
@@ -44,8 +44,7 @@ export function membersCommand(): Command {
     .addCommand(transferCommand())
     .addCommand(dismissCommand())
     .addCommand(trustCommand())
-    .hook("preSubcommand", rejectUnknownCommand)
-    .addHelpText("after", exitCodeHelp);
+    .hook("preSubcommand", rejectUnknownCommand);
 }
 
 function listCommand(): Command {

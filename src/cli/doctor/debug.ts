@@ -6,7 +6,7 @@ import { Command } from "commander";
 import { strToU8, zipSync } from "fflate";
 import { secretsOf } from "../../api/auth/caller-name.js";
 import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp } from "../../api-calls/exit-code.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import { variableNames } from "../../config/config.js";
 import { KEY_VARIABLES, readKeyList } from "../../config/key-lists.js";
 import { ConfigError, plainList, plainText } from "../../config/parsers.js";
@@ -30,8 +30,7 @@ export function debugCommand(version: string): Command {
   return new Command("debug")
     .description("collect information for a bug report")
     .addCommand(bundleCommand(version))
-    .hook("preSubcommand", rejectUnknownCommand)
-    .addHelpText("after", exitCodeHelp);
+    .hook("preSubcommand", rejectUnknownCommand);
 }
 
 function bundleCommand(version: string): Command {

@@ -57,48 +57,43 @@ export function doctorCommand(): Command {
     "folio doctor",
     "FOLIO_API_KEY=KEY folio doctor --server https://10.0.0.1:8080,https://10.0.0.2:8080 --ca ca.crt",
     "folio doctor --data-dir /var/lib/folio",
-  ])
-    .addHelpText(
-      "after",
-      "\nExit codes: 0 everything is fine, 1 the cluster has problems or is not safe, 6 no node responded.",
-    )
-    .action(async ({ dataDir, ...given }: DoctorOptions) => {
-      const startedAt = performance.now();
-      const { reports, hasResumed } = await recheckOutage(await probeNodes(given), (one) => probeAgain(given, one));
-      // Only query the ready nodes. A call to any other would be retried until the deadline.
-      const ready = readyAddresses(reports);
-      const endsAt = given.deadline === undefined ? startedAt + DEADLINE_MS : performance.now() + given.deadline;
-      const numbers =
-        ready.length > 0
-          ? await checkNumbers(connectUntil({ ...given, ...onlyAt(given, ready) }, endsAt), reports)
-          : { findings: [], notes: [] };
-      const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
-      // A headline that says why the cluster can't issue numbers; undefined if there is no outage.
-      const verdict = outageVerdict(reports);
-      const notes = [
-        ...(hasResumed ? [RESUMED] : []),
-        ...archiveNotes(reports),
-        ...settingNotes(reports),
-        ...accessNotes(reports).map(formatFinding),
-        ...callerNotes(reports),
-        ...slowdowns(reports).map(formatFinding),
-        ...numbers.notes,
-      ];
-      const runtime = runtimeNotes(reports);
-      const findings = [...diagnose(reports, Date.now()), ...numbers.findings, ...folderFindings];
-      const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
-      const safety = securityReport(reports);
-      const isExposed = safety?.some((line) => line.is_exposed) === true;
-      writeListing(given.output, { verdict, answered, findings, safety, notes, runtime }, FINDINGS, () => {
-        if (verdict !== undefined) writeLine(verdict);
-        writeFindings(answered, findings, isExposed);
-        for (const note of [...notes, ...runtime]) writeLine(`Note: ${note}`);
-        // During an outage, "safe? Yes" would read as an all-clear.
-        if (safety !== undefined && (verdict === undefined || isExposed)) writeLine(formatSecurityReport(safety));
-      });
-      const isWrong = findings.length > 0 || isExposed;
-      if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;
+  ]).action(async ({ dataDir, ...given }: DoctorOptions) => {
+    const startedAt = performance.now();
+    const { reports, hasResumed } = await recheckOutage(await probeNodes(given), (one) => probeAgain(given, one));
+    // Only query the ready nodes. A call to any other would be retried until the deadline.
+    const ready = readyAddresses(reports);
+    const endsAt = given.deadline === undefined ? startedAt + DEADLINE_MS : performance.now() + given.deadline;
+    const numbers =
+      ready.length > 0
+        ? await checkNumbers(connectUntil({ ...given, ...onlyAt(given, ready) }, endsAt), reports)
+        : { findings: [], notes: [] };
+    const folderFindings = dataDir === undefined ? [] : await diagnoseFolder(dataDir);
+    // A headline that says why the cluster can't issue numbers; undefined if there is no outage.
+    const verdict = outageVerdict(reports);
+    const notes = [
+      ...(hasResumed ? [RESUMED] : []),
+      ...archiveNotes(reports),
+      ...settingNotes(reports),
+      ...accessNotes(reports).map(formatFinding),
+      ...callerNotes(reports),
+      ...slowdowns(reports).map(formatFinding),
+      ...numbers.notes,
+    ];
+    const runtime = runtimeNotes(reports);
+    const findings = [...diagnose(reports, Date.now()), ...numbers.findings, ...folderFindings];
+    const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
+    const safety = securityReport(reports);
+    const isExposed = safety?.some((line) => line.is_exposed) === true;
+    writeListing(given.output, { verdict, answered, findings, safety, notes, runtime }, FINDINGS, () => {
+      if (verdict !== undefined) writeLine(verdict);
+      writeFindings(answered, findings, isExposed);
+      for (const note of [...notes, ...runtime]) writeLine(`Note: ${note}`);
+      // During an outage, "safe? Yes" would read as an all-clear.
+      if (safety !== undefined && (verdict === undefined || isExposed)) writeLine(formatSecurityReport(safety));
     });
+    const isWrong = findings.length > 0 || isExposed;
+    if (isWrong) process.exitCode = answered.length === 0 ? exitCode.notExecuted : exitCode.unexpected;
+  });
 }
 
 /** A client whose calls share one deadline. @param endsAt in monotonic ms */

@@ -108,12 +108,6 @@ Try:
 ${canFailOver ? demo : ""}`;
 }
 
-const CLUSTER_EXIT_CODES = `
-Exit codes:
-  0  success, or the cluster was stopped by a signal
-  1  failed; the message says why
-  2  invalid command or value`;
-
 /** The help of subcommands only shows the one option of `folio cluster` that applies to them. */
 const SHOWS_DATA_DIR: HelpConfiguration = {
   showGlobalOptions: true,
@@ -145,7 +139,7 @@ export function clusterCommand(): Command {
         "\n(LOG_LEVEL, API_KEYS, ELECTION_TIMEOUT_MS, ...) are taken from the environment. The administrator's key is " +
         `${adminKey}.\n\n` +
         "With --stores, stock is on 8081 and its metrics on 9080, stores are on 8083 to 8086 and their pages on 3010 to " +
-        `\n3013; the node ports then move up by ${NODES_MOVE_BY}.\n${CLUSTER_EXIT_CODES}`,
+        `\n3013; the node ports then move up by ${NODES_MOVE_BY}.`,
     )
     .addCommand(addCommand())
     .addCommand(removeCommand())
@@ -161,7 +155,6 @@ function addCommand(): Command {
   return new Command("add")
     .description("add a node to the local cluster running in --data-dir")
     .configureHelp(SHOWS_DATA_DIR)
-    .addHelpText("after", CLUSTER_EXIT_CODES)
     .action(async (_options: object, command: Command) => {
       process.stderr.write("Adding a node; this takes up to two minutes.\n");
       process.exitCode = await sendRequest(command, { kind: "add" });
@@ -175,8 +168,7 @@ function removeCommand(): Command {
     .configureHelp(SHOWS_DATA_DIR)
     .addHelpText(
       "after",
-      "\nThe node is not removed if too few of the remaining voters are reachable. Start or remove the unreachable ones first." +
-        `\n${CLUSTER_EXIT_CODES}`,
+      "\nThe node is not removed if too few of the remaining voters are reachable. Start or remove the unreachable ones first.",
     )
     .action(async (id: number, _options: object, command: Command) => {
       process.exitCode = await sendRequest(command, { kind: "remove", id });

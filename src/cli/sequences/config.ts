@@ -2,7 +2,7 @@ import { Command, Option } from "commander";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { letterText } from "../../api-calls/counter-labels.js";
 import { CommandFailure, unless } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp, exitCodeOf } from "../../api-calls/exit-code.js";
+import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { property } from "../../api-calls/json.js";
 import { items, pages } from "../../api-calls/pages.js";
 import type { Definition, Planned } from "../../api-calls/responses.js";
@@ -82,8 +82,7 @@ export function configCommand(): Command {
     .addCommand(listCommand())
     .addCommand(exportDefinitionsCommand())
     .addCommand(deleteCommand())
-    .addCommand(refreshZonesCommand())
-    .addHelpText("after", exitCodeHelp);
+    .addCommand(refreshZonesCommand());
 }
 
 function getCommand(): Command {

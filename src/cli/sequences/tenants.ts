@@ -1,5 +1,4 @@
 import { Command } from "commander";
-import { exitCodeHelp } from "../../api-calls/exit-code.js";
 import { items, pages } from "../../api-calls/pages.js";
 import { ANY, withTenant } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
@@ -21,8 +20,7 @@ export function tenantsCommand(): Command {
     .addCommand(addTenantsCommand())
     .addCommand(suspensionCommand("suspend", "stop a tenant from getting new numbers; retries and reads still work"))
     .addCommand(suspensionCommand("resume", "let a suspended tenant draw numbers again"))
-    .hook("preSubcommand", rejectUnknownCommand)
-    .addHelpText("after", exitCodeHelp);
+    .hook("preSubcommand", rejectUnknownCommand);
 }
 
 const TENANTS: Listing = {

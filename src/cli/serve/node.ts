@@ -82,12 +82,7 @@ See docs/configuration.md for all variables and their defaults. A new cluster's 
 
 To add a node to a running cluster (it joins as a learner, and becomes a voter unless VOTER=false):
 
-  NODE_ID=4 JOIN=10.0.0.1:7070,10.0.0.2:7070 HOST=10.0.0.4 folio node
-
-Exit codes:
-  0  stopped gracefully by SIGTERM, SIGINT or (on a terminal) SIGHUP; a second signal exits immediately with 1
-  1  failed to start, or hit a fatal error; see the last log line (stderr if LOG_LEVEL=silent)
-  2  invalid configuration`;
+  NODE_ID=4 JOIN=10.0.0.1:7070,10.0.0.2:7070 HOST=10.0.0.4 folio node`;
 
 function isListenFailure(failure: Error): boolean {
   // The REST server passes on the system's error, which names the address.

@@ -1,10 +1,7 @@
-import { OpenWrites } from "../writes/open-writes.js";
-import { propertiesOf } from "../../lib/properties.js";
-import { SINGLE_USE_ID } from "../../lib/single-use-id.js";
-import { randomHex } from "../../client/idempotency-lanes.js";
 import { type Api, bodyOf, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
 import type { Cluster } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
+import { randomHex } from "../../client/idempotency-lanes.js";
 import {
   type Fetch,
   RestError,
@@ -16,6 +13,9 @@ import {
 } from "../../client/rest/core.js";
 import { whileWorking } from "../../client/rest/long-read.js";
 import { isLoopback, isSameServer } from "../../lib/net/loopback.js";
+import { propertiesOf } from "../../lib/properties.js";
+import { SINGLE_USE_ID } from "../../lib/single-use-id.js";
+import { OpenWrites } from "../writes/open-writes.js";
 
 /** How long to wait for one node before trying the next. */
 const READ_TIMEOUT_MS = 4000;
@@ -76,7 +76,7 @@ type Listener = (key: string) => void;
  * over to them, so the page outlives its node. Behind a proxy, failover is left to the proxy.
  */
 export class Connection {
-readonly openWrites = new OpenWrites();
+  readonly openWrites = new OpenWrites();
   /** The base URL of the node that served the page. */
   readonly #home: string;
   readonly #listeners = new Set<Listener>();
@@ -196,7 +196,10 @@ readonly openWrites = new OpenWrites();
     const { dry_run: isDryRun, reset_key: anyKey = key } = propertiesOf(body);
     if (method === "GET" || isDryRun || path.endsWith("sequences/plan")) return send();
     const request = anyKey === undefined ? undefined : { body, key };
-    return this.openWrites.track({ id: `${path} ${anyKey ?? ""}`, path, sentAt: new Date().toISOString(), request }, send);
+    return this.openWrites.track(
+      { id: `${path} ${anyKey ?? ""}`, path, sentAt: new Date().toISOString(), request },
+      send,
+    );
   }
 
   /**

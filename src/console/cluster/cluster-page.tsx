@@ -154,7 +154,9 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
 function AddNode() {
   const { connection, may, showToast } = useShared();
   const add = async ({ id, address = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    showToast((await connection.call("addMember", { id: Number(id), address, voter: true }, { isSingleUse: true })).message);
+    showToast(
+      (await connection.call("addMember", { id: Number(id), address, voter: true }, { isSingleUse: true })).message,
+    );
   };
   return (
     <DialogButton label="Add a node" title="Add a node" action="Add node" if={may("administrator")} save={add}>

@@ -59,7 +59,8 @@ function Demo({ name, title, about }: (typeof DEMOS)[number]) {
   const [report, setReport] = useState<Body<"demoBasic">>();
   const write = useWrite();
   const isRunning = write.isBusy;
-  const run = () => write.run(async () => setReport(await connection.call(name, {}, { timeoutMs: TIMEOUT_MS, isSingleUse: true })));
+  const run = () =>
+    write.run(async () => setReport(await connection.call(name, {}, { timeoutMs: TIMEOUT_MS, isSingleUse: true })));
   return (
     <li class={name === "demoFailover" ? "card featured" : "card"}>
       <h2>{title}</h2>

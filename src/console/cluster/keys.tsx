@@ -29,7 +29,13 @@ export function Keys() {
   const { value, error, reload } = useLoaded(load, "keys");
   useEffect(() => connection.onKey(reload), [connection, reload]);
   const create = async ({ name = "", role = "", prefixes = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    setNewKey(await connection.call("makeKey", { name, role, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) }, { isSingleUse: true }));
+    setNewKey(
+      await connection.call(
+        "makeKey",
+        { name, role, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) },
+        { isSingleUse: true },
+      ),
+    );
     reload();
   };
   const replace = async ({ name }: Holder): Promise<void> => {

@@ -42,7 +42,11 @@ function GiveUp({ end, onDone }: { readonly end: UnfinishedImport; readonly onDo
   const { connection, may, showToast } = useShared();
   const { prefix, last_full_number: number } = end;
   const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    const { message, warning } = await connection.call("giveUpImport", { prefix, last_full_number: number, reason }, { isSingleUse: true });
+    const { message, warning } = await connection.call(
+      "giveUpImport",
+      { prefix, last_full_number: number, reason },
+      { isSingleUse: true },
+    );
     if (warning) showToast(`${message}. Warning: ${warning}`, "bad");
     else showToast(message);
     onDone();

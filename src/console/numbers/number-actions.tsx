@@ -89,7 +89,11 @@ export function Explain({ found, onDone }: ExplainProps) {
       // During a rolling upgrade, the cluster may not support explanations for numbers yet. Attach the explanation to
       // the number's document instead.
       if (documentRef === "" || !(failure.code === "NOT_EXECUTED" || isUnsupported(failure))) throw failure;
-      return connection.call("explain", { prefix, reason, generated_by, document_ref: documentRef }, { isSingleUse: true });
+      return connection.call(
+        "explain",
+        { prefix, reason, generated_by, document_ref: documentRef },
+        { isSingleUse: true },
+      );
     });
     showToast(`Your explanation for ${about} was recorded`);
     onDone();

@@ -52,8 +52,8 @@ function EarlierWrite({ write: { id, path, sentAt, request } }: { readonly write
   return (
     <p class="failure no-print" role="alert">
       <span>
-        <strong>This may have gone through.</strong> You sent {prefix ? `${name} for ${prefix}` : name} at {instant(sentAt)},
-        before the page was reloaded. {request ? ADVICE.retry : ADVICE.stale}
+        <strong>This may have gone through.</strong> You sent {prefix ? `${name} for ${prefix}` : name} at{" "}
+        {instant(sentAt)}, before the page was reloaded. {request ? ADVICE.retry : ADVICE.stale}
         {error && ` The retry failed: ${error.message}`}
       </span>
       {request && (

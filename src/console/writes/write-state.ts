@@ -34,6 +34,11 @@ export interface WriteOptions {
  */
 export type Recovery = "retry" | "reloaded" | "stale";
 
+interface KeptRequest {
+  readonly send: Send;
+  readonly key: string;
+}
+
 interface State {
   readonly isBusy: boolean;
   readonly error?: Error;
@@ -70,7 +75,7 @@ export function useWriteState(options: WriteOptions, onAbandoned?: () => void, r
     current.current = next;
     setState(next);
   };
-  const kept = useRef<{ readonly send: Send; readonly key: string } | undefined>(resumed && { send: resumed, key: "" });
+  const kept = useRef<KeptRequest | undefined>(resumed && { send: resumed, key: "" });
   const isUnmounted = useRef(false);
   useEffect(
     () => () => {
@@ -83,7 +88,7 @@ export function useWriteState(options: WriteOptions, onAbandoned?: () => void, r
   const run = async (send: Send): Promise<boolean> => {
     if (current.current.isBusy || current.current.recovery === "stale") return false;
     const isRetry = kept.current !== undefined;
-    const request = kept.current ?? { send, key: randomHex(16) };
+    const request: KeptRequest = kept.current ?? { send, key: randomHex(16) };
     update({ ...current.current, isBusy: true });
     let { isRepeatable } = options;
     const dropKey = (): void => {

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeHelp, exitCodeOf } from "../../api-calls/exit-code.js";
+import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { readToday } from "../../api-calls/today.js";
 import {
   addKeyOption,
@@ -97,7 +97,7 @@ export function withInventoryPort(command: Command, examples: readonly string[])
         `the address of a node's inventory API (INVENTORY_PORT); default: FOLIO_SERVER, or ${DEFAULT_SERVER}`,
       ).env(SERVER),
     )
-    .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}\n${exitCodeHelp}`);
+    .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}`);
 }
 
 /**

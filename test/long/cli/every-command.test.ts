@@ -4,6 +4,7 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { folioProgram } from "../../../src/cli/commands.js";
 import { EFFECTS, fullName } from "../../../src/cli/effects.js";
+import { EXIT_CODES } from "../../../src/cli/exit-codes.js";
 import { folio, restNode } from "../../cli/harness/command-line.js";
 import { gateway, signOnPage } from "../../cli/harness/gateway.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
@@ -157,6 +158,17 @@ t.test("every command has an effect and a step, and its advice names real comman
   const commands = await allCommands();
   const names = [...commands.keys()].sort();
   t.same(Object.keys(EFFECTS).sort(), names);
+  t.same(Object.keys(EXIT_CODES).sort(), names);
+  const isListed = (name: string, code = 0) => code in (EXIT_CODES[name] ?? {});
+  const fitsHelp = (name: string) =>
+    isListed(name, STEPS[name]?.code) &&
+    isListed(name, STEPS[name]?.behindGateway) &&
+    isListed(name, 7) === (EFFECTS[name]?.ifUnknown !== undefined);
+  t.same(
+    names.filter((name) => !fitsHelp(name)),
+    [],
+    "each help lists the codes that its step returns",
+  );
   t.same([...Object.keys(STEPS), ...SERVERS].sort(), names);
   const advised = [...JSON.stringify(EFFECTS).matchAll(/`folio ([a-z-]+(?: [a-z][a-z-]+)?)([^`]*)`/g)];
   const isReal = ([, name = "", rest = ""]: string[]) =>

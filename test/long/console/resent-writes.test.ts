@@ -1,5 +1,6 @@
-import { restNode } from "../../cli/harness/command-line.js";
 import t, { type Test } from "tap";
+import { LEADER } from "../../api/harness/scripted-backend.js";
+import { restNode } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, within } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
@@ -15,7 +16,12 @@ const YEAR = yearsAgo(2);
 const STATE = ["audit?limit=1000", "audit?kind=cluster", "orders", "users", "products", "stock/changes"];
 
 /** The page, the button that opens the form ("" if there is none), its fields, and the button that sends it. */
-type Click = readonly [path: string, opener: string, fields: Readonly<Record<string, string | true>>, action: string | RegExp];
+type Click = readonly [
+  path: string,
+  opener: string,
+  fields: Readonly<Record<string, string | true>>,
+  action: string | RegExp,
+];
 
 const CLICKS: readonly Click[] = [
   ["sequences/A", "Draw from A", {}, "Draw a number"],
@@ -34,11 +40,11 @@ const CLICKS: readonly Click[] = [
   ["sequences/OLD", "Import a list", { file: "Number\nOLD000002\n", ...WHY }, "Import"],
   ["sequences/FE", "Add a range", { "First number": "301", "Last number": "400" }, "Add the range"],
   ["sequences/FE", "Remove the range from 301", {}, "Remove the range"],
-  ["sequences", "Add a tenant", { "Tenant id": "acme" }, "Add tenant"],
+  ["sequences/A", "Add a tenant", { "Tenant id": "acme" }, "Add tenant"],
   ["sequences?tenant=acme", "Suspend tenant", WHY, "Suspend"],
   ["sequences?tenant=acme", "Resume tenant", WHY, "Resume"],
-["sequences", "", {}, "Deactivate RECIEPT"],
-["sequences", "", {}, "Keep RECEIPTT"],
+  ["sequences", "", {}, "Deactivate RECIEPT"],
+  ["sequences", "", {}, "Keep RECEIPTT"],
   ["demos", "", {}, "Run: Six documents"],
   ["stock", "", {}, "Add samples"],
   ["stock", "New product", { "Product ID": "pen", Name: "Pen", Price: "2" }, "Add product"],
@@ -47,7 +53,7 @@ const CLICKS: readonly Click[] = [
   ["stock", "Count Pen", { "Counted quantity": "9" }, "Save"],
   ["stock", "Import a list", { file: "SKU,Name,Stock,Price\nmug,Mug,10,9.50\n" }, "Import"],
   ["orders/new", "Add Pen to the cart", { Ada: true, "Tax rate (%)": "0" }, /^Order for/],
-["orders/new", "Add Mug to the cart", { Ada: true, "Tax rate (%)": "0" }, /^Order for/],
+  ["orders/new", "Add Mug to the cart", { Ada: true, "Tax rate (%)": "0" }, /^Order for/],
   ["orders/2", "", {}, "Mark as paid"],
   ["orders/2", "Issue a credit note", WHY, "Credit it"],
   ["orders/1", "Cancel the order", WHY, "Cancel the order"],
@@ -68,21 +74,26 @@ const SETUP: readonly (readonly [path: string, body: object])[] = [
   ["config/OLD", {}],
   ["import/OLD", { numbers: [{ full_number: "OLD000001" }], last_numbers: ["OLD000500"], reason: "old" }],
   ["users", { name: "Ada", email: "ada@example.com", age: 36 }],
-["config/RECEIPT", {}],
-["next", { prefix: "RECIEPT" }],
-["next", { prefix: "RECEIPTT" }],
+  ["config/RECEIPT", {}],
+  ["next", { prefix: "RECIEPT" }],
+  ["next", { prefix: "RECEIPTT" }],
 ];
 
 t.test("one click has one effect, although the browser resends its request", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1, env: { ORDERS_ENABLED: "true", DEMO_ENABLED: "true" } });
   const api = async (path: string, body?: object) => {
-const method = body ? "POST" : "GET";
+    const method = body ? "POST" : "GET";
     const headers = { "x-api-key": ADMIN_KEY, "content-type": "application/json" };
-    const response = await fetch(`${cluster.rest(1)}/api/v1/${path}`, { method, headers, ...(body && { body: JSON.stringify(body) }) });
+    const response = await fetch(`${cluster.rest(1)}/api/v1/${path}`, {
+      method,
+      headers,
+      ...(body && { body: JSON.stringify(body) }),
+    });
     if (!response.ok) throw new Error(await response.text());
     return (await response.json()) as Readonly<Record<string, unknown>>;
   };
-  const state = async () => (await Promise.all(STATE.map((path) => api(path)))).map(({ records, data }) => records ?? data);
+  const state = async () =>
+    (await Promise.all(STATE.map((path) => api(path)))).map(({ records, data }) => records ?? data);
   for (const request of SETUP) await api(...request);
   const proxy = await lossyProxyTo(t, cluster.rest(1));
   const page = await (await openBrowser(t)).newPage();
@@ -103,7 +114,9 @@ const method = body ? "POST" : "GET";
     for (const [label, value] of Object.entries(fields)) {
       if (value === true) await form.getByLabel(label).check();
       else if (label === "file") {
-        await form.locator("[type=file]").setInputFiles({ name: "list.csv", mimeType: "text/csv", buffer: Buffer.from(value) });
+        await form
+          .locator("[type=file]")
+          .setInputFiles({ name: "list.csv", mimeType: "text/csv", buffer: Buffer.from(value) });
         await form.getByRole("table").first().waitFor();
       } else await form.getByLabel(label, { exact: true }).fill(value);
     }
@@ -168,10 +181,18 @@ const method = body ? "POST" : "GET";
   });
 
   await step("a change of the members reaches the cluster once", async (t) => {
-    const { url, administration } = await restNode(t);
+    const { url, administration, backend } = await restNode(t);
+    const leader = { ...LEADER, restAddress: "" };
+    const follower = { ...leader, id: 2, role: "follower" } as const;
+    backend.view = { ...backend.view, nodes: [follower, leader, { ...follower, id: 1, kind: "learner" }] };
     const scripted = await lossyProxyTo(t, url);
     await page.goto(`${scripted.origin}/console/#/cluster?key=admin-key`);
-    for (const [opener, action] of Object.entries({ "Make leader": "Hand over", Remove: "Remove node", "Add a node": "Add node" })) {
+    for (const [opener, action] of Object.entries({
+      "Make leader": "Hand over",
+      Promote: "Make it a voter",
+      Remove: "Remove node",
+      "Add a node": "Add node",
+    })) {
       await button(opener).click();
       if (opener === "Add a node") {
         await form.getByLabel("Node id").fill("4");

@@ -1,5 +1,3 @@
-import { sendReset } from "./send-reset.js";
-import type { Attempt } from "../../writes/write-state.js";
 import { useRef, useState } from "preact/hooks";
 import type { Definition, Request } from "../../../api-calls/responses.js";
 import { readToday } from "../../../api-calls/today.js";
@@ -10,8 +8,10 @@ import { Field, NameField, ReasonField } from "../../components/field.js";
 import { capitalised, count, fieldLabel } from "../../format.js";
 import { loadLists } from "../../import/load-lists.js";
 import { useDebounced, useLoaded, useShared } from "../../state.js";
+import type { Attempt } from "../../writes/write-state.js";
 import { refusalOf } from "../refusal.js";
 import { Risk, TwoReadings, UNCONFIRMED_READING } from "../risk.js";
+import { sendReset } from "./send-reset.js";
 
 /** The props of each task on a sequence's page. */
 export interface TaskProps {
@@ -48,7 +48,7 @@ export function NextNumber({ definition, onDone }: TaskProps) {
       action="Set number"
       if={scope === "site" ? may("operator") : may("operator", "allSites")}
       isDangerous
-isRepeatable
+      isRepeatable
       save={set}
       reload={reload}
     >
@@ -77,9 +77,9 @@ isRepeatable
 }
 
 interface PlannedReset {
-readonly request: Request<"resetCounter">;
-/** The next full number afterwards. */
-readonly number: string;
+  readonly request: Request<"resetCounter">;
+  /** The next full number afterwards. */
+  readonly number: string;
 }
 
 /** Checks the form. `repeat`, `wider` and `digits` are the checkboxes in Preview. */
@@ -103,7 +103,10 @@ async function planReset(
   const request = { ...fields, prefix, reason, new_value: typed.counter - step, force: repeat === "on" };
   if (wider !== "on" && lists.widthWarning(definition, request.new_value, status.current_counter))
     throw new Error("Nothing was changed. Correct the number, or confirm that it should be longer.");
-return { request: { ...request, period: typed.slot?.period || undefined }, number: lists.numberWriter(series, day)(typed.counter) };
+  return {
+    request: { ...request, period: typed.slot?.period || undefined },
+    number: lists.numberWriter(series, day)(typed.counter),
+  };
 }
 
 /** Version 0 is a tenant's copy that doesn't exist yet. `or_shared` gets the status that it would start with. */

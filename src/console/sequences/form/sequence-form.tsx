@@ -1,4 +1,3 @@
-import type { Attempt } from "../../writes/write-state.js";
 import { useRef, useState } from "preact/hooks";
 import { unless } from "../../../api-calls/errors.js";
 import type { Definition, Status } from "../../../api-calls/responses.js";
@@ -9,6 +8,7 @@ import { FormDialog } from "../../components/form-dialog.js";
 import { settingIn, withLabels } from "../../components/form-labels.js";
 import { capitalised, fieldLabel } from "../../format.js";
 import { useDebounced, useLoaded, useShared } from "../../state.js";
+import type { Attempt } from "../../writes/write-state.js";
 import { useRemovedProtections, useTwoReadings } from "../risk.js";
 import {
   changedFields,

@@ -1,9 +1,9 @@
-import { sendReset } from "../counter/send-reset.js";
 import { useRef, useState } from "preact/hooks";
 import { errorCode, unless } from "../../../api-calls/errors.js";
 import type { Definition, Status } from "../../../api-calls/responses.js";
 import { useShared } from "../../state.js";
 import { type Attempt, isOutcomeUnknown } from "../../writes/write-state.js";
+import { sendReset } from "../counter/send-reset.js";
 import { type Fields, toSettings } from "./form-fields.js";
 
 /**

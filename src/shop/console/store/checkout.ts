@@ -1,6 +1,6 @@
-import { tabList } from "../../../console/writes/tab-storage.js";
-import { randomHex } from "../../../client/idempotency-lanes.js";
 import { FolioError } from "../../../client/error.js";
+import { randomHex } from "../../../client/idempotency-lanes.js";
+import { tabList } from "../../../console/writes/tab-storage.js";
 import { isOutcomeUnknown, type Send } from "../../../console/writes/write-state.js";
 import type { Product, SaleResponse, StoreCalls } from "./calls.js";
 
@@ -22,7 +22,7 @@ interface Purchase {
 /** A line's request, which must stay the same while its outcome is unknown. */
 interface Sale {
   readonly line: Line;
-readonly key: string;
+  readonly key: string;
   version: number;
   /** Each version conflict is a definite rejection, after which the sale needs a new key. */
   conflicts: number;
@@ -64,7 +64,11 @@ const UNKNOWN: readonly unknown[] = ["timeout", "internal_error", undefined];
 const UNCHECKED: readonly unknown[] = ["server_error", "unauthenticated"];
 
 /** Buys one line, and retries after a version conflict or a lost response. @throws FolioError OUTCOME_UNKNOWN */
-async function buy(sale: Sale, send: () => Promise<SaleResponse>, onProgress: (text: string) => void): Promise<Purchase> {
+async function buy(
+  sale: Sale,
+  send: () => Promise<SaleResponse>,
+  onProgress: (text: string) => void,
+): Promise<Purchase> {
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
     const { applied, newQuantity = 0, newVersion, errorType, errorMessage } = await send();
     const bought = attempt === 1 ? "Bought" : `Bought at attempt ${attempt}`;

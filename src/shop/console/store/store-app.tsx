@@ -44,14 +44,14 @@ function useLive(calls: StoreCalls, offset: number) {
 /** A store's sales page. It lists the products and buys a cart's lines one by one, even while the store is offline. */
 export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   const [offset, setOffset] = useState(0);
-const [earlier] = useState(OPEN_SALES.read);
-const [cart, setCart] = useState<Cart>(new Map(earlier.map(({ line }) => [line.product.productId, line])));
+  const [earlier] = useState(OPEN_SALES.read);
+  const [cart, setCart] = useState<Cart>(new Map(earlier.map(({ line }) => [line.product.productId, line])));
   const { list, syncStatus, error, read } = useLive(calls, offset);
   const put = useCallback((line: Line) => {
     setCart((lines) => new Map(lines).set(line.product.productId, line));
   }, []);
-const resumed = earlier.length === 0 ? undefined : checkout(calls, earlier, put);
-const write = useWriteState({ isRepeatable: true }, undefined, resumed);
+  const resumed = earlier.length === 0 ? undefined : checkout(calls, earlier, put);
+  const write = useWriteState({ isRepeatable: true }, undefined, resumed);
   const add = (product: Product) => {
     const line = cart.get(product.productId);
     const isNew = line === undefined || line.purchase !== undefined;
@@ -67,7 +67,7 @@ const write = useWriteState({ isRepeatable: true }, undefined, resumed);
   };
   const empty = () => {
     write.discard();
-OPEN_SALES.write([]);
+    OPEN_SALES.write([]);
     setCart(new Map());
   };
   return (
