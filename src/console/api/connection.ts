@@ -161,7 +161,7 @@ export class Connection {
 
   /** @param etag makes the write conditional on this version */
   async put<Body>(path: string, body: unknown, etag?: string): Promise<Body> {
-    const options = { body, headers: etag === undefined ? {} : { "if-match": etag } };
+    const options = { body, headers: etag === undefined ? {} : { "if-match": etag }, isSingleUse: true };
     return (await this.#call("PUT", path, options, sendJson)).body as Body;
   }
 

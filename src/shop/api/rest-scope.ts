@@ -1,4 +1,5 @@
 import { tenantProblem } from "../../api/endpoint/restricted-keys.js";
+import { Resends } from "../../api/rest/resends.js";
 import { addDialectRoutes } from "../../api/rest/route.js";
 import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
@@ -50,7 +51,9 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
   releaseHeld(app, options);
   // Shop data isn't separated by tenant, so a tenant's key or token is rejected.
   app.addHook("preValidation", (request, _reply, done) => done(tenantProblem(request)));
-  app.addHook("preHandler", async ({ isRestricted, method, routeOptions, principal, body }) => {
+  const resends = new Resends();
+  app.addHook("preHandler", async ({ id, isRestricted, method, routeOptions, principal, body }) => {
+    resends.check(id);
     const { hold_seconds: holdSeconds } = propertiesOf(body);
     // A restricted key may only place an order if it may draw the invoice number, which apply checks. A held order
     // draws no number yet, so it would escape that check and is rejected here.

@@ -18,7 +18,7 @@ const STATE = ["audit?limit=1000", "audit?kind=cluster", "orders", "users", "pro
 /** The page, the button that opens the form ("" if there is none), its fields, and the button that sends it. */
 type Click = readonly [
   path: string,
-  opener: string,
+  opener: string | RegExp,
   fields: Readonly<Record<string, string | true>>,
   action: string | RegExp,
 ];
@@ -43,8 +43,8 @@ const CLICKS: readonly Click[] = [
   ["sequences/A", "Add a tenant", { "Tenant id": "acme" }, "Add tenant"],
   ["sequences?tenant=acme", "Suspend tenant", WHY, "Suspend"],
   ["sequences?tenant=acme", "Resume tenant", WHY, "Resume"],
-  ["sequences", "", {}, "Deactivate RECIEPT"],
-  ["sequences", "", {}, "Keep RECEIPTT"],
+  ["cluster", "", {}, "Deactivate RECIEPT"],
+  ["cluster", "", {}, "Keep RECEIPTT"],
   ["demos", "", {}, "Run: Six documents"],
   ["stock", "", {}, "Add samples"],
   ["stock", "New product", { "Product ID": "pen", Name: "Pen", Price: "2" }, "Add product"],
@@ -55,7 +55,8 @@ const CLICKS: readonly Click[] = [
   ["orders/new", "Add Pen to the cart", { Ada: true, "Tax rate (%)": "0" }, /^Order for/],
   ["orders/new", "Add Mug to the cart", { Ada: true, "Tax rate (%)": "0" }, /^Order for/],
   ["orders/2", "", {}, "Mark as paid"],
-  ["orders/2", "Issue a credit note", WHY, "Credit it"],
+  ["orders/2", "Issue a credit note", { ...WHY, "Mug (up to 1)": "1" }, /^Refund/],
+  ["orders/2", /^Void /, WHY, "Void the credit note"],
   ["orders/1", "Cancel the order", WHY, "Cancel the order"],
   ["users", "New customer", { Name: "Bob", "E-mail": "bob@example.com", Age: "40" }, "Add the customer"],
   ["users", "Change Bob", { Age: "41" }, "Save"],

@@ -13,6 +13,7 @@ const LIVES_MAX = 5000;
 /** To save time, each search starts at a life that once showed the fault. --verbose prints the one that does now. */
 const FROM: Readonly<Record<string, number>> = {
   "settings-no-room": 4,
+  "resets-forgotten": 33,
   "redated-key": 414,
   "joined-fills": 458,
   "two-systems": 12,

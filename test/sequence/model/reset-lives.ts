@@ -36,7 +36,13 @@ const CHANGES: readonly DefinitionChange[] = [
 ];
 
 const { draw, reset, configure, release } = SEQUENCE_STEPS;
-const FIELDS = { prefix: pick(0), key: pick(""), document: pick(""), count: pick(1, 1, 2) };
+const FIELDS = {
+  prefix: pick(0),
+  key: pick(""),
+  document: pick(""),
+  count: pick(1, 1, 2),
+  date: pick("", "", "", "", "0-11-30", "1-01-01"),
+};
 const parameters = fc.record({ change: pick(...CHANGES), ifAbsent: pick(false), version: pick("any") });
 
 const step: fc.Arbitrary<Step> = fc.oneof(
