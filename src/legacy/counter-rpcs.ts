@@ -16,12 +16,20 @@ import {
   settingFields,
 } from "../api/schema/fields.js";
 import { authorProperties, olderAuthorProperties } from "../api/schema/requests.js";
-import { configureCommand, describeConfigured, findDefinition, notCreated } from "../api/sequences/configure.js";
+import {
+  configureCommand,
+  describeConfigured,
+  findDefinition,
+  joinWarnings,
+  notCreated,
+  planAndPropose,
+} from "../api/sequences/configure.js";
 import { resetCounter } from "../api/sequences/reset.js";
 import { ZoneCache } from "../api/sequences/zone-transitions.js";
 import * as wire from "../generated/sequential_id/sequential_id.js";
 import { HealthResponse_Status } from "../generated/sequentialid/sequential_id.js";
 import type { Definition } from "../sequence/definition/definition.js";
+import { resetWarning } from "../sequence/definition/warnings.js";
 import { snakeCase } from "../sequence/text.js";
 
 export const OLDER_SERVICE = "sequential_id.SequentialIDService";
@@ -110,13 +118,18 @@ async function getStatus(request: Fields<typeof sequence>, { backend }: Endpoint
   };
 }
 
-async function updateConfig(request: Fields<typeof configRequest>, { backend, propose, shared }: EndpointContext) {
+async function updateConfig(request: Fields<typeof configRequest>, context: EndpointContext) {
+  const { backend, propose, shared } = context;
   const { prefix, padding_length: padding, format_template: template, reset_rule: resetRule } = request;
   const change = { ...(padding !== 0 && { padding }), ...(template && { template }), ...(resetRule && { resetRule }) };
   const old = await findDefinition(backend, prefix);
   if (old === undefined && !request.create_if_not_exists) throw notCreated(prefix);
-  const configured = await propose(configureCommand({ prefix, change }, shared(ZoneCache)), "configured", fieldName);
-  const message = describeConfigured(configured);
+  const command = configureCommand({ prefix, change }, shared(ZoneCache));
+  // This request has no field to allow an overlap, so it skips that check.
+  const { configured, planned } = await planAndPropose(command, context, fieldName, (proposal) =>
+    propose(proposal, "configured", fieldName),
+  );
+  const message = joinWarnings([describeConfigured(configured), resetWarning(configured.definition, planned?.reset)]);
   return {
     success: true,
     message,

@@ -61,6 +61,21 @@ t.test("the legacy admin_user field is recorded as the author of a counter reset
   t.match(await responseOf((done) => client.resetCounter(forced, admin, done)), { newValue: 0n });
 });
 
+t.test("a new reset rule continues from a reset", async (t) => {
+  const { client } = await legacyServer(t);
+  const sequence = { prefix: "RE", adminUser: "ada" };
+  const update = (change: Partial<wire.UpdateConfigRequest>) =>
+    responseOf((done) =>
+      client.updateConfig(wire.UpdateConfigRequest.fromPartial({ ...sequence, ...change }), admin, done),
+    );
+  await update({ formatTemplate: "RE{YYYY}-{SEQ:4}", createIfNotExists: true });
+  const reset = { ...sequence, setTo: 4710n, reason: "old", force: false };
+  await responseOf((done) => client.resetCounter(reset, admin, done));
+  t.match(await update({ resetRule: "yearly" }), { message: /stands at 4710/ });
+  const next = await responseOf((done) => client.getNext(wire.GetNextRequest.fromPartial(sequence), done));
+  t.has(next, { fullNumber: "RE2026-4711" });
+});
+
 t.test("the legacy RPCs can create a definition and update individual fields", async (t) => {
   const { client, commands } = await legacyServer(t);
   const update = (change: Partial<wire.UpdateConfigRequest>) => (done: Callback<wire.UpdateConfigResponse>) =>

@@ -259,10 +259,12 @@ async function readProtections(planned: ConfigureDryRun, allowsOverlap: boolean,
 /** A reset between the dry run and the proposal outdates the counters that the dry run has read. */
 const PLANS_MAX = 10;
 
-async function planAndPropose(
+/** Every change of an existing definition must go through here, or a new reset rule would forget the resets. */
+export async function planAndPropose(
   command: ConfigureCommand,
   context: EndpointContext,
   fieldName: (field: string) => string,
+  propose = (proposal: ConfigureCommand) => proposeUnlessOverlap(proposal, context, fieldName),
 ) {
   const level = await currentLevel(context.backend, context.writeOptions);
   // Callers often send back a whole definition. Drop the settings at their default that this level doesn't have yet.
@@ -280,7 +282,7 @@ async function planAndPropose(
     const resetCounters = rulesAt(level).carriesResets ? planned?.resetCounters : undefined;
     try {
       const proposal = { ...command, change, ...(resetCounters && { resetCounters }) };
-      return { configured: await proposeUnlessOverlap(proposal, context, fieldName), planned, removed };
+      return { configured: await propose(proposal), planned, removed };
     } catch (error) {
       const hasRaced = error instanceof Problem && error.errors[0]?.field === fieldName(RESET_COUNTERS_FIELD);
       if (!hasRaced || attempt === PLANS_MAX) throw error;
