@@ -61,6 +61,13 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     t.equal(await next(), 4712);
   });
 
+  await t.test("also if the same change lowers a start that was above the counter", async (t) => {
+    const { set, reset, next } = await define("START", { start: 4711 });
+    await reset(4710);
+    await set({ ...YEARLY, start: 1 });
+    t.same([await next(), await next({ document_date: "2027-01-01" })], [4711, 1]);
+  });
+
   await t.test("a reset can be undone without force, before or after the change", async (t) => {
     for (const isBefore of [true, false]) {
       const { set, reset, next } = await define(`UNDO${isBefore}`);

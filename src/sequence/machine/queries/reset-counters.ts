@@ -29,13 +29,15 @@ export async function readResetCounters(
   }
   const { definition, ledger } = sequence;
   const today = daysFromCivil(localDate(now, definition.zoneTransitions));
+  // A counter below `start` only matters if the same change lowers that.
+  const start = Math.min(definition.start, change.start ?? definition.start);
   const byPeriod = new Map<string, DatedCounter>();
   tables.writeBack();
   for await (const row of eachRow(state, seriesRange(prefix), pause)) {
     const series = seriesOfRow(row);
     if (series.floorGeneration < ledger.firstGeneration || !reaches(definition, series.period, series.scopeKey))
       continue;
-    const found = counterToCarry(tables, sequence, series, today);
+    const found = counterToCarry(tables, sequence, series, { today, start });
     if (found !== undefined) byPeriod.set(series.period, covering(found, byPeriod.get(series.period) ?? found));
   }
   return { ...point, counters: withinLimit([...byPeriod.values()], covering) };
@@ -46,13 +48,13 @@ function counterToCarry(
   tables: SequenceTables,
   { definition, ledger }: Sequence,
   series: Series,
-  today: number,
+  { today, start }: { readonly today: number; readonly start: number },
 ): DatedCounter | undefined {
   const counter = series.current;
   const begin = dayOfPeriod(series.period, definition);
   const firstDay = begin === undefined ? BEFORE_ALL_DAYS : daysFromCivil(begin);
   const end = begin === undefined ? Number.POSITIVE_INFINITY : periodEndDays(begin, definition);
-  if (counter !== series.run?.last && counter >= definition.start) {
+  if (counter !== series.run?.last && counter >= start) {
     return { counter, firstDay, lastDay: Math.min(Math.max(today, firstDay), end) };
   }
   // A floor ends with the latest document date. If all draws since a reset were backdated, that is before the reset.

@@ -78,12 +78,19 @@ export function insistNotSkipped(
 }
 
 /** Carries over the highest counter of each period, among the series that a reset has moved. */
-export function carryOver(books: Books, sequence: Sequence, inUse: readonly Series[], origin: string): void {
+export function carryOver(
+  books: Books,
+  sequence: Sequence,
+  inUse: readonly Series[],
+  origin: string,
+  nextStart: number,
+): void {
+  const start = Math.min(sequence.settings.start, nextStart);
   for (const period of new Set(inUse.map((series) => series.period))) {
     const days = daysOfPeriod(period, sequence.settings);
     const moved = inUse
       .filter((series) => series.period === period)
-      .map((series) => ({ counter: series.current ?? -1, last: lastProtectedDay(books, series, days) }))
+      .map((series) => ({ counter: series.current ?? -1, last: lastProtectedDay(books, series, days, start) }))
       .filter(({ last }) => last !== "");
     const last = moved
       .map((one) => one.last)
@@ -103,9 +110,9 @@ export function carryOver(books: Books, sequence: Sequence, inUse: readonly Seri
 }
 
 /** "" if the series' issued numbers already say where it stands. */
-function lastProtectedDay(books: Books, series: Series, days: Days): string {
+function lastProtectedDay(books: Books, series: Series, days: Days, start: number): string {
   const { sequence, current = -1, runEnd, passed } = series;
-  if (current !== runEnd && current >= sequence.settings.start) return nearestDay(books, sequence, days);
+  if (current !== runEnd && current >= start) return nearestDay(books, sequence, days);
   const edges = passed.flatMap(({ first, last }) => [first, last + 1]).filter((counter) => counter <= current);
   const latest =
     edges

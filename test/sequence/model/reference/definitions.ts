@@ -244,7 +244,8 @@ function carryResets(
         periodOf(daysOfPeriod(period, settings).first, settings, datedYears) === period,
     );
     // Only a command that the API has prepared brings the counters along.
-    if (rest !== undefined || command.resetCounters !== undefined) carryOver(books, sequence, inUse, origin);
+    if (rest !== undefined || command.resetCounters !== undefined)
+      carryOver(books, sequence, inUse, origin, next.start);
     else notes.skipped = [];
   }
   if (isSameSpelling(prefix, settings, next)) return;
