@@ -6,7 +6,7 @@ import { arrayRows } from "../spreadsheet/json.js";
 import { flatten, isObject, type JsonField, textsOf } from "../spreadsheet/json-fields.js";
 import { abridge, type Sheet } from "../spreadsheet/rows.js";
 import { plainName, plainness, roleOfName } from "./column-names.js";
-import { dashRepairer } from "./look-alikes.js";
+import { dashRepairer, lookAlikeReader } from "./look-alikes.js";
 import { isDigitsOnly, type NumberTable } from "./number-column.js";
 import { numberRepairer } from "./number-text.js";
 import { answerFlags, ListQuestion } from "./question.js";
@@ -84,7 +84,13 @@ export class WrappedList {
     // With plain digits, every amount in the list's own rows would count.
     const searched = isDigitsOnly(this.#criteria) ? unread.filter(({ value }) => Array.isArray(value)) : this.#fields;
     const lacking = searched
-      .map((field) => ({ field, numbers: this.#numbersIn(field, isOneRow).filter((text) => !listed.has(text)) }))
+      .map((field) => ({
+        field,
+        numbers: [
+          ...this.#numbersIn(field, isOneRow).filter((text) => !listed.has(text)),
+          ...this.#nearMissesIn(field, listed),
+        ],
+      }))
       .filter(({ numbers }) => numbers.length > 0);
     const describe = (some: typeof lacking) =>
       abridge(some.map(({ field, numbers }) => `${shorten(field.name)} (${abridge(numbers)})`));
@@ -193,6 +199,19 @@ export class WrappedList {
     const texts = new Set<string>();
     for (const { name, text } of textsOf(field)) if (!needsName || plainness(name) >= needed) texts.add(text);
     return [...new Set([...texts].map(repair).filter(fits))];
+  }
+
+  /** The texts in an unread array that look like numbers which the list lacks. Without a letter, a date could too. */
+  #nearMissesIn(field: Field, listed: ReadonlySet<string>): readonly string[] {
+    const { fits, formats = [] } = this.#criteria;
+    const [format] = formats;
+    if (format === undefined || !Array.isArray(field.value) || this.#read.includes(field)) return [];
+    const [read, repair] = [lookAlikeReader(format), numberRepairer(fits, [], false, formats)];
+    const texts = new Set([...textsOf(field)].map(({ text }) => text));
+    return [...texts].filter((text) => {
+      const meant = /\p{L}/u.test(text) ? read(text) : undefined;
+      return meant !== undefined && !listed.has(meant.fullNumber) && !fits(repair(text));
+    });
   }
 
   /** Whether a field's name alone shows that it has the numbers. */

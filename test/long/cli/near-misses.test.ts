@@ -47,6 +47,15 @@ t.test("each series is judged by its own counter, and other sequences' numbers d
   t.notMatch(other.stdout, /near miss/);
 });
 
+t.test("a near miss in another array of a JSON object isn't ignored", async (t) => {
+  const { define, file, run } = await importFixture(t);
+  await define("N", "N-{SEQ:4}");
+  const list = (other: string) => file(JSON.stringify({ open: ["N-0001"], paid: [other] }));
+  t.match(await run("import", "N", list("N/0005"), ...WRITE), { code: 2, stderr: /more numbers in paid/ });
+  t.has(await run("import", "N", list("N/0005"), "--sheet", "open"), { code: 0 });
+  for (const harmless of ["n-1", "CN-0005"]) t.has(await run("import", "N", list(harmless)), { code: 0 }, harmless);
+});
+
 t.test("an empty page among several files only gets a note", async (t) => {
   const { define, file, run } = await importFixture(t);
   await define("D", "{SEQ}");
