@@ -12,9 +12,8 @@ export const SOURCES = ["package.json", "src", "cluster"];
 const BUNDLE = "dist/bin/folio";
 
 /** Every release, oldest first. Consecutive releases may have the same level. `npm run freeze` adds the next one. */
-export const RELEASES: readonly { readonly level: number; readonly version: string; readonly commit: string }[] = JSON.parse(
-  readFileSync(join(ROOT, "test/released/releases.json"), "utf8"),
-);
+export const RELEASES: readonly { readonly level: number; readonly version: string; readonly commit: string }[] =
+  JSON.parse(readFileSync(join(ROOT, "test/released/releases.json"), "utf8"));
 
 /** The first release of each level, which fixed that level's rules. */
 export const RELEASED_LEVELS = RELEASES.filter(({ level }, at) => level !== RELEASES[at - 1]?.level);
