@@ -21,7 +21,11 @@ const SAMPLES_MAX = 100;
  * Types that a caller only gets by naming them in Accept. The document doesn't list them, because a second type would
  * change the result's type in generated clients.
  */
-const ON_REQUEST: ReadonlySet<string> = new Set(["text/html", "application/vnd.folio.frames"]);
+const ON_REQUEST: ReadonlySet<string> = new Set([
+  "text/html",
+  "application/vnd.folio.frames",
+  "application/vnd.folio.download",
+]);
 
 /** The documents of each kind of port. Building one takes longer than most tests, so servers share them. */
 const documents = new Map<string, object[]>();
