@@ -1,4 +1,5 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
+import { OLDER_ERRORS } from "../api/openapi/older-errors.js";
 import { FULL_NUMBERS_MAX, nameField, prefixField } from "../api/schema/fields.js";
 import { optional, withPurpose } from "../api/schema/purpose.js";
 import { problemResponses } from "../api/schema/responses.js";
@@ -81,30 +82,15 @@ export const postFields = {
 };
 export type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
-/** The errors of site-replies.ts, or a problem document, as for a body that isn't JSON. */
-const failure = {
-  description: "An error, usually in the older service's format. After a 500, the request may have been executed.",
-  content: {
-    "application/json": {
-      schema: Type.Object(
-        { error: Type.String(), message: Type.String(), timestamp: Type.String() },
-        { additionalProperties: true },
-      ),
-    },
-    ...problemResponses["4xx"].content,
-  },
-};
-
 export function described(url: string, method: string, summary: string) {
   const name = url.slice(1).replace("/", "-");
   return {
     tags: ["numbers"],
     operationId: `${method}-sites-${name}`.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
     summary,
+    ...OLDER_ERRORS,
     response: {
       200: Type.Unsafe<string>({ examples: [RESPONSE_EXAMPLES[url]] }),
-      400: failure,
-      500: failure,
       ...problemResponses,
     },
   };

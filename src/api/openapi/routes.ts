@@ -10,6 +10,7 @@ import type { RestApp, RestOptions } from "../rest/types.js";
 import { invalidField, keyLimitProblem, noSequence, Problem, toProblem } from "../schema/problem.js";
 import { problemResponses } from "../schema/responses.js";
 import { withFieldPurposes } from "./describe.js";
+import { withOlderErrors } from "./older-errors.js";
 import { pageOptions, pathPrefix } from "./page.js";
 import { forNswag, withNamedSchemas, withPlainType } from "./typed-clients.js";
 
@@ -82,12 +83,16 @@ export const documentation: FastifyPluginAsyncTypebox<{ olderPaths?: RegExp }> =
   await app.register(helmet, { contentSecurityPolicy: false, strictTransportSecurity: false });
   // Relative, so that the redirect also works under a proxy's path prefix.
   app.get("/", { schema: { hide: true } }, (_request, reply) => reply.redirect("swagger/"));
-  let nswagDocument: object | undefined;
+  const variants = new Map<string, object>();
   app.get("/openapi.json", { schema: { hide: true } }, async (request) => {
-    const servers = serversOf(request);
-    if (propertiesOf(request.query)["generator"] !== "nswag") return { ...app.swagger(), servers };
-    nswagDocument ??= forNswag(app.swagger());
-    return { ...nswagDocument, servers };
+    const { generator, errors } = propertiesOf(request.query);
+    const [isForNswag, hasAllErrors] = [generator === "nswag", errors === "all"];
+    const key = `${isForNswag} ${hasAllErrors}`;
+    if (!variants.has(key)) {
+      const document = hasAllErrors ? withOlderErrors(app.swagger()) : app.swagger();
+      variants.set(key, isForNswag ? forNswag(document) : document);
+    }
+    return { ...variants.get(key), servers: serversOf(request) };
   });
   await app.register(swaggerUi, pageOptions(olderPaths));
 };
@@ -176,7 +181,6 @@ function portable<Document extends { readonly components?: object }>(document: D
   const rewritten: Document = JSON.parse(JSON.stringify({ ...document, components }), (name, value) => {
     if (name === "pattern" && typeof value === "string" && JAVASCRIPT_ONLY.test(value)) return undefined;
     if (typeof value !== "object" || value === null) return value;
-    if (name === PROBLEM_TYPE) return { ...value, schema };
     const isOperation = value.responses?.["4XX"] !== undefined;
     return isOperation ? { ...value, responses: withExplicitStatuses(name, value.responses) } : withPlainType(value);
   });

@@ -1,5 +1,6 @@
 import { deepEqual } from "node:assert/strict";
 import { Compile } from "typebox/schema";
+import { withOlderErrors } from "../../../src/api/openapi/older-errors.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { propertiesOf } from "../../../src/lib/properties.js";
 
@@ -66,7 +67,7 @@ function documentFor(app: RestApp, port: string, sent: Sent): object {
   const known = documents.get(port) ?? [];
   const shared = known.find((document) => responsesOf(document, sent) !== undefined);
   if (shared !== undefined) return shared;
-  const own = app.swagger();
+  const own = withOlderErrors(app.swagger());
   documents.set(port, [...known, own]);
   return own;
 }

@@ -221,3 +221,11 @@ t.test("each error's example has the status of its response", async (t) => {
     t.has(content?.["application/problem+json"]?.example, { status: Number(status) || 500 }, status);
   }
 });
+
+t.test("the older error format under /sequence is only listed on request, so generated types stay", async (t) => {
+  const { app } = await startTestServer(t);
+  const badRequestIn = async (url: string) =>
+    (await app.inject({ url })).json().paths["/api/v1/sequence/next"].post.responses[400];
+  t.hasProps((await badRequestIn("/openapi.json?errors=all")).content, ["application/json"]);
+  t.same(await badRequestIn("/openapi.json"), { $ref: "#/components/responses/BadRequest" });
+});
