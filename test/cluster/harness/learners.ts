@@ -5,10 +5,9 @@ import type { Test } from "tap";
 import { parse } from "yaml";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
 import { poll, serves } from "../../../src/cli/launcher/readiness.js";
-import { cliEntry } from "./folio-cluster.js";
 import { InProcessNode } from "./in-process-node.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "./real-cluster.js";
 import { exitOf, fetch } from "./wait.js";
@@ -45,7 +44,7 @@ export async function scale(t: Test): Promise<Scale> {
   const spawn = async (learner: Omit<Learner, "process">) => {
     const child = await NodeProcess.start({
       id: 0,
-      command: [cliEntry, "node"],
+      command: nodeCommand(),
       env: {
         NODE_ID,
         VOTER,

@@ -1,9 +1,8 @@
 import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
-import { cliEntry } from "./folio-cluster.js";
 import { exitOf } from "./wait.js";
 
 const HOST = "127.0.0.1";
@@ -14,7 +13,7 @@ export async function loneProcess(t: Test, env: NodeJS.ProcessEnv) {
   const folder = temporaryFolder(t);
   const node = await NodeProcess.start({
     id: 1,
-    command: [cliEntry, "node"],
+    command: nodeCommand(),
     env: {
       ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,

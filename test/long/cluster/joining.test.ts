@@ -1,13 +1,12 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
 import { isVoter, poll, serves } from "../../../src/cli/launcher/readiness.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { faultsOf } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "../../cluster/harness/real-cluster.js";
@@ -19,7 +18,7 @@ const host = "127.0.0.1";
 async function node(t: Test, at: { ports: NodePorts; dataDir: string }, env: NodeJS.ProcessEnv): Promise<NodeProcess> {
   const child = await NodeProcess.start({
     id: 4,
-    command: [cliEntry, "node"],
+    command: nodeCommand(),
     env: {
       NODE_ID: "4",
       ...portVariables(at.ports),

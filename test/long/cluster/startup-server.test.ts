@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import t from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { serves } from "../../../src/cli/launcher/readiness.js";
-import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
+import { host } from "../../cluster/harness/folio-cluster.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";
 import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
@@ -19,7 +19,7 @@ t.test(
       const folder = join(dataDir, `joiner-${NODE_ID}`);
       const child = await NodeProcess.start({
         id: 4,
-        command: [cliEntry, "node"],
+        command: nodeCommand(),
         env: {
           NODE_ID,
           ...portVariables(joinerPorts),

@@ -3,9 +3,8 @@ import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess } from "../../../src/cli/launcher/node-process.js";
+import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { ADMIN_KEY, HOST } from "../../cluster/harness/real-cluster.js";
 import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser } from "../../console/browser.js";
@@ -33,7 +32,7 @@ async function centreAndStore(t: Test) {
     };
     const node = await NodeProcess.start({
       id,
-      command: [cliEntry, "node"],
+      command: nodeCommand(),
       env,
       logPath: join(folder, `${name}.log`),
     });
