@@ -20,7 +20,7 @@ export interface WorkloadCost {
   readonly processorUs: number;
   /** This build's CPU time as a share of the system's, in the same round. */
   readonly ratio: number;
-  /** What went wrong; "" if nothing did. */
+  /** The failure's description, or "" after a success. */
   readonly disagreement: string;
 }
 

@@ -93,7 +93,7 @@ function liftedRanges(before: Definition, after: Definition): string {
   return `this change removes the maximum of ${prefix}, so it can issue numbers above ${shownCounter(before, before.maximum)}`;
 }
 
-/** Warns if a change takes away granted numbers that could still be drawn; otherwise "". */
+/** Warns if a change removes granted numbers that could still be drawn; otherwise "". */
 export async function droppedRanges(backend: Backend, before: Definition, after: Definition): Promise<string> {
   // Read the counter only if the change removes granted numbers at all. The counter -1 treats them all as unused.
   if (droppedRangeWarning(after, before, -1) === "") return "";

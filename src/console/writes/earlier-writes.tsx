@@ -5,7 +5,7 @@ import { useShared } from "../state.js";
 import type { OpenWrite } from "./open-writes.js";
 import { ADVICE } from "./use-write.js";
 
-/** What users call a write, by the last part of its path. */
+/** Each write's name for users, by the last part of its path. */
 const NAMES = new Map([
   ["next", "a draw"],
   ["reservations", "a reservation"],

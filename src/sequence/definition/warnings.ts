@@ -53,7 +53,7 @@ function listOf(definition: Definition): GrantedRanges {
 }
 
 /**
- * Warns if a change takes away granted numbers that could still be drawn; otherwise "". A change replaces the whole list, so
+ * Warns if a change removes granted numbers that could still be drawn; otherwise "". A change replaces the whole list, so
  * an outdated file drops every range that was added since.
  * @param counter where the sequence's counter stands
  */

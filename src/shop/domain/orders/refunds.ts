@@ -12,7 +12,7 @@ export interface PricedLine extends CreditedLine {
   readonly amount: number;
 }
 
-/** What a credit note refunds, or several together. */
+/** The refund of one credit note, or the sum of several. */
 export interface Refund extends Totals {
   readonly lines: readonly PricedLine[];
 }
