@@ -58,7 +58,7 @@ const route = {
   response: Type.Object({
     success: Type.Boolean(),
     message: Type.String(),
-    old_value: Type.Integer(),
+    old_value: Type.Integer({ description: "The counter before the reset" }),
     new_value: Type.Integer(),
     reset_id: Type.String({ description: "The request_id in the audit trail. A resend gets that of the first reset" }),
   }),
@@ -142,15 +142,20 @@ export async function resetCounter(fields: Fields<typeof request>, context: Endp
   return {
     success: true,
     message: describeReset(done),
-    oldValue: BigInt(done.oldValue),
+    oldValue: BigInt(counterBefore(done)),
     newValue: BigInt(done.newValue),
     ...(done.resendOf !== undefined && { resendOf: done.resendOf }),
   };
 }
 
+/** Callers undo a reset by going back to this value, so it must not be below a carried counter. */
+function counterBefore({ carriedValue, oldValue }: ResetDone): number {
+  return carriedValue ?? oldValue;
+}
+
 function describeReset(done: ResetDone): string {
   const name = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
-  const moved = `the counter of ${name} was moved from ${done.oldValue} to ${done.newValue}`;
+  const moved = `the counter of ${name} was moved from ${counterBefore(done)} to ${done.newValue}`;
   if (done.isNewSeries) return `${moved}; a new series begins, and earlier documents keep their numbers`;
   const { skipped, oldValue } = done;
   // `skipped` may include numbers that earlier resets skipped, perhaps with another step, so describe only its new

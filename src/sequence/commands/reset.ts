@@ -88,7 +88,8 @@ function toRecord({ scopeKey = "", version = 0, ...done }: ResetDone) {
   return { ...done, scopeKey, version };
 }
 
-function fromRecord({ documentDate, isNewSeries, resendOf, ...record }: ResetRecord, { prefix }: Reset): ResetDone {
+function fromRecord(stored: ResetRecord, { prefix }: Reset): ResetDone {
+  const { documentDate, isNewSeries, resendOf, carriedValue, ...record } = stored;
   return {
     kind: "reset",
     prefix,
@@ -96,6 +97,7 @@ function fromRecord({ documentDate, isNewSeries, resendOf, ...record }: ResetRec
     ...(documentDate && { documentDate }),
     ...(isNewSeries && { isNewSeries }),
     ...(resendOf !== undefined && { resendOf }),
+    ...(carriedValue !== undefined && { carriedValue }),
   };
 }
 
@@ -117,10 +119,11 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   const period = periodOf(date, definition);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const found = state.series(prefix, period, scopeKey);
+  const carried = carriedCounter(sequence, found, date);
   const floor = Math.max(
     seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules),
     // A safety distance begins where the lost draws began.
-    reset.mayBeIssued === true ? carriedCounter(sequence, found, date) : NO_FLOOR,
+    reset.mayBeIssued === true ? carried : NO_FLOOR,
   );
   // `floor` is NO_FLOOR once the series has moved above the sequence's floor. But restarting the counter could take it
   // below that floor again, so `textFloor` includes it either way.
@@ -164,6 +167,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     version,
     ...moved,
     ...(plan.isNewSeries && { isNewSeries: true }),
+    ...(carried > Math.max(oldValue, NO_FLOOR) && { carriedValue: carried }),
   };
 }
 

@@ -1,10 +1,13 @@
 import type { NumberRange } from "./series.js";
 
-/** What a reset did. */
+/** The result of a reset. */
 export interface ResetRecord {
   readonly period: string;
   readonly epoch: number;
+  /** The series' own counter, from which reports count the skipped slots. */
   readonly oldValue: number;
+  /** The carried counter that draws would have continued from, if it was above `oldValue`. */
+  readonly carriedValue?: number | undefined;
   readonly newValue: number;
   /** The slots that a forward reset skipped. */
   readonly skipped: NumberRange | undefined;
@@ -20,7 +23,7 @@ export interface ResetRecord {
   readonly resendOf?: string | undefined;
 }
 
-/** What is stored under a reset's key. */
+/** The row that is stored under a reset's key. */
 export interface KeyedReset {
   /** The fields that a resend must repeat. */
   readonly fingerprint: string;

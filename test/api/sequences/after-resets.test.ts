@@ -79,6 +79,19 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     }
   });
 
+  await t.test("a new counter's first reset can be undone with its old_value", async (t) => {
+    for (const newValue of [0, 47_100]) {
+      const { set, reset, next } = await define(`TYPO${newValue}`);
+      await reset(4710);
+      await set(YEARLY);
+      const typo = await reset(newValue, { reset_key: "typo" });
+      t.match(typo, { old_value: 4710, message: `moved from 4710 to ${newValue}` });
+      t.same(await reset(newValue, { reset_key: "typo" }), typo, "a resend gets the same result");
+      t.has(await reset(Number(typo["old_value"])), { old_value: newValue });
+      t.equal(await next(), 4711);
+    }
+  });
+
   await t.test("a change that is taken back moves no counter", async (t) => {
     const { set, reset, next } = await define("BACK", { scope: "site" });
     await reset(4710);

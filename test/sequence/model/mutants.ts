@@ -25,6 +25,13 @@ export const RULE_MUTANTS: readonly Mutant[] = [
       { file: "test/sequence/model/reference/carried.js", find: 'last !== ""', replace: "false" },
     ],
   },
+  mutant(
+    "hidden-carry",
+    "a reset doesn't report the carried counter",
+    "commands/reset",
+    "{ carriedValue: carried }",
+    "{}",
+  ),
   mutant("resets-twice", "a resent reset is applied again", "commands/reset", "!context.rules.resetKeys", "true"),
   mutant(
     "settings-no-room",

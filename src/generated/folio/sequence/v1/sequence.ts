@@ -673,7 +673,11 @@ export interface ResetDone {
     | boolean
     | undefined;
   /** Only set for a resend, which changed nothing: the request id of the reset that first used the key. */
-  resendOf?: string | undefined;
+  resendOf?:
+    | string
+    | undefined;
+  /** The counter that a change of the reset rule or scope had carried over, if it was above old_value. */
+  carriedValue?: number | undefined;
 }
 
 export interface StoredKeyedReset {
@@ -6646,6 +6650,7 @@ function createBaseResetDone(): ResetDone {
     documentDate: undefined,
     isNewSeries: undefined,
     resendOf: undefined,
+    carriedValue: undefined,
   };
 }
 
@@ -6680,6 +6685,9 @@ export const ResetDone: MessageFns<ResetDone> = {
     }
     if (message.resendOf !== undefined) {
       writer.uint32(178).string(message.resendOf);
+    }
+    if (message.carriedValue !== undefined) {
+      writer.uint32(184).uint64(message.carriedValue);
     }
     return writer;
   },
@@ -6775,6 +6783,14 @@ export const ResetDone: MessageFns<ResetDone> = {
             }
 
             message.resendOf = reader.string();
+            continue;
+          }
+          case 23: {
+            if (tag !== 184) {
+              break;
+            }
+
+            message.carriedValue = longToNumber(reader.uint64());
             continue;
           }
         }
