@@ -13,7 +13,7 @@ import { instant, nextPage } from "../schema/responses.js";
 
 export const checkpointSchema = Type.Object({
   cluster_id: Type.String(),
-  prefix: Type.String(),
+  prefix: Type.String({ description: 'The sequence; "" for the whole journal' }),
   record: Type.Integer({ description: "The number of the newest record" }),
   link: Type.String({ description: "The SHA-256 chain hash of all records up to `record`" }),
   time: instant,

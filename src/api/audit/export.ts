@@ -116,7 +116,8 @@ export const exportQuery = Type.Object(
     ),
     document_period: optional(
       closedPeriodField,
-      "Only include records whose document date is in this period. To filter by when the record was written, use `period`",
+      "Only include records whose document date is in this period. Can't be combined with `period`, `from` or " +
+        "`to`, which filter by when the record was written",
     ),
     format: optional(
       exportFormatField,

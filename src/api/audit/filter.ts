@@ -7,14 +7,21 @@ import { optional } from "../schema/purpose.js";
 
 /** The query parameters that filter the audit trail. */
 export const filterProperties = {
-  kind: optional(auditKindField, "Only include records of this kind"),
+  kind: optional(
+    auditKindField,
+    "Only include records of this kind. Records about the cluster, such as key changes, are left out by " +
+      "default: omit the prefix, and send their kind, or cluster for all of them",
+  ),
   from: optional(instantField, "Only include records written at or after this time"),
   to: optional(instantField, "Only include records written before this time"),
   client_id: optional(textField, "Only include records with this client_id"),
   generated_by: optional(textField, "Only include requests made on this person's behalf"),
   correlation_id: optional(textField, "Only include records with this correlation id"),
-  document_ref: optional(textField, "Only include records for this document"),
-  site: optional(textField, "Only include records for this site"),
+  document_ref: optional(
+    textField,
+    "Only include records that store this document_ref, which releases and voids don't",
+  ),
+  site: optional(textField, "Only include the draws for this site, and changes to its own counters"),
 };
 
 const filterSchema = Type.Object(filterProperties);

@@ -26,7 +26,7 @@ import {
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
-import { nextPage, nullableText } from "../schema/responses.js";
+import { nextPage, nullable, nullableText, principalName, seriesPeriod, seriesScope } from "../schema/responses.js";
 import { parseTime } from "./filter.js";
 
 /**
@@ -47,19 +47,19 @@ const counterTextField = Type.String({
 });
 
 const gapSchema = Type.Object({
-  state: Type.String(),
-  period: Type.String(),
-  scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+  state: Type.String({ description: "reserved, released, void or skipped" }),
+  period: seriesPeriod,
+  scope_key: seriesScope,
   epoch: Type.Integer({ description: "How many times the counter had been restarted" }),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
   count: Type.Integer(),
-  first_full_number: nullableText,
+  first_full_number: nullable(Type.String({ description: "Can be null for skipped numbers, like last_full_number" })),
   last_full_number: nullableText,
-  since: nullableText,
+  since: nullable(Type.String({ description: "When the numbers entered this state (RFC 3339, UTC); null if unknown" })),
   reason: Type.String(),
   message_id: Type.String({ description: "The audit record of the change that caused the gap" }),
-  principal: Type.String(),
+  principal: principalName,
   client_id: Type.String(),
   generated_by: Type.String(),
   document_ref: Type.String({ description: "The document that the numbers were assigned to" }),
@@ -83,7 +83,7 @@ export const LIST_GAPS = defineEndpoint({
     "With `period`, only the series that share a day with it are read. A page can be empty and still have a `next`.",
   request: {
     prefix: selectionField,
-    state: optional(gapStateField, "Only include gaps in this state"),
+    state: optional(gapStateField, "Only include gaps in this state; defaults to all states, including reserved"),
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
     period: optional(
@@ -117,7 +117,7 @@ export const LIST_GAPS = defineEndpoint({
 });
 
 const unconfirmedSchema = Type.Object({
-  period: Type.String(),
+  period: seriesPeriod,
   scope_key: gapSchema.properties.scope_key,
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
@@ -130,7 +130,7 @@ const unconfirmedSchema = Type.Object({
       "The id of the draw. Send it when you confirm or release the number, so that the request is safe to retry",
   }),
   document_ref: Type.String(),
-  principal: Type.String(),
+  principal: principalName,
   client_id: Type.String(),
   generated_by: Type.String(),
   prefix: gapSchema.properties.prefix,

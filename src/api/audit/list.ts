@@ -46,7 +46,7 @@ export const LIST_RECORDS = defineEndpoint({
   ...page,
   name: "listRecords",
   route: "GET /audit/:prefix",
-  summary: "List the audit records of a sequence: draws, resets and definition changes",
+  summary: "List the audit records of a sequence, such as draws, voids, resets and definition changes",
   request: { prefix: prefixField, ...pageFields },
   handler: listRecords,
 });

@@ -6,7 +6,7 @@ import type { AuditValues } from "../../sequence/command-kind.js";
 import type { EventRecord } from "../../sequence/queries/audit.js";
 import type { NumberRange } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
-import { instant } from "../schema/responses.js";
+import { instant, principalName } from "../schema/responses.js";
 import { changeJson } from "../schema/setting-names.js";
 
 // The JSON schema and serializer of journal records, shared by the audit trail and the events.
@@ -35,11 +35,11 @@ const AUDITED = Object.entries(AUDIT_FIELDS).map(
 );
 
 const eventSchema = Type.Object({
-  message_id: Type.String(),
-  kind: Type.String(),
-  prefix: Type.String(),
+  message_id: Type.String({ description: "The record's id" }),
+  kind: Type.String({ description: "What happened, such as drawn, voided or takenOver (imported)" }),
+  prefix: Type.String({ description: 'The sequence; "" in a record about the cluster' }),
   time: instant,
-  principal: Type.String(),
+  principal: principalName,
   client_id: Type.String(),
   generated_by: Type.String(),
   correlation_id: Type.String(),
@@ -49,17 +49,28 @@ export type AuditedEvent = Static<typeof eventSchema> & Readonly<Record<string, 
 
 const details = AUDITED.map(([, publicName, { schema }]) => [publicName, Type.Optional(schema)]);
 const recordProperties = { ...eventSchema.properties, ...Object.fromEntries(details) };
-export const recordSchema = Type.Unsafe<AuditedEvent>(Type.Object(recordProperties));
+const description =
+  "An audit record. Its kind determines which optional fields it has. `ranges` has the counters that it " +
+  "concerns, and `reused` those that had been released before. `skipped` has the counters that were passed " +
+  "over, including any that were never granted (`not_granted`) or whose range had `expired`. `unused` has " +
+  "counters that were granted after the counter had passed them. `epoch` counts the counter's restarts. A " +
+  "reservation expires `limit_ms` after `time`. If it is `late`, its confirmation draws the numbers and has " +
+  "`drawn`. An import has `filled` if it filled a gap, and `last_numbers` if it noted the end of its list. " +
+  "`issued` is how many numbers a deleted sequence had issued";
+export const recordSchema = Type.Unsafe<AuditedEvent>(Type.Object(recordProperties, { description }));
 
 const numbersSchema = Type.Array(Type.Object({ counter: Type.Integer(), full_number: Type.String() }), {
-  description: "All numbers in the event; only present with expand=true",
+  description: "The numbers that the event issued; only present with expand=true",
 });
 export const numberedRecordSchema = Type.Unsafe<AuditedEvent>(
-  Type.Object({
-    ...recordProperties,
-    numbers: Type.Optional(numbersSchema),
-    cursor: Type.Optional(Type.String({ description: "Pass as `after` to resume after this event" })),
-  }),
+  Type.Object(
+    {
+      ...recordProperties,
+      numbers: Type.Optional(numbersSchema),
+      cursor: Type.Optional(Type.String({ description: "Pass as `after` to resume after this event" })),
+    },
+    { description },
+  ),
 );
 
 /** Converts a record to JSON. Like the schema, it is driven by AUDIT_FIELDS, so no command's field can be left out. */

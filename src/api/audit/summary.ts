@@ -11,13 +11,14 @@ import { queryExisting } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
 import { optional } from "../schema/purpose.js";
+import { seriesPeriod, seriesScope } from "../schema/responses.js";
 import { RecordExports } from "./export-pages.js";
 import { resolvePeriod } from "./resolve-period.js";
 
 const countSchema = Type.Object({
   month: Type.String({ description: "The month in which the documents are dated" }),
-  period: Type.String(),
-  scope_key: Type.String(),
+  period: seriesPeriod,
+  scope_key: seriesScope,
   first_full_number: Type.String(),
   last_full_number: Type.String(),
   first_counter: Type.Integer(),

@@ -15,21 +15,21 @@ import {
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
-import { nextPage, nullableInteger } from "../schema/responses.js";
+import { nextPage, nullableInteger, seriesPeriod, seriesScope } from "../schema/responses.js";
 
 const countSchema = Type.Object({
   prefix: Type.String(),
-  period: Type.String(),
-  scope_key: Type.String(),
+  period: seriesPeriod,
+  scope_key: seriesScope,
   first_counter: nullableInteger,
   last_counter: nullableInteger,
-  issued: Type.Integer(),
+  issued: Type.Integer({ description: "How many numbers were issued and haven't been confirmed, released or voided" }),
   reserved: Type.Integer(),
   confirmed: Type.Integer(),
   released: Type.Integer(),
   void: Type.Integer(),
   skipped: Type.Integer(),
-  problems: Type.Array(Type.String()),
+  problems: Type.Array(Type.String(), { description: "What is wrong with the series; empty if it is valid" }),
 });
 
 export const VALIDATE_NUMBERS = defineEndpoint({
@@ -54,7 +54,7 @@ export const VALIDATE_NUMBERS = defineEndpoint({
   },
   response: Type.Object({
     valid: Type.Boolean({
-      description: "True if every number in the series is accounted for and none is a duplicate",
+      description: "True if no series on this page has a problem. Follow `next` to check the others",
     }),
     series: Type.Array(countSchema),
     next: nextPage,

@@ -44,11 +44,8 @@ const sitesField = Type.Array(textField, {
 });
 const callsField = integer(0, CALLS_MAX, " (requests per minute on each node; 0 for no limit)");
 const limitFields = {
-  prefixes: optional(
-    prefixesField,
-    "The sequences that the caller may read and change, or an empty list for no restriction",
-  ),
-  sites: optional(sitesField, "The sites whose numbers the caller may change, or an empty list for no restriction"),
+  prefixes: optional(prefixesField, "Limits what the caller may read and change"),
+  sites: optional(sitesField, "Limits whose numbers the caller may change"),
   calls_per_minute: optional(callsField, "The caller's rate limit on each node"),
 };
 
@@ -56,14 +53,19 @@ const limitFields = {
 const holder = {
   name: Type.String(),
   role: Type.String(),
-  prefixes: Type.Array(Type.String()),
-  sites: Type.Array(Type.String()),
-  calls_per_minute: Type.Integer(),
+  prefixes: Type.Array(Type.String(), {
+    description: "The sequences or patterns that the caller is restricted to; empty for all",
+  }),
+  sites: Type.Array(Type.String(), { description: "The sites that the caller is restricted to; empty for all" }),
+  calls_per_minute: Type.Integer({ description: "The rate limit on each node; 0 for none" }),
 };
 const holderResponse = Type.Object({
   ...holder,
   warning: Type.Optional(
-    Type.String({ description: "Present if creating this key made API keys mandatory for all callers" }),
+    Type.String({
+      description:
+        "Present if this call made API keys mandatory, by giving the first caller a role other than administrator",
+    }),
   ),
 });
 const newKeyResponse = Type.Object({
@@ -89,7 +91,15 @@ export const LIST_KEYS = defineEndpoint({
       Type.Object({
         ...holder,
         former_names: Type.Array(Type.String()),
-        keys: Type.Array(Type.Object({ id: Type.String(), made_at: instant, ends_at: nullable(instant) })),
+        keys: Type.Array(
+          Type.Object({
+            id: Type.String({ description: "The first 8 hexadecimal digits of the key's SHA-256 hash" }),
+            made_at: instant,
+            ends_at: nullable(
+              Type.String({ description: "When a rotated key expires; null for the current key (RFC 3339, UTC)" }),
+            ),
+          }),
+        ),
         changed_at: instant,
         changed_by: Type.String(),
       }),
@@ -150,6 +160,9 @@ export const CREATE_KEY = defineEndpoint({
   name: "makeKey",
   route: "POST /keys",
   summary: "Create a key for a new caller",
+  description:
+    "The caller has no limits by default. The first key with a role other than administrator permanently makes " +
+    "API keys mandatory for all callers.",
   request: { name: nameField, role: roleField, ...limitFields, ...authorProperties },
   status: 201,
   response: newKeyResponse,
@@ -194,6 +207,7 @@ export const CHANGE_KEY = defineEndpoint({
   name: "changeKey",
   route: "POST /keys/:name",
   summary: "Change a caller's name, role or limits without replacing its API keys",
+  description: "Omitted fields are left unchanged.",
   request: {
     name: nameField,
     new_name: optional(nameField, "The caller's new name"),

@@ -10,7 +10,7 @@ import { consistencyField } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
-import { instant, problemResponses } from "../schema/responses.js";
+import { problemResponses } from "../schema/responses.js";
 
 const MEDIA_TYPE = "application/octet-stream";
 const consistency = optional(
@@ -47,6 +47,7 @@ export function backupRoutes(app: RestApp, administration: Administration, logge
   );
 }
 
+const NOT_AUDITED = "Has no effect, because this call writes no audit record";
 const whole = { minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
 
 export const NOTE_BACKUP = defineEndpoint({
@@ -67,9 +68,11 @@ export const NOTE_BACKUP = defineEndpoint({
       Type.Integer({ ...whole, description: "a non-negative integer" }),
       "The size of the backup in bytes",
     ),
-    ...authorProperties,
+    client_id: withPurpose(authorProperties.client_id, NOT_AUDITED),
+    generated_by: withPurpose(authorProperties.generated_by, NOT_AUDITED),
+    correlation_id: withPurpose(authorProperties.correlation_id, NOT_AUDITED),
   },
-  response: Type.Object({ time: instant }),
+  response: Type.Object({ time: Type.String({ description: "When the backup was recorded (RFC 3339, UTC)" }) }),
   example: { request: { index: 1, bytes: 29_350 }, response: { time: "2026-11-20T08:01:30.000Z" } },
   handler: async ({ index, bytes }, { propose }) => {
     const { time } = await propose({ kind: "noteBackup", index, bytes }, "backupNoted");

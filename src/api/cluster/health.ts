@@ -33,7 +33,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   const readiness = Type.Object({
     status: Type.String({ description: "ready or not ready" }),
     ready: Type.Boolean(),
-    reason: Type.String(),
+    reason: Type.String({ description: "Why this node isn't ready; empty if it is" }),
     warning,
   });
   for (const path of READY_PATHS) {
@@ -50,9 +50,9 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
     status: Type.String({ description: "ok, degraded (ready, but no node can issue numbers) or unavailable" }),
     ready: Type.Boolean(),
     healthy: Type.Boolean({ description: "Same as ready" }),
-    reason: Type.String(),
+    reason: Type.String({ description: "Why this node isn't ready; empty if it is" }),
     warning,
-    cluster_healthy: Type.Boolean(),
+    cluster_healthy: Type.Boolean({ description: "Whether any node can issue numbers, as far as this node knows" }),
     cluster_id: Type.String(),
     node_id: Type.Integer(),
     leader_id: nullableInteger,

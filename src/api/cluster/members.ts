@@ -22,7 +22,13 @@ const PORT_MAX = 65_535;
 const membershipResponse = Type.Object({
   message: Type.String(),
   leader_id: nullableInteger,
-  members: Type.Array(Type.Object({ id: Type.Integer(), kind: Type.String(), address: Type.String() })),
+  members: Type.Array(
+    Type.Object({
+      id: Type.Integer(),
+      kind: Type.String({ description: "voter or learner" }),
+      address: Type.String({ description: "The node's peer address" }),
+    }),
+  ),
 });
 const shared = {
   access: "administrator",
@@ -45,11 +51,14 @@ export const ADD_MEMBER = defineEndpoint({
   ...shared,
   name: "addMember",
   route: "POST /cluster/members",
-  summary: "Add a node as a learner; with voter=true, promote it once it has caught up",
+  summary: "Add a node as a learner; with voter=true, also promote it if it catches up in time",
   request: {
     id: withPurpose(nodeIdField, "The new node"),
     address: withPurpose(peerAddressField, "The address at which the other nodes reach the new node"),
-    voter: optional(flagField, "Promote the node to a voter once it has caught up"),
+    voter: optional(
+      flagField,
+      "Also promote the node if it catches up during this call. Otherwise it stays a learner until you promote it",
+    ),
   },
   example: { ...example, request: memberExample },
   handler: ({ id, address, voter = false }, context) =>

@@ -12,11 +12,12 @@ export const CHANGE_SETTINGS = defineEndpoint({
   access: "administrator",
   tag: "administration",
   summary: "Change AUTO_CREATE or IDEMPOTENCY_KEYS_MAX of the running cluster",
+  description: "Send at least one of the two settings. An omitted one is left unchanged.",
   request: {
     auto_create: optional(flagField, "Whether the first draw of an unknown prefix creates its sequence"),
     idempotency_keys_max: optional(
       integer(1, KEYS_MAX),
-      "How many idempotency keys the cluster can remember. It must exceed the number in use",
+      "How many idempotency keys the cluster can remember. A lower limit must exceed the number in use",
     ),
     reason: reasonField,
     ...authorProperties,

@@ -3,6 +3,7 @@ import type { Found } from "../../sequence/query.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";
+import { seriesPeriod, seriesScope } from "../schema/responses.js";
 
 /**
  * Lists the counters whose skip is still pending. After a restore, each counter skips the safety distance at its next
@@ -12,8 +13,8 @@ const pendingProperties = {
   counters: Type.Array(
     Type.Object({
       prefix: Type.String(),
-      period: Type.String(),
-      scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+      period: seriesPeriod,
+      scope_key: seriesScope,
     }),
     {
       description:
@@ -40,7 +41,10 @@ export const GET_SKIPPING = defineEndpoint({
   tag: "administration",
   summary: "List the counters that could repeat numbers if the skipping after a restore ended now",
   request: {},
-  response: Type.Object({ skipping: Type.Boolean(), ...pendingProperties }),
+  response: Type.Object({
+    skipping: Type.Boolean({ description: "Whether a restore's safety distance is in effect" }),
+    ...pendingProperties,
+  }),
   example: { response: { skipping: true, counters: [{ prefix: "INV", period: "2026", scope_key: "" }], more: false } },
   handler: async (_request, { backend, readOptions }) => {
     const { answer } = await backend.query({ kind: "pendingSkips" }, "linearizable", readOptions);
@@ -57,7 +61,11 @@ export const END_SKIPPING = defineEndpoint({
   tag: "administration",
   summary: "Turn off a restore's safety distance, once the lost numbers are imported",
   request: { reason: reasonField, ...authorProperties },
-  response: Type.Object({ message: Type.String(), was_skipping: Type.Boolean(), ...pendingProperties }),
+  response: Type.Object({
+    message: Type.String(),
+    was_skipping: Type.Boolean({ description: "False if no safety distance was in effect" }),
+    ...pendingProperties,
+  }),
   example: {
     request: { reason: "all lists are imported" },
     response: { message: ENDED, was_skipping: true, counters: [], more: false },

@@ -4,7 +4,7 @@ import { instantText } from "../../lib/time.js";
 import type { ArchiveView, ClusterView, MemberView, SecurityWarning } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";
-import { instant, nullableInteger } from "../schema/responses.js";
+import { instant, nullable, nullableInteger } from "../schema/responses.js";
 
 const link = Type.Object({
   id: Type.Integer({ description: "The node at the other end" }),
@@ -21,7 +21,7 @@ function causesOf(field: string) {
 
 const response = Type.Object({
   cluster_id: Type.String(),
-  node_id: Type.Integer(),
+  node_id: Type.Integer({ description: "The node that responded" }),
   leader_id: nullableInteger,
   term: Type.Integer(),
   level: Type.Integer({
@@ -30,8 +30,8 @@ const response = Type.Object({
   commit_index: Type.Integer(),
   applied_index: Type.Integer(),
   healthy: Type.Boolean({ description: "Whether any node can issue numbers, as far as this node knows" }),
-  ready: Type.Boolean(),
-  reason: Type.String(),
+  ready: Type.Boolean({ description: "Whether this node can serve requests" }),
+  reason: Type.String({ description: "Why this node isn't ready; empty if it is" }),
   refusal: Type.Optional(
     Type.String({ description: "Why a draw that reached this node now would fail; empty if it would succeed" }),
   ),
@@ -91,12 +91,14 @@ const response = Type.Object({
     Type.Object(
       {
         lag_seconds: Type.Number({
-          description: "How long the oldest unarchived log entry has been waiting to be archived",
+          description: "How long the oldest unarchived log entry has been waiting, or full backups have been failing",
         }),
-        last_index: nullableInteger,
-        ends_at: Type.Union([instant, Type.Null()]),
-        full_backup_at: Type.Union([instant, Type.Null()]),
-        problem: Type.String({ description: "Why archiving is failing; empty if it is working" }),
+        last_index: nullable(Type.Integer({ description: "The newest archived log entry" })),
+        ends_at: nullable(Type.String({ description: "The time of the newest archived log entry (RFC 3339, UTC)" })),
+        full_backup_at: nullable(Type.String({ description: "When the newest full backup was taken (RFC 3339, UTC)" })),
+        problem: Type.String({
+          description: "Why archiving is failing, or damage found in the last hour; empty if there is neither",
+        }),
         causes: causesOf("problem"),
       },
       { description: "The status of continuous backup, as last seen by this node; absent unless BACKUP_TO is set" },
@@ -107,7 +109,8 @@ const response = Type.Object({
       { restored_at: instant, distance: Type.Integer() },
       {
         description:
-          "The safety distance in effect after a restore: new counters skip ahead to avoid duplicates. Absent if there is none",
+          "The safety distance in effect after a restore: each counter skips it once to avoid duplicates. Absent if " +
+          "there is none",
       },
     ),
   ),
@@ -125,9 +128,9 @@ const response = Type.Object({
   nodes: Type.Array(
     Type.Object({
       id: Type.Integer(),
-      kind: Type.String(),
-      role: Type.String(),
-      address: Type.String(),
+      kind: Type.String({ description: "voter or learner" }),
+      role: Type.String({ description: "leader, follower, candidate, learner or unknown" }),
+      address: Type.String({ description: "The peer address. All three addresses are empty for a tenant's key" }),
       rest_address: Type.String(),
       grpc_address: Type.String(),
       reachable: Type.Boolean(),
@@ -135,8 +138,8 @@ const response = Type.Object({
       last_index: nullableInteger,
       commit_index: nullableInteger,
       applied_index: nullableInteger,
-      match_index: nullableInteger,
-      lag: nullableInteger,
+      match_index: nullable(Type.Integer({ description: "The last log entry that is known to match the leader's" })),
+      lag: nullable(Type.Integer({ description: "How many log entries the node is behind the leader" })),
       version: Type.String({ description: "The software version that the node last reported; empty if it never did" }),
       newest_level: Type.Union([Type.Integer(), Type.Null()], {
         description: "The highest feature level that the node supports",

@@ -25,7 +25,11 @@ const body = Type.Object(
   { additionalProperties: true, examples: [{ grant_type: "client_credentials" }] },
 );
 const tokenResponse = Type.Object(
-  { access_token: Type.String(), token_type: Type.String(), expires_in: Type.Integer() },
+  {
+    access_token: Type.String(),
+    token_type: Type.String(),
+    expires_in: Type.Integer({ description: "The token's lifetime in seconds" }),
+  },
   { examples: [{ access_token: "eyJhbGciOiJIUzI1NiJ9…", token_type: "Bearer", expires_in: 3600 }] },
 );
 
@@ -100,6 +104,7 @@ export function tokenRoute(app: RestApp, tokens: Pick<KeyTokens, "issue">): void
           tags: ["administration"],
           summary:
             "Exchange an API key for a token that is valid for one hour. Send the key's name as client_id and the key as client_secret, either in the body or with Basic authentication",
+          description: "Only keys that are stored in the cluster can be exchanged, not those in a node's settings.",
           body,
           response: {
             200: tokenResponse,

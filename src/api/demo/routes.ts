@@ -23,7 +23,7 @@ const report = Type.Object({
   sequences: Type.Array(Type.Integer(), { description: "The numbers that were drawn" }),
   success: Type.Boolean(),
   summary: Type.String(),
-  timestamp: Type.String(),
+  timestamp: Type.String({ description: "When the demo ended, in UTC without a zone suffix" }),
   timeline: Type.Optional(timelineSchema),
 });
 const example = {
@@ -50,7 +50,10 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
     defineEndpoint({
       ...route("demoConcurrent", "concurrent", "Draw numbers from many callers concurrently", {
         threads: withPurpose(count(CALLERS_MAX, 4), "The number of concurrent callers"),
-        requestsPerThread: withPurpose(count(1000, 25), "How many calls each caller makes"),
+        requestsPerThread: withPurpose(
+          count(1000, 25),
+          `The number of calls per caller; the total is capped at ${CALLS_MAX}`,
+        ),
       }),
       handler: ({ threads: callers = 4, requestsPerThread = 25 }, context) =>
         run(context, (numbers) =>
@@ -82,6 +85,7 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
     }),
     defineEndpoint({
       ...route("demoKill", "kill", "Kill this node's process, to simulate a power failure", {}),
+      description: "On success, the connection closes without a response.",
       ...FOR_ADMINISTRATORS,
       handler: async () => {
         kill();
@@ -110,6 +114,7 @@ function route<Name extends string, Request extends TProperties>(
     config: { defaultPrefix: SITES_SEQUENCE },
     tag: "demonstrations",
     summary,
+    description: `Draws real numbers from the sequence ${SITES_SEQUENCE}.`,
     request,
     inQuery: Object.keys(request),
     response: report,

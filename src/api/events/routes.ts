@@ -44,7 +44,10 @@ export const eventsRequest = Type.Object(
     limit: Type.Optional(pageLimitField),
     wait_seconds: optional(waitSecondsField, "How long a long poll waits for the first event; defaults to 0"),
     prefix: optional(patternField, "Limit the results to this sequence or pattern"),
-    expand: optional(flagField, "List every number in each event"),
+    expand: optional(
+      flagField,
+      "List the numbers that each event issued. A large batch is then split into several events",
+    ),
     with_draw: optional(
       flagField,
       "Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let them match the filters that it matches",
@@ -67,7 +70,9 @@ const headers = Type.Object({
 
 const eventsResponse = Type.Object({
   events: Type.Array(numberedRecordSchema),
-  next: Type.String({ description: "Pass as `after`" }),
+  next: Type.String({
+    description: "Pass this as `after` to continue. It is also set when there are no more events yet",
+  }),
 });
 const streamSchema = {
   type: "string",
@@ -92,6 +97,7 @@ export function eventRoutes(app: RestApp, backend: Backend, logger: Logger): voi
         operationId: "listEvents",
         tags: ["audit"],
         summary: "Read the events after a cursor, by long polling or as a stream",
+        description: "Send `Accept: text/event-stream` to get a stream. The default is one page of JSON.",
         querystring: eventsRequest,
         headers,
         response: { 200: { description: "Events, oldest first", content }, ...problemResponses },

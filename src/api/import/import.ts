@@ -28,14 +28,17 @@ import {
 import { invalidField, noSequence, Problem, refusalProblem, toProblem } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties, noExtraProperties } from "../schema/requests.js";
+import { seriesPeriod, seriesScope } from "../schema/responses.js";
 import { listEnds, toImportCommands } from "./parse-numbers.js";
 
 const importedSeriesSchema = Type.Object({
-  period: Type.String(),
-  scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+  period: seriesPeriod,
+  scope_key: seriesScope,
   first_full_number: Type.String(),
   last_full_number: Type.String(),
-  count: Type.Integer(),
+  count: Type.Integer({
+    description: "How many of the submitted numbers belong to this series, including repeated ones",
+  }),
   missing: Type.Integer({
     description: "How many numbers are missing before or between the imported ones; they remain gaps",
   }),
@@ -112,13 +115,17 @@ const listed = Type.Object(
     full_number: withPurpose(fullNumberField, "The number, as the other system issued it"),
     count: optional(countField, "How many consecutive numbers to import, starting with this one; defaults to 1"),
     document_ref: optional(textField, "The document that has this number. A later draw for it gets the same number"),
-    document_date: optional(documentDateField, "The date of the document that has this number"),
+    document_date: optional(
+      documentDateField,
+      "The document's date, which must match any date in the number. Defaults to the latest matching day, if " +
+        "possible not after today",
+    ),
   },
   noExtraProperties,
 );
 const response = Type.Object({
   prefix: Type.String(),
-  taken_over: Type.Integer({ description: "How many numbers were imported" }),
+  taken_over: Type.Integer({ description: "How many numbers were imported, or would be in a dry run" }),
   repeated: Type.Integer({ description: "How many of the submitted numbers were already in the sequence" }),
   series: Type.Array(importedSeriesSchema),
   drawn_meanwhile: Type.Optional(
@@ -140,6 +147,8 @@ export const IMPORT_NUMBERS = defineEndpoint({
   access: "operator",
   tag: "administration",
   summary: "Import numbers issued by another system, so that numbering continues where that system left off",
+  description:
+    "An import isn't atomic: after an error, some of its numbers may have been imported. It is safe to repeat.",
   request: {
     prefix: prefixField,
     numbers: withPurpose(
@@ -157,7 +166,7 @@ export const IMPORT_NUMBERS = defineEndpoint({
         maxItems: IMPORT_MAX,
         description: "the last number of each series from earlier requests, when a dry run is split across several",
       }),
-      "For a dry run that spans several requests: the last number that the earlier requests listed for each series",
+      "Where to continue a dry run; only allowed with dry_run",
     ),
     last_numbers: optional(
       Type.Array(fullNumberField, {
@@ -165,7 +174,7 @@ export const IMPORT_NUMBERS = defineEndpoint({
         description:
           "the last number of each series in the whole list, when it is split across several requests; draws skip past these numbers until they are imported",
       }),
-      "The last number of each series, if the list takes several calls",
+      "Where the list ends",
     ),
     ...authorProperties,
   },

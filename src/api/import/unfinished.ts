@@ -16,6 +16,7 @@ import { closedPeriodField, fullNumberField, patternField, prefixField, reasonFi
 import { refusalProblem } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
+import { seriesPeriod, seriesScope } from "../schema/responses.js";
 
 /**
  * Since level 12, list ends have an index. Older ones can only be found by scanning series, and a full scan could take
@@ -26,14 +27,17 @@ const PATTERN_SERIES_MAX = 2000;
 
 export const unfinishedImportSchema = Type.Object({
   prefix: Type.String(),
-  period: Type.String(),
-  scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+  period: seriesPeriod,
+  scope_key: seriesScope,
   last_counter: Type.Integer(),
   last_full_number: Type.String({ description: "Where the list ends in this series" }),
   skipped: Type.Boolean({
     description: "The counter has already passed that number, so the missing ones are a gap until they are imported",
   }),
-  noted_by: Type.String({ description: "Empty, like noted_at and message_id, if the end was noted below level 12" }),
+  noted_by: Type.String({
+    description:
+      "The caller that noted the end. Empty, like noted_at and message_id, if that was below feature level 12",
+  }),
   noted_at: Type.String(),
   message_id: Type.String({ description: "The audit record that noted the end" }),
 });

@@ -3,22 +3,23 @@ import { counterBounds, createdField, type NumberFormatter, remainingField } fro
 import { batchDrawnExample, drawnExample } from "../schema/examples.js";
 import { countField, documentDateField, flagField, textField } from "../schema/fields.js";
 import { optional, withPurpose } from "../schema/purpose.js";
-import { authorProperties, scopeProperties } from "../schema/requests.js";
-import { instant } from "../schema/responses.js";
+import { authorProperties, recordedScopeProperties } from "../schema/requests.js";
+import { instant, seriesPeriod } from "../schema/responses.js";
 import type { DatedDraw } from "./retry-date.js";
 
 // The request and response schemas of draws (draw.ts).
 
 export const drawProperties = {
   ...authorProperties,
-  ...scopeProperties,
+  ...recordedScopeProperties,
   document_date: optional(
     documentDateField,
-    "The document's date, which determines the numbering period; defaults to today",
+    "The document's date, which determines the numbering period; defaults to today in the sequence's time zone",
   ),
   document_ref: optional(
     textField,
-    "Your document's UUID, or another id that is never reused: the same id always gets the same number",
+    "Your document's UUID, or another id that is never reused: the same id gets the same number, unless that " +
+      "number was released or voided",
   ),
 };
 
@@ -33,7 +34,7 @@ export const batchProperties = {
 };
 
 const remainingSchema = Type.Optional(
-  Type.Integer({ description: "How many numbers are left; only present when 10% or less of the range remains" }),
+  Type.Integer({ description: "How many numbers are left; only present when less than 10% of the range remains" }),
 );
 
 const otherDateSchema = Type.Optional(
@@ -55,12 +56,9 @@ export const drawResponse = Type.Object(
     full_number: Type.String({ examples: ["SG000001"] }),
     counter: Type.Integer(),
     prefix: Type.String(),
-    period: Type.String({
-      description:
-        'The period of the series: "" if it never resets, otherwise a value such as 2026, 2026-11 or 2026-11-20',
-    }),
+    period: seriesPeriod,
     generated_at: instant,
-    message_id: Type.String(),
+    message_id: Type.String({ description: "The draw's id in the audit trail" }),
     created: createdSchema,
     remaining: remainingSchema,
     document_date: otherDateSchema,
@@ -83,12 +81,14 @@ export const batchResponse = Type.Object(
     last_counter: Type.Integer(),
     ranges: Type.Array(rangeSchema),
     full_numbers: Type.Optional(
-      Type.Array(Type.String(), { description: "The full list of drawn numbers; omitted when expand=false" }),
+      Type.Array(Type.String(), {
+        description: "Every number. A draw omits it with expand=false, and a lookup omits it above 10000 numbers",
+      }),
     ),
     contiguous: Type.Boolean({ description: "Whether the numbers form a single range" }),
-    period: Type.String(),
+    period: seriesPeriod,
     generated_at: instant,
-    batch_id: Type.String(),
+    batch_id: Type.String({ description: "The draw's id in the audit trail, which other calls take as message_id" }),
     created: createdSchema,
     remaining: remainingSchema,
     document_date: otherDateSchema,

@@ -21,7 +21,7 @@ import {
 } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
-import { instant } from "../schema/responses.js";
+import { instant, principalName, seriesPeriod, seriesScope } from "../schema/responses.js";
 import { batchMessage } from "./draw.js";
 import { batchBody, batchResponse } from "./draw-schemas.js";
 import { wrongCheck } from "./resolve-number.js";
@@ -31,17 +31,18 @@ const foundNumber = Type.Object({
   counter: Type.Integer(),
   prefix: Type.String(),
   tenant: Type.Optional(Type.String({ description: "The tenant in `prefix`, if it has one" })),
-  period: Type.String(),
-  scope_key: Type.String({ description: "The counter's scope, such as site=SIN" }),
+  period: seriesPeriod,
+  scope_key: seriesScope,
   epoch: Type.Integer({ description: "How many times the counter had been restarted" }),
   generated_at: instant,
   message_id: Type.String({ description: "The draw's id in the audit trail" }),
   count: Type.Integer({ description: "How many numbers were drawn at once" }),
   document_ref: Type.String(),
   document_date: Type.String({
-    description: "The document date sent with the draw, or the corrected date if it was changed later",
+    description:
+      'The document date sent with the draw, or the corrected date if it was changed later; "" if there is neither',
   }),
-  principal: Type.String(),
+  principal: principalName,
   client_id: Type.String(),
   generated_by: Type.String(),
   correlation_id: Type.String(),
@@ -55,10 +56,11 @@ const foundNumber = Type.Object({
 });
 
 const numberResponse = Type.Object({
-  full_number: Type.String(),
+  full_number: Type.String({ description: "The full_number or counter in the request" }),
   numbers: Type.Array(foundNumber, {
     description:
-      "The matching numbers, usually just one. There can be several if sequences share a format or a forced reset reissued the number",
+      "One entry for each matching draw. There are several if the number was reused or reissued after a forced " +
+      "reset, or if several series have it",
   }),
   truncated: Type.Optional(
     Type.Boolean({ description: "Other sequences may also contain this number; use a more specific `prefix`" }),

@@ -10,6 +10,7 @@ import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { invalidField, noSequence, refusalProblem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import { scopeProperties } from "../schema/requests.js";
+import { seriesPeriod } from "../schema/responses.js";
 
 const COUNT_DEFAULT = 10;
 
@@ -24,13 +25,13 @@ export const PREVIEW_NUMBERS = defineEndpoint({
     count: optional(previewCountField, `How many numbers to show; defaults to ${COUNT_DEFAULT}`),
     document_date: optional(
       documentDateField,
-      "The document's date, which determines the numbering period; defaults to today",
+      "The document's date, which determines the numbering period; defaults to today in the sequence's time zone",
     ),
     ...scopeProperties,
   },
   response: Type.Object({
     prefix: Type.String(),
-    period: Type.String(),
+    period: seriesPeriod,
     count: Type.Integer({
       description: "Less than requested if the numbers run out, and 0 if a draw would be refused",
     }),

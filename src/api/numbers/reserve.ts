@@ -20,8 +20,8 @@ import {
 } from "../schema/fields.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
-import { authorProperties, scopeProperties } from "../schema/requests.js";
-import { instant, nullableInteger, nullableText } from "../schema/responses.js";
+import { authorProperties, recordedScopeProperties } from "../schema/requests.js";
+import { instant, nullable } from "../schema/responses.js";
 import { createdSchema } from "./draw-schemas.js";
 
 /** Reserves numbers. Unless they are confirmed in time, they are released automatically. */
@@ -42,9 +42,10 @@ export const RESERVE = defineEndpoint({
     ),
     document_date: optional(
       documentDateField,
-      "The document's date, which determines the numbering period; defaults to today",
+      "The document's date, which determines the numbering period; defaults to today in the sequence's time zone. " +
+        "Not allowed with late binding, where the numbers are dated on the day they are confirmed",
     ),
-    ...scopeProperties,
+    ...recordedScopeProperties,
     ...authorProperties,
     idempotency_key: Type.Optional(idempotencyKeyField),
   },
@@ -56,10 +57,10 @@ export const RESERVE = defineEndpoint({
       description: "early or late; with late binding, the numbers are drawn when the reservation is confirmed",
     }),
     count: Type.Integer(),
-    counter: nullableInteger,
-    full_number: nullableText,
+    counter: nullable(Type.Integer({ description: "The first number's counter; null with late binding" })),
+    full_number: nullable(Type.String({ description: "The first number; null with late binding" })),
     full_numbers: Type.Array(Type.String()),
-    period: Type.String(),
+    period: Type.String({ description: 'The period of the series; "" if it never resets, and with late binding' }),
     expires_at: instant,
     created: createdSchema,
     replayed: Type.Optional(

@@ -29,8 +29,8 @@ import {
 } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
-import { authorProperties, scopeProperties } from "../schema/requests.js";
-import { nullableInteger, nullableText } from "../schema/responses.js";
+import { authorProperties } from "../schema/requests.js";
+import { nullable, seriesPeriod } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";
 import { type NumberFields, otherCounter, resolveNumber } from "./resolve-number.js";
 
@@ -94,39 +94,63 @@ const ACTIONS = {
 type Action = keyof typeof ACTIONS;
 type Settled = Extract<CommandResult, { readonly kind: (typeof ACTIONS)[Action]["result"] }>;
 
-const number = {
-  counter: optional(counterField, "The number's counter value, as an alternative to full_number"),
-  full_number: optional(fullNumberField, "The formatted number, exactly as it was issued"),
+const reservationFields = {
+  counter: optional(counterField, "The counter of one reserved number, as an alternative to full_number"),
+  full_number: optional(
+    fullNumberField,
+    "One reserved number. Without it or counter, the call applies to all numbers that are still reserved",
+  ),
+  ...authorProperties,
 };
-const reservationFields = { ...number, ...authorProperties };
+
+function scopeField(name: string) {
+  return optional(
+    textField,
+    `The ${name} that the number was drawn for; a different one is rejected. ` +
+      `With counter, it selects the series if each ${name} has its own`,
+  );
+}
+
 const numberFields = {
   prefix: prefixField,
-  ...number,
+  counter: optional(counterField, "The number's counter value, as an alternative to full_number"),
+  full_number: optional(fullNumberField, "The formatted number, exactly as it was issued. Send this or counter"),
   period: optional(
     periodField,
     "With counter: its period; defaults to the period of message_id's draw, or else the current one",
   ),
-  ...scopeProperties,
+  site: scopeField("site"),
+  partition: scopeField("partition"),
+  document_type: scopeField("document type"),
   message_id: optional(
     messageIdField,
     "The id of the draw that issued the number. The request fails if the number has since been drawn again",
   ),
   ...authorProperties,
 };
-const documentRef = { document_ref: optional(textField, "The document that uses the number") };
+const documentRef = {
+  document_ref: optional(
+    textField,
+    "The document that gets the reserved numbers. Required if the sequence has document_required",
+  ),
+};
 const optionalReason = { reason: Type.Optional(reasonField) };
 
 export const settledResponse = Type.Object({
   state: Type.String({ description: "confirmed, released or void" }),
   prefix: Type.String(),
-  period: Type.String(),
+  period: seriesPeriod,
   count: Type.Integer(),
-  counter: nullableInteger,
-  full_number: nullableText,
+  counter: nullable(Type.Integer({ description: "The first number's counter; null if count is 0" })),
+  full_number: nullable(
+    Type.String({
+      description: "The first number; null if count is 0, as when a late-binding reservation is released",
+    }),
+  ),
   full_numbers: Type.Array(Type.String()),
   replayed: Type.Boolean({ description: "True if an earlier request had already made this change" }),
   note: Type.Optional(
-    Type.String({ description: "Explains why the released numbers won't be reused even though gap_policy is reuse" }),
+    Type.String({ description: "Only for a release: why the numbers won't be reused even though gap_policy is reuse" }),
   ),
 });
 
@@ -151,7 +175,13 @@ export const SETTLE_ENDPOINTS = [
     name: "confirm",
     route: "POST /confirm",
     summary: "Confirm that a number is permanently in use",
-    request: { ...numberFields, ...documentRef },
+    request: {
+      ...numberFields,
+      document_ref: optional(
+        textField,
+        "Must be omitted or empty. Send the document when you draw the number or confirm its reservation",
+      ),
+    },
     example: { request: invoice, response: { state: "confirmed", ...settledExample } },
     handler: (request, context) => settle("confirm", request, context),
   }),

@@ -10,7 +10,7 @@ import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { noSequence } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import { scopeProperties } from "../schema/requests.js";
-import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
+import { instant, nullable, nullableInteger, seriesPeriod } from "../schema/responses.js";
 import { toConfigInfo } from "../sequences/definition-schema.js";
 
 const replicatedLog = {
@@ -39,13 +39,16 @@ export const GET_STATUS = defineEndpoint({
     current_counter: Type.Integer({
       description: "The counter's current value. Before the first draw it is start minus step, which can be negative",
     }),
-    next_counter: nullableInteger,
-    next_full_number: nullableText,
+    next_counter: nullable(Type.Integer({ description: "null if the counter has reached its maximum" })),
+    next_full_number: nullable(Type.String({ description: "null if a draw would be refused" })),
     ...refusalProperties,
-    period: Type.String(),
-    total_generated: Type.Integer(),
-    released: Type.Integer(),
-    reserved: Type.Integer(),
+    period: seriesPeriod,
+    total_generated: Type.Integer({
+      description:
+        "How many numbers the whole sequence has issued, in all periods and scopes. A reused number counts again",
+    }),
+    released: Type.Integer({ description: "How many numbers in this series are currently released" }),
+    reserved: Type.Integer({ description: "How many numbers in this series are currently reserved" }),
     remaining: Type.Union([Type.Integer(), Type.Null()], {
       description:
         "How many numbers can still be drawn, given the maximum, the profile's format, released numbers " +
@@ -53,11 +56,11 @@ export const GET_STATUS = defineEndpoint({
     }),
     is_active: Type.Boolean(),
     last_generated: nullable(instant),
-    version: Type.Integer(),
+    version: Type.Integer({ description: "The definition's version" }),
     cluster_healthy: Type.Boolean(),
-    served_by: Type.Integer(),
+    served_by: Type.Integer({ description: "The id of the node that responded" }),
     leader_id: nullableInteger,
-    applied_index: Type.Integer(),
+    applied_index: Type.Integer({ description: "The last log entry that this response reflects" }),
     lag: Type.Integer({
       description: "The number of log entries that this node knows are committed but has not applied yet",
     }),

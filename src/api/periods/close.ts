@@ -24,6 +24,9 @@ export const CLOSE_PERIOD = defineEndpoint({
   access: "operator",
   tag: "administration",
   summary: "Close a period, either reversibly (soft) or permanently (hard), or reopen a soft-closed period",
+  description:
+    "A hard close only extends to today, and soft-closes the period's later days. Numbers dated on hard-closed " +
+    "days can't be released or voided, and their sequence can't be deleted.",
   request: {
     prefix: prefixField,
     period: withPurpose(closedPeriodField, "The period to close or reopen, by document date"),
@@ -37,7 +40,11 @@ export const CLOSE_PERIOD = defineEndpoint({
   response: Type.Object({
     message: Type.String(),
     period: Type.String(),
-    mode: Type.String(),
+    mode: Type.String({
+      description:
+        "The resulting mode, which can differ from the request: a future period is only soft-closed, and a " +
+        "hard-closed one stays hard",
+    }),
     first_day: Type.String(),
     last_day: Type.String(),
   }),

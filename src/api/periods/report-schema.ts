@@ -1,5 +1,6 @@
 import { type Static, Type } from "typebox";
 import { checkpointSchema } from "../audit/checkpoints.js";
+import { principalName, seriesPeriod, seriesScope } from "../schema/responses.js";
 
 // The schema of a period's report. The command line and the console lay it out (api-calls/period-report.ts).
 
@@ -17,8 +18,8 @@ const counts = {
 };
 
 const range = {
-  period: Type.String(),
-  scope_key: Type.String(),
+  period: seriesPeriod,
+  scope_key: seriesScope,
   epoch: Type.Integer({ description: "How many times the counter had been restarted" }),
   first_counter: Type.Integer(),
   last_counter: Type.Integer(),
@@ -29,9 +30,9 @@ const range = {
 };
 
 const cause = {
-  record: Type.Integer(),
+  record: Type.Integer({ description: "The number of the audit record, as in an export" }),
   time: Type.String({ description: "RFC 3339, UTC" }),
-  principal: Type.String(),
+  principal: principalName,
   generated_by: Type.String(),
   reason: Type.String(),
 };
@@ -67,7 +68,7 @@ const otherPeriod = Type.Object({
 });
 
 const calendar = Type.Object({
-  from_message_id: Type.String(),
+  from_message_id: Type.String({ description: "The record from which these settings apply" }),
   utc_offsets: Type.Array(
     Type.Object({ from: Type.Integer({ description: "ms since 1970" }), seconds: Type.Integer() }),
   ),

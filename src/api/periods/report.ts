@@ -85,7 +85,10 @@ export const REPORT_PERIOD = defineEndpoint({
   request: {
     prefix: prefixField,
     period: withPurpose(closedPeriodField, "The period to report on, by document date"),
-    or_shared: optional(flagField, "If the tenant doesn't have this sequence yet, use the per-tenant definition"),
+    or_shared: optional(
+      flagField,
+      "If the tenant doesn't have its copy of a per-tenant sequence yet, return an empty report instead of 404",
+    ),
   },
   // Records are indexed by month only since level 7. If the sequence has older ones, the report must read them all
   // before it can respond.

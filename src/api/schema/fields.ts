@@ -160,7 +160,8 @@ export const idempotencyKeyField = withPurpose(
     pattern: `^(?!""$)[\\x20-\\x7e]{1,${KEY_LENGTH_MAX}}$`,
     description: `1 to ${KEY_LENGTH_MAX} printable ASCII characters, optionally in quotes`,
   }),
-  "Makes the call safe to retry: a retry with the same key returns the same response and changes nothing",
+  "Makes the call safe to retry: a retry with the same key returns the first result and changes nothing. Keys " +
+    "expire after IDEMPOTENCY_RETENTION_HOURS, which defaults to 24",
 );
 
 /** X-Request-ID and x-request-id: visible ASCII. */

@@ -14,9 +14,25 @@ export const authorProperties = {
 };
 
 export const scopeProperties = {
-  site: optional(textField, "The site, if the sequence has a separate counter per site"),
-  partition: optional(textField, "The partition, if the sequence has a separate counter per partition"),
-  document_type: optional(textField, "The document type, if the sequence has a separate counter per document type"),
+  site: optional(textField, "The site, if the sequence's scope or format uses it"),
+  partition: optional(textField, "The partition, if the sequence's scope or format uses it"),
+  document_type: optional(textField, "The document type, if the sequence's scope or format uses it"),
+};
+
+/** For calls that issue numbers, which record these fields even if the sequence doesn't use them. */
+export const recordedScopeProperties = {
+  site: optional(
+    textField,
+    "The site, recorded in the audit trail. Required if the sequence's scope or format uses it",
+  ),
+  partition: optional(
+    textField,
+    "The partition, recorded in the audit trail. Required if the sequence's scope or format uses it",
+  ),
+  document_type: optional(
+    textField,
+    "The document type, recorded in the audit trail. Required if the sequence's scope or format uses it",
+  ),
 };
 
 export const idempotencyHeaders = Type.Object({ "idempotency-key": Type.Optional(idempotencyKeyField) });

@@ -9,6 +9,11 @@ export const nextPage = Type.Union([Type.String(), Type.Null()], {
   description: "Pass this as `after` to get the next page; null on the last page",
 });
 export const instant = Type.String({ description: "RFC 3339, UTC" });
+export const seriesPeriod = Type.String({
+  description: 'The period of the series: "" if it never resets, otherwise a value such as 2026, 2026-11 or 2026-11-20',
+});
+export const seriesScope = Type.String({ description: `The counter's scope, such as site=SIN; "" if it is global` });
+export const principalName = Type.String({ description: "The caller, as identified by its API key or token" });
 
 const problemSchema = Type.Object(
   {

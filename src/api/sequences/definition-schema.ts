@@ -38,13 +38,15 @@ export const settingProperties = byRestName<{
   readonly [Name in SettingName]: TOptional<TUnsafe<GivenSettings[Name]>>;
 }>((name) => optional(settingFields[name], DEFINITION_SETTINGS[name].purpose));
 
-const responseTypes: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["kind"], () => TSchema>> = {
-  integer: () => Type.Integer(),
-  flag: () => Type.Boolean(),
-  text: () => Type.String(),
-  word: () => Type.String(),
-  template: () => Type.String(),
-  ranges: () =>
+const responseTypes: Readonly<
+  Record<(typeof DEFINITION_SETTINGS)[SettingName]["kind"], (options: { description: string }) => TSchema>
+> = {
+  integer: (options) => Type.Integer(options),
+  flag: (options) => Type.Boolean(options),
+  text: (options) => Type.String(options),
+  word: (options) => Type.String(options),
+  template: (options) => Type.String(options),
+  ranges: (options) =>
     Type.Array(
       Type.Object({
         start: Type.Integer(),
@@ -52,6 +54,7 @@ const responseTypes: Readonly<Record<(typeof DEFINITION_SETTINGS)[SettingName]["
         valid_from: Type.String(),
         valid_until: Type.String(),
       }),
+      options,
     ),
 };
 
@@ -60,11 +63,12 @@ type SettingsJson = Omit<DefinitionSettings, "ranges"> & { readonly ranges: Rang
 export const definitionResponse = Type.Object({
   prefix: Type.String(),
   ...byRestName<{ readonly [Name in SettingName]: TUnsafe<SettingsJson[Name]> }>((name) =>
-    responseTypes[DEFINITION_SETTINGS[name].kind](),
+    responseTypes[DEFINITION_SETTINGS[name].kind]({ description: DEFINITION_SETTINGS[name].purpose }),
   ),
-  version: Type.Integer(),
+  version: Type.Integer({ description: "Increases with every change, and is the definition's ETag" }),
   explicit: Type.Boolean({
-    description: "True if the sequence was defined explicitly, false if it was created automatically by a draw",
+    description:
+      "True if the sequence was defined or copied for a tenant, false if a draw created it with the default settings",
   }),
   created_at: instant,
   updated_at: instant,

@@ -12,6 +12,9 @@ export const DELETE = defineEndpoint({
   access: "operator",
   tag: "administration",
   summary: "Delete a sequence created by mistake; force is required if it has issued numbers",
+  description:
+    "The audit trail is kept. Even with force, the call fails if the sequence has hard-closed days or its " +
+    "profile forbids it.",
   request: {
     prefix: prefixField,
     reason: reasonField,
@@ -22,7 +25,11 @@ export const DELETE = defineEndpoint({
     expected_version: optional(versionField, "Proceed only if the definition's current version matches this value"),
     ...authorProperties,
   },
-  response: Type.Object({ message: Type.String(), version: Type.Integer(), issued: Type.Integer() }),
+  response: Type.Object({
+    message: Type.String(),
+    version: Type.Integer({ description: "The version of the deleted definition" }),
+    issued: Type.Integer({ description: "How many numbers the sequence had issued" }),
+  }),
   example: {
     request: { reason: "misspelt", force: true },
     response: { message: "INVV was deleted; its documents and its audit trail stay readable", version: 1, issued: 1 },

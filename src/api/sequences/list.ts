@@ -14,7 +14,7 @@ import {
 } from "../schema/fields.js";
 import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { optional } from "../schema/purpose.js";
-import { nullableText } from "../schema/responses.js";
+import { nextPage, nullableText } from "../schema/responses.js";
 import { definitionJson, definitionResponse } from "./definition-schema.js";
 
 const listed = Type.Object({
@@ -39,9 +39,12 @@ export const LIST_SEQUENCES = defineEndpoint({
     prefix: optional(patternField, "Limit the results to this sequence or pattern"),
     starts_with: optional(prefixStartField, "Only include sequences whose prefix starts with this text"),
     limit: Type.Optional(pageLimitField),
-    with_status: optional(flagField, "Include each sequence's status"),
+    with_status: optional(
+      flagField,
+      "Include each sequence's status, as for a draw without a site, partition or document type",
+    ),
   },
-  response: Type.Object({ sequences: Type.Array(listed), next: nullableText }),
+  response: Type.Object({ sequences: Type.Array(listed), next: nextPage }),
   example: { response: { sequences: [definitionExample], next: null } },
   handler: async (
     { prefix: pattern, after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status },

@@ -20,7 +20,7 @@ import { flagField, prefixField } from "../schema/fields.js";
 import { refusalProblem } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
 import { noExtraProperties } from "../schema/requests.js";
-import { nullableText } from "../schema/responses.js";
+import { nullable, nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import {
   changeNotice,
@@ -54,7 +54,7 @@ const planned = Type.Object({
     description: "The first numbers that would be drawn after the change",
   }),
   code: { ...nullableText, description: "The error code, if the change would be rejected" },
-  detail: nullableText,
+  detail: nullable(Type.String({ description: "The error message, if the change would be rejected" })),
   warning: Type.Optional(Type.String({ description: "The warning that the change would return" })),
   creates_gaps: Type.Optional(
     Type.Boolean({ description: "True if the change would grant numbers that the counter has already passed" }),
@@ -87,7 +87,10 @@ export const PLAN_SEQUENCES = defineEndpoint({
       }),
       "The sequences and their settings",
     ),
-    preview: optional(flagField, "Preview the settings without saving them. Requires only the reader role"),
+    preview: optional(
+      flagField,
+      "Require only the reader role instead of operator. The call saves nothing, with or without it",
+    ),
   },
   inQuery: ["preview"],
   bodyBytesMax: PLAN_BYTES_MAX,

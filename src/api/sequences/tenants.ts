@@ -20,7 +20,7 @@ import {
 import { Problem, refusalProblem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
-import { nullableText } from "../schema/responses.js";
+import { nextPage } from "../schema/responses.js";
 
 const LIST_TENANTS = defineEndpoint({
   name: "listTenants",
@@ -44,7 +44,7 @@ const LIST_TENANTS = defineEndpoint({
         sequences: Type.Integer({ description: "How many of its sequences the caller can read, counted up to 1000" }),
       }),
     ),
-    next: nullableText,
+    next: nextPage,
   }),
   example: { response: { tenants: [{ tenant: "acme", suspended: false, sequences: 2 }], next: null } },
   handler: async ({ search = "", after = "", limit = PAGE_LIMIT_DEFAULT }, { backend, caller, readOptions }) => {
@@ -70,14 +70,15 @@ const ADD_TENANT = defineEndpoint({
     tenant: tenantField,
     restart_deleted: optional(
       flagField,
-      "Also create sequences that were deleted, which can then repeat their numbers. Defaults to true for administrators, and to false for operators",
+      "Also create sequences that were deleted, which can then repeat their numbers. If false, a deleted sequence " +
+        "fails the whole call. Defaults to true for administrators, and to false for operators",
     ),
     ...authorProperties,
   },
   response: Type.Object({
     tenant: Type.String(),
-    created: Type.Array(Type.String()),
-    existing: Type.Array(Type.String()),
+    created: Type.Array(Type.String(), { description: "The sequences that this call created" }),
+    existing: Type.Array(Type.String(), { description: "The copies that the tenant already had" }),
     restarted: Type.Array(Type.String(), {
       description: "The created sequences that had been deleted. They count from their start again",
     }),

@@ -8,7 +8,7 @@ import { writeLetters } from "../../sequence/definition/template/letters.js";
 import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../sequence/draws/stops.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
-import { instant, nullable, nullableInteger, nullableText } from "../schema/responses.js";
+import { nullable } from "../schema/responses.js";
 import { describeFutureDate } from "./future-date.js";
 
 /** Naming a number takes a search of the journal, so only this many warnings do. `folio doctor` shows no more. */
@@ -23,8 +23,8 @@ const warning = Type.Object({
   scope_key: Type.String({
     description: 'The counter, such as site=HQ; "" if the warning is about the whole sequence',
   }),
-  remaining: nullableInteger,
-  last_valid_day: nullableText,
+  remaining: nullable(Type.Integer({ description: "How many numbers are left; null unless kind is range" })),
+  last_valid_day: nullable(Type.String({ description: "YYYY-MM-DD; null unless kind is validity" })),
   problem: Type.String(),
   remedy: Type.String({ description: "What to do. Words in capitals stand for values that only you know" }),
 });
@@ -40,7 +40,11 @@ export const LIST_WARNINGS = defineEndpoint({
   response: Type.Object({
     warnings: Type.Array(warning),
     complete: Type.Boolean({ description: "False if there are more warnings, or the node's first check is running" }),
-    checked_at: nullable(instant),
+    checked_at: nullable(
+      Type.String({
+        description: "When the warnings were current; null until the first check has finished (RFC 3339, UTC)",
+      }),
+    ),
   }),
   example: {
     response: {
