@@ -6,9 +6,8 @@ import { readDeadline, readIdempotencyKey, readOptionsFor, requestCaller } from 
 import type { RestApp } from "../api/rest/types.js";
 import { tolerantValidator, withoutBody } from "../api/rest/validator.js";
 import { provenance } from "../api/schema/caller.js";
-import { nameField, pageLimitField, reasonField } from "../api/schema/fields.js";
 import { toProblem } from "../api/schema/problem.js";
-import { optional, withPurpose } from "../api/schema/purpose.js";
+import { withPurpose } from "../api/schema/purpose.js";
 import { idempotencyHeaders } from "../api/schema/requests.js";
 import { SITES_SEQUENCE, utcMillis } from "../api/schema/sites.js";
 import { ignoredFieldLog } from "../api/schema/unknown-fields.js";
@@ -29,23 +28,39 @@ import {
   withSites,
 } from "./site-responses.js";
 import {
-  counterField,
+  auditFields,
   countField,
   type DrawFields,
   described,
   drawFields,
   emptyBody,
   GET_COUNT_MAX,
+  numberAuditFields,
   open,
   postFields,
+  releaseFields,
   seriesSelectorFields,
-  siteFields,
 } from "./site-schemas.js";
 import { type FoundSeries, findEverySeries, findSeries, type SeriesSelector } from "./site-series.js";
 import { SiteCalls, SiteStatistics, statsResponse } from "./site-statistics.js";
 
 const GAPS_MAX = 10_000;
 const GAP_RANGES_MAX = 1000;
+
+const STATS_TEXTS = {
+  summary: "Get draw statistics by site and partition",
+  details:
+    "`totalGenerated` counts calls, not numbers, since the last forced reset. Selecting a counter only affects " +
+    "`currentCounter`, the current gaps and the figures derived from them. Latencies are this node's, for all " +
+    "sequences.",
+};
+const HEALTH_TEXTS = {
+  summary: "Check the health of this node and the cluster",
+  details: "Returns 200 even if `status` is DOWN. UP doesn't mean that the sequence is active or has numbers left.",
+};
+const RESET_DETAILS =
+  "The current period's numbers are then issued again, beginning at the sequence's start, or at its step if " +
+  "that is higher.";
 
 interface SiteOptions {
   readonly backend: Backend;
@@ -91,45 +106,54 @@ class SiteRoutes {
 
   add(app: RestApp): void {
     this.#addChanges(app);
+    this.#addReads(app);
+  }
+
+  #addReads(app: RestApp): void {
     const config = { access: "reader", defaultPrefix: SITES_SEQUENCE } as const;
     const read = (
       url: string,
-      summary: string,
+      { summary, details }: { readonly summary: string; readonly details?: string },
       fields: TProperties,
       handler: (request: FastifyRequest, readOptions: ProposeOptions) => Promise<object>,
     ) =>
       app.get(
         url,
-        { config, schema: { ...described(url, "get", summary), querystring: open(fields) } },
+        { config, schema: { ...described(url, "get", summary, details), querystring: open(fields) } },
         async (request, reply) => send(reply, await handler(request, readOptionsFor(reply))),
       );
-    read("/stats", "Get draw statistics by site and partition", seriesSelectorFields, (request, readOptions) =>
+    read("/stats", STATS_TEXTS, seriesSelectorFields, (request, readOptions) =>
       this.#stats(seriesSelector(request), readOptions),
     );
-    read("/health", "Check whether numbers can be drawn", seriesSelectorFields, (request) =>
-      this.#health(seriesSelector(request)),
-    );
+    read("/health", HEALTH_TEXTS, seriesSelectorFields, (request) => this.#health(seriesSelector(request)));
     read(
       "/gaps",
-      "List released numbers that are waiting to be reused",
+      { summary: "List released numbers, which are reused if gap_policy is reuse" },
       seriesSelectorFields,
       async (request, readOptions) => {
         const gaps = await this.#gaps(seriesSelector(request), readOptions);
         return { gaps, count: gaps.length, nextGap: gaps[0] ?? -1, timestamp: utcMillis(Date.now()) };
       },
     );
-    read("/validate", "Check for gaps and duplicate numbers", seriesSelectorFields, async (request, readOptions) => {
-      const selector = seriesSelector(request);
-      const [gaps, duplicates] = [
-        await this.#gaps(selector, readOptions),
-        await this.#duplicates(selector, readOptions),
-      ];
-      const summary = `${gaps.length || "no"} gaps, ${duplicates.length || "no"} duplicates`;
-      return { valid: gaps.length + duplicates.length === 0, gaps, duplicates, summary };
-    });
-    const page = { ...seriesSelectorFields, limit: Type.Optional(pageLimitField) };
-    read("/audit", "List the audit records of all numbers, newest first", page, (request, readOptions) =>
-      this.#audit(request, readOptions),
+    read(
+      "/validate",
+      { summary: "Check for released numbers (`gaps`) and duplicates" },
+      seriesSelectorFields,
+      async (request, readOptions) => {
+        const selector = seriesSelector(request);
+        const [gaps, duplicates] = [
+          await this.#gaps(selector, readOptions),
+          await this.#duplicates(selector, readOptions),
+        ];
+        const summary = `${gaps.length || "no"} gaps, ${duplicates.length || "no"} duplicates`;
+        return { valid: gaps.length + duplicates.length === 0, gaps, duplicates, summary };
+      },
+    );
+    read(
+      "/audit",
+      { summary: "List the latest draws, reservations and releases, newest first" },
+      auditFields,
+      (request, readOptions) => this.#audit(request, readOptions),
     );
     app.get(
       "/audit/:sequenceNumber",
@@ -140,10 +164,10 @@ class SiteRoutes {
           params: Type.Object({
             sequenceNumber: withPurpose(
               Type.String({ pattern: "^[0-9]{1,15}$", description: "a number" }),
-              "The number whose records to list",
+              "The number whose records to list, in the current period",
             ),
           }),
-          querystring: open(page),
+          querystring: open(numberAuditFields),
         },
       },
       async (request, reply) =>
@@ -173,16 +197,6 @@ class SiteRoutes {
       { config, schema: { ...described("/next", "post", "Draw numbers for a site"), headers, body } },
       (request, reply) => this.#next(request.body, request, reply),
     );
-    const caller = {
-      ...siteFields,
-      requestId: optional(nameField, "Your own request id, recorded in the audit trail"),
-    };
-    const releaseFields = {
-      ...seriesSelectorFields,
-      sequenceNumber: withPurpose(counterField, "The number to release"),
-      ...caller,
-      reason: reasonField,
-    };
     const released = open(releaseFields, [releaseExample]);
     app.post(
       "/release",
@@ -199,7 +213,7 @@ class SiteRoutes {
           ...(this.#isDemo ? { drawersPrefix: SITES_SEQUENCE } : {}),
         },
         schema: {
-          ...described("/reset", "post", "Reset the counter to its first number, keeping the audit trail"),
+          ...described("/reset", "post", "Restart the counters by force, keeping the audit trail", RESET_DETAILS),
           querystring: open(seriesSelectorFields),
           body: emptyBody(seriesSelectorFields),
         },

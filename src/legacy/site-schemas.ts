@@ -1,8 +1,9 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
 import { OLDER_ERRORS } from "../api/openapi/older-errors.js";
-import { FULL_NUMBERS_MAX, nameField, prefixField } from "../api/schema/fields.js";
+import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../api/schema/fields.js";
 import { optional, withPurpose } from "../api/schema/purpose.js";
 import { problemResponses } from "../api/schema/responses.js";
+import { SITES_SEQUENCE } from "../api/schema/sites.js";
 import { withUnknownFields } from "../api/schema/unknown-fields.js";
 import { RESPONSE_EXAMPLES } from "./site-examples.js";
 
@@ -53,42 +54,75 @@ export const GET_COUNT_MAX = 100;
 
 export const countField = (maximum: number) =>
   Type.Optional(Type.Integer({ minimum: 1, maximum: maximum, description: `an integer from 1 to ${maximum}` }));
-export const counterField = Type.Integer({
+const counterField = Type.Integer({
   minimum: 1,
   maximum: Number.MAX_SAFE_INTEGER,
   description: "a positive integer",
 });
-export const siteFields = {
+const siteFields = {
   siteId: withPurpose(nameField, "The site that uses the number"),
   partitionId: withPurpose(nameField, "The partition that uses the number"),
 };
-const sequenceFields = { prefix: optional(prefixField, "The sequence; defaults to the one that all sites share") };
+const sequenceFields = {
+  prefix: optional(prefixField, `The sequence; defaults to ${SITES_SEQUENCE}, which all sites share`),
+};
 /** Selects a series, if the sequence has a counter for each site, partition or type. */
 export const seriesSelectorFields = {
   ...sequenceFields,
-  siteId: optional(nameField, "The site, if the sequence has a separate counter per site"),
-  partitionId: optional(nameField, "The partition, if the sequence has a separate counter per partition"),
-  invoiceType: optional(nameField, "The type of invoice, if the sequence has a separate counter per document type"),
+  siteId: optional(nameField, "Selects one counter if each site has its own; defaults to all counters"),
+  partitionId: optional(nameField, "Selects one counter if each partition has its own; defaults to all counters"),
+  invoiceType: optional(nameField, "Selects one counter if each document type has its own; defaults to all counters"),
 };
 export const drawFields = {
   ...sequenceFields,
   ...siteFields,
-  invoiceType: withPurpose(nameField, "The type of invoice"),
-  requestId: optional(nameField, "Your own request id, recorded in the audit trail"),
+  invoiceType: withPurpose(
+    nameField,
+    "The type of invoice. Numbers of the type `suppressed` are only reserved, and are released after the " +
+      "sequence's suppressed_seconds unless that is 0",
+  ),
+  requestId: optional(
+    nameField,
+    "Your own request id, recorded in the audit trail as correlation_id; generated if omitted. It doesn't make " +
+      "a retry safe: send an Idempotency-Key for that",
+  ),
 };
 export const postFields = {
   ...drawFields,
   count: withPurpose(countField(FULL_NUMBERS_MAX), "How many numbers to draw; defaults to 1"),
 };
+const IGNORED = "Accepted, but has no effect on this call";
+
+export const releaseFields = {
+  ...sequenceFields,
+  siteId: withPurpose(nameField, "The site that drew the number"),
+  partitionId: withPurpose(nameField, "The partition that drew the number"),
+  invoiceType: optional(nameField, "The type of invoice, if the sequence has a separate counter per document type"),
+  sequenceNumber: withPurpose(counterField, "The number to release, in the current period"),
+  requestId: optional(nameField, IGNORED),
+  reason: reasonField,
+};
+
+export const auditFields = {
+  ...sequenceFields,
+  siteId: optional(nameField, IGNORED),
+  partitionId: optional(nameField, IGNORED),
+  invoiceType: optional(nameField, IGNORED),
+  limit: optional(pageLimitField, "The maximum number of records; defaults to 100"),
+};
+
+export const numberAuditFields = { ...seriesSelectorFields, limit: optional(pageLimitField, IGNORED) };
+
 export type DrawFields = Static<ReturnType<typeof open<typeof postFields>>>;
 
-export function described(url: string, method: string, summary: string) {
+export function described(url: string, method: string, summary: string, details = "") {
   const name = url.slice(1).replace("/", "-");
   return {
     tags: ["numbers"],
     operationId: `${method}-sites-${name}`.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()),
     summary,
     ...OLDER_ERRORS,
+    description: `${details} ${OLDER_ERRORS.description}`.trim(),
     response: {
       200: Type.Unsafe<string>({ examples: [RESPONSE_EXAMPLES[url]] }),
       ...problemResponses,
