@@ -112,11 +112,13 @@ type Json = Readonly<Record<string, unknown>>;
  */
 const JAVASCRIPT_ONLY = /\\u/;
 
+const UNCHANGED_UNLESS_PARTIAL = "Nothing changed, unless the operation says that it can succeed in part.";
+
 /** The error responses that the document lists for an operation, by HTTP status. */
 const PROBLEMS: Readonly<Record<string, readonly [name: string, description: string, example: Problem]>> = {
   400: [
     "BadRequest",
-    "A field is invalid; see `errors` for details. Nothing changed.",
+    `A field is invalid; see \`errors\` for details. ${UNCHANGED_UNLESS_PARTIAL}`,
     invalidField("drawn_before", "later than drawn_since"),
   ],
   401: ["Unauthenticated", "The key is missing or unknown.", new Problem("UNAUTHENTICATED", "the API key is unknown")],
@@ -128,7 +130,7 @@ const PROBLEMS: Readonly<Record<string, readonly [name: string, description: str
   404: ["NotFound", "The resource doesn't exist.", noSequence("INV", { kind: "absent" })],
   409: [
     "Conflict",
-    "The request conflicts with the current state. Nothing changed.",
+    `The request conflicts with the current state. ${UNCHANGED_UNLESS_PARTIAL}`,
     new Problem("CONFLICT", "the sequence INV is deactivated"),
   ],
   412: [

@@ -35,7 +35,7 @@ const problemContent = { "application/problem+json": { schema: problemSchema } }
 
 /** The error responses of every route. */
 export const problemResponses = {
-  "4xx": { description: "The request was rejected; nothing changed.", content: problemContent },
+  "4xx": { description: "The request was rejected.", content: problemContent },
   "5xx": {
     description: "503 NOT_EXECUTED: safe to retry. 504 OUTCOME_UNKNOWN: retry a draw with the same Idempotency-Key.",
     content: problemContent,

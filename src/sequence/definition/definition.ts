@@ -148,9 +148,9 @@ export const DEFINITION_SETTINGS = {
     lengthMax: 50,
   },
   isActive: { purpose: "Whether numbers can be drawn", kind: "flag", initial: true },
-  description: { purpose: "For people", kind: "text", initial: "", lengthMax: 1000 },
+  description: { purpose: "A note on what the sequence is for", kind: "text", initial: "", lengthMax: 1000 },
   anyDate: {
-    purpose: "Allow document dates that are years in the past or future",
+    purpose: "Allow document dates that are years in the past or future, by ignoring the limits on days ahead and back",
     kind: "flag",
     initial: false,
     needs: "typoChecks",
