@@ -108,7 +108,8 @@ export const EFFECTS: Readonly<Record<string, Effect>> = {
   "members add": MEMBERS,
   "members promote": MEMBERS,
   "members remove": MEMBERS,
-  "members resize": REPEATABLE,
+  // It retries a step whose outcome is unknown until its deadline, so it never exits with 7.
+  "members resize": LOCAL,
   "members transfer": MEMBERS,
   "members dismiss": checkFirst("doctor"),
   "members trust": checkFirst("doctor"),

@@ -1,6 +1,6 @@
 import t from "tap";
 import { folioProgram } from "../../src/cli/commands.js";
-import { folio } from "./harness/command-line.js";
+import { folio, restNode } from "./harness/command-line.js";
 
 t.test("folio --help fits in 40 lines of 80 columns", async (t) => {
   const { code, stdout } = await folio("--help");
@@ -40,4 +40,20 @@ t.test("a command's help has its own exit codes, once", async (t) => {
   t.match(await codes("reconcile"), [/4 {2}the list differs/]);
   t.match(await codes("validate"), [/1 {2}a series has a problem/]);
   t.match(await codes("doctor"), [/1 {2}the cluster has problems/]);
+});
+
+t.test("the help explains the exit code for a server that lacks the command's endpoint", async (t) => {
+  const { url } = await restNode(t);
+  const cases = [
+    ["events", 3, "the node is too old"],
+    ["stock add A 1", 3, "doesn't serve the shop"],
+    ["stock history", 2, "doesn't serve the shop"],
+    ["stock export", 2, "doesn't serve the shop"],
+    ["stock import --samples", 2, "doesn't serve the shop"],
+    ["stock allotments", 2, "a REST port"],
+  ] as const;
+  for (const [line, code, meaning] of cases) {
+    t.match(await folio(`${line} --server ${url}/elsewhere`), { code }, line);
+    t.match((await folio(`${line} --help`)).stdout, new RegExp(`^ {2}${code} .*${meaning}`, "m"), line);
+  }
 });
