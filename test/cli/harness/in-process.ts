@@ -1,7 +1,9 @@
+import { ok } from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { runFolio } from "../../../src/cli/commands.js";
+import { EXIT_CODES, GENERAL_CODES } from "../../../src/cli/exit-codes.js";
 import { within } from "../../cluster/harness/wait.js";
 
 export interface Outcome {
@@ -25,7 +27,7 @@ let last: Promise<unknown> = Promise.resolve();
 /**
  * Runs `folio` in this process, because starting a new one would take most of a command's time. Only the command's own
  * output is captured, so the test's TAP output still reaches stdout. Commands run one at a time, because they share
- * `process.env` and `process.exitCode`.
+ * `process.env` and `process.exitCode`. It rejects if the command's help omits the exit code.
  * @param env replaces the whole environment
  * @param typed the user's input at a fake terminal; omit it to run without a terminal
  */
@@ -52,12 +54,19 @@ async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed:
       running.run(written, () => runFolio(version, parameters)),
     );
     const code = returned === 0 ? Number(process.exitCode ?? 0) : returned;
+    ok(isDocumented(parameters, code), `the help of folio ${parameters.join(" ")} omits exit code ${code}`);
     return { code, stdout: written.stdout.join(""), stderr: written.stderr.join("") };
   } finally {
     for (const restore of undo) restore();
     process.env = own;
     process.exitCode = ownCode;
   }
+}
+
+/** Whether the command's help lists the exit code. A group such as `keys` runs its `list` command by default. */
+function isDocumented([first = "", second = ""]: readonly string[], code: number): boolean {
+  const name = [`${first} ${second}`, first, `${first} list`].find((one) => Object.hasOwn(EXIT_CODES, one));
+  return code in (EXIT_CODES[name ?? ""] ?? GENERAL_CODES);
 }
 
 /** Fakes a terminal. @returns functions that restore the process's streams */
