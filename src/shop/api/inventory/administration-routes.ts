@@ -34,6 +34,7 @@ export function administrationEndpoints(stock: StockPort): readonly DialectEndpo
       ...administration,
       route: "POST /v1/admin/products/create",
       summary: "Create products",
+      description: "Each product needs `productId` and `name`. Its quantity and price default to 0.",
       body: creationBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {
@@ -58,6 +59,7 @@ export function administrationEndpoints(stock: StockPort): readonly DialectEndpo
       ...administration,
       route: "PUT /v1/admin/products/set",
       summary: "Set fields of products",
+      description: "Each product needs `productId` and at least one of `name`, `available` and `price`.",
       body: settingsBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {
@@ -85,6 +87,7 @@ export function administrationEndpoints(stock: StockPort): readonly DialectEndpo
       ...administration,
       route: "DELETE /v1/admin/products/delete",
       summary: "Delete products",
+      description: "A product can't be deleted while any of its stock is allocated to a store.",
       body: deleteBody,
       responses: RESPONSES.administration,
       handler: async (request, reply) => {
@@ -108,6 +111,7 @@ export function allotmentEndpoints(stock: StockPort): readonly DialectEndpoint[]
       ...administration,
       route: "GET /v1/admin/allotments",
       summary: "List the stock allocated to stores",
+      description: "Returns up to 10,000 `allotments`, each with `storeId`, `productId` and `quantity`.",
       query: shareQuery,
       handler: async ({ query }) => ({ allotments: await stock.shares(query.storeId ?? "") }),
     }),
@@ -206,14 +210,14 @@ export function limitEndpoints(limit: CallLimit | undefined): readonly DialectEn
     defineEndpoint({
       ...administration,
       route: "GET /v1/admin/rate-limit/status",
-      summary: "Get the rate limit status",
+      summary: "Get this node's rate limit status",
       responses: RESPONSES.limits,
       handler: async () => requireLimit(limit).status(),
     }),
     defineEndpoint({
       ...administration,
       route: "POST /v1/admin/rate-limit/reset",
-      summary: "Reset the rate limit counters",
+      summary: "Reset this node's rate limit counters",
       responses: RESPONSES.limits,
       handler: async () => {
         requireLimit(limit).reset();

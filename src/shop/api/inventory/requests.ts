@@ -1,5 +1,6 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
 import { type FieldError, invalidFields } from "../../../api/schema/problem.js";
+import { optional } from "../../../api/schema/purpose.js";
 import { lostChanges, type OlderService, withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import type { Product } from "../../domain/inventory/state.js";
@@ -121,11 +122,11 @@ const integer = () =>
   );
 
 const change = {
-  storeId: Type.Optional(id()),
-  productId: Type.Optional(id()),
-  delta: Type.Optional(integer()),
-  version: Type.Optional(integer()),
-  idempotencyKey: Type.Optional(id()),
+  storeId: optional(id(), "The store to record in the history. A store's port always records its own id"),
+  productId: optional(id(), "The product; required for each update"),
+  delta: optional(integer(), "The quantity to add, or to remove if negative; defaults to 0"),
+  version: optional(integer(), "The product version that you last read; required for each update"),
+  idempotencyKey: optional(id(), "Makes the update safe to retry; required for each update"),
 };
 
 const numberSequence = Type.Optional(

@@ -159,9 +159,9 @@ export const fault = Type.Object({
 
 export const update = Type.Object({
   productId: Type.Optional(Type.String()),
-  newQuantity: Type.Optional(Type.Integer()),
+  newQuantity: Type.Optional(Type.Integer({ description: "The inventory port omits this if it is 0" })),
   newVersion: Type.Optional(Type.Integer()),
-  applied: Type.Optional(Type.Boolean()),
+  applied: Type.Optional(Type.Boolean({ description: "Absent if the update was rejected" })),
   lastUpdated: Type.Optional(time),
   documentNumber: Type.Optional(Type.String()),
   errorType: Type.Optional(Type.String()),
@@ -193,11 +193,16 @@ const event = Type.Object({
 const events = Type.Object({
   events: Type.Union([Type.Array(event), Type.Null()]),
   nextOffset: Type.Integer(),
-  hasMore: Type.Boolean(),
+  hasMore: Type.Boolean({ description: "True whenever this page has events, even if it ends with the newest one" }),
   count: Type.Integer(),
 });
 
-const administration = Type.Object({ results: Type.Array(Type.Object({})), summary: Type.Object({}) });
+const administration = Type.Object({
+  results: Type.Array(Type.Object({}), {
+    description: "One result for each item. The status is 200 even if items fail, so check each `success`",
+  }),
+  summary: Type.Object({}),
+});
 
 /** Adds the error responses that every route has. */
 function withErrors(

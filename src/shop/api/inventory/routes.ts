@@ -52,6 +52,7 @@ export function productEndpoints(stock: StockPort, closing: AbortSignal): readon
       route: "GET /v1/inventory",
       access: "reader",
       summary: "List products, sorted by id",
+      description: "A limit above 200 counts as 200. Any other invalid value is replaced by its default.",
       query: pageQuery,
       responses: RESPONSES.page,
       handler: ({ query }) => readPage(query, (page) => stock.products(page)),
@@ -73,7 +74,9 @@ export function productEndpoints(stock: StockPort, closing: AbortSignal): readon
       access: "reader",
       summary: "List the change events from an offset",
       description:
-        "Offsets are consecutive. If there are no events yet and `wait` is set, the request waits for the next one.",
+        "Offsets are consecutive. If there are no events yet and `wait` is set, the request waits for the next one. " +
+        "An invalid `limit` or `wait`, even one that is only too large, is replaced by its default. An offset " +
+        "beyond the next event returns 410.",
       query: eventQuery,
       responses: RESPONSES.events,
       handler: async (request) => {
@@ -130,7 +133,9 @@ export function updateEndpoint(stock: StockPort, keyRetentionMs: number): Dialec
     summary: "Change quantities",
     description:
       "Each update includes the version that the client last read. A retry with the same idempotency key gets the original response, even if that was an error. " +
-      "The request is a batch if `updates` is not empty.",
+      "Keys are remembered for 24 hours, or for 2 minutes after an error. " +
+      "The request is a batch if `updates` is not empty. " +
+      "A batch returns 200 even if some of its updates fail, so check each result.",
     body: updateBody,
     responses: RESPONSES.update,
     handler: async (request, reply) => {

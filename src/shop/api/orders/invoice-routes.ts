@@ -122,7 +122,10 @@ function lineRow(line: LineResponse, money: (amount: number) => string): Html {
 
 const noteParams = Type.Object({
   ...idParams.properties,
-  note: withPurpose(integerParameter("a positive integer"), "The credit note's position among those of its order"),
+  note: withPurpose(
+    integerParameter("a positive integer"),
+    "The credit note's position among those of its order, starting at 1",
+  ),
 });
 const credited = Type.Object({
   line: withPurpose(positiveInteger(), "The invoice's line, starting at 1"),
@@ -132,9 +135,9 @@ const newNote = Type.Object(
   {
     lines: optional(
       described(Type.Array(credited, { minItems: 1, maxItems: LINES_MAX }), `a list of 1 to ${LINES_MAX} lines`),
-      "What to credit; defaults to all that is left",
+      "What to credit; defaults to all that is left. An order without lines can only be credited in full",
     ),
-    reason: Type.Optional(reasonField),
+    reason: optional(reasonField, "The reason, which is printed on the credit note"),
     restock: optional(described(Type.Boolean(), "true or false"), "Return the pieces to stock; defaults to false"),
     ...keyFields.body,
   },

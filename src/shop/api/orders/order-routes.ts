@@ -76,6 +76,10 @@ function placeEndpoint(parts: OrderParts): DialectEndpoint {
     tag: "orders",
     summary:
       "Place an order for one product or several line items; the invoice number is drawn and stock is reduced atomically",
+    description:
+      "Send either `lines` and `currency`, or `product_id`, `quantity` and `total_price`. With `hold_seconds`, " +
+      "the number is drawn later. A product that the inventory doesn't know is sold without a stock change, " +
+      "unless the node is configured to reject it.",
     headers: keyFields.headers,
     body: withUnknownFields(either, rules.created),
     status: 201,
@@ -111,10 +115,10 @@ function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
   const total = () => Type.Optional(described(Type.String({ pattern: "^[0-9]{1,15}([.][0-9]{1,4})?$" }), "an amount"));
   const filters = {
     user_id: optional(integerParameter("an integer"), "Only include this customer's orders"),
-    product_id: optional(productId(), "Only include orders of this product"),
+    product_id: optional(productId(), "Only include orders that have this product on any line"),
     invoice_number: optional(
       described(Type.String({ minLength: 1, maxLength: 200 }), "an invoice number"),
-      "Only include the order with this invoice",
+      "Only include orders with this invoice number or credit note number",
     ),
     from: optional(instantField, "Only include orders placed at or after this time"),
     to: optional(instantField, "Only include orders placed before this time"),
@@ -166,8 +170,10 @@ function readEndpoints(parts: OrderParts): readonly DialectEndpoint[] {
 function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpoint[] {
   const expectedRevision = (headers: IncomingHttpHeaders, id: number) =>
     expectedVersion(headers, async () => (await existingOrder(orders, id)).revision);
-  // The reason only applies to a cancellation.
-  const fields = { reason: Type.Optional(reasonField), ...dialectFields(dialect.fields.changedOrder) };
+  const fields = {
+    reason: optional(reasonField, "Why the order is cancelled; ignored for any other change"),
+    ...dialectFields(dialect.fields.changedOrder),
+  };
   return [
     defineEndpoint({
       ...oneOrder,
@@ -176,6 +182,12 @@ function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpo
       access: "drawer",
       config: { tokenRoles: ["admin"] },
       summary: "Change an order's status; cancelling voids its invoice number and restocks its items",
+      description:
+        "Confirming, shipping or delivering a held order draws its invoice number. Reopening a cancelled order " +
+        "draws a new number and takes its stock again. An order with credit notes must normally have them voided " +
+        "before it can be cancelled. An order with lines has more rules: it can't be reopened once its invoice " +
+        "was cancelled, and after delivery it can only be cancelled if its invoice is void. While it is shipped, " +
+        "a change back to pending or confirmed is ignored unless If-Match names its version.",
       body: withUnknownFields(Type.Object(fields), unknownFieldRules("order", dialect).changed),
       responses: orderResponses(dialect).one,
       handler: async (request, reply) => {
@@ -202,6 +214,7 @@ function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpo
       access: "drawer",
       config: { tokenRoles: ["admin"] },
       summary: "Delete an order without voiding its invoice number. To restock its items, cancel the order first",
+      description: "A held order must be cancelled first. A deleted order's invoice and credit notes stay readable.",
       responses: RESPONSES.message,
       handler: async (request) => {
         const id = Number(request.params.id);
@@ -269,7 +282,11 @@ const line = withUnknownFields(
       described(Type.Integer({ minimum: 1, maximum: QUANTITY_MAX }), "an integer from 1 to 1000000000"),
       "How many pieces",
     ),
-    unit_price: optional(amount(), "The price of one piece; defaults to the product's price in stock"),
+    unit_price: optional(
+      amount(),
+      "The price of one piece; defaults to the product's price in stock. Required if the inventory doesn't know " +
+        "the product, or its prices are in another currency",
+    ),
     discount: optional(amount(), "The amount off the whole line; defaults to 0"),
     tax_rate: optional(
       described(Type.Number({ minimum: 0, maximum: 100 }), "a percentage from 0 to 100"),
@@ -300,20 +317,21 @@ const newCart = () =>
       user_id: positiveInteger(),
       currency: withPurpose(
         described(Type.Enum([...Intl.supportedValuesOf("currency")]), "an ISO 4217 currency code, such as EUR"),
-        "The currency, which an order with lines must have",
+        "The currency, which an order with lines must have; ignored without lines",
       ),
       taxes_included: optional(
         described(Type.Boolean(), "true or false"),
-        "Whether the prices include tax; defaults to false",
+        "Whether the lines' prices include tax; defaults to false",
       ),
       total_price: Type.Optional(amount()),
       billing_address: optional(
         described(Type.String({ maxLength: 500 }), "a string of at most 500 characters"),
-        "The address on the invoice",
+        "The address on the invoice; ignored without lines",
       ),
       hold_seconds: optional(
         described(Type.Integer({ minimum: 1, maximum: HOLD_SECONDS_MAX }), `an integer from 1 to ${HOLD_SECONDS_MAX}`),
-        "Reserve the pieces for this long, and only draw the invoice number when the order is confirmed",
+        "Reserve the pieces for this long, and only draw the invoice number when the order is confirmed. An order " +
+          "that isn't confirmed in time is cancelled. Only for an order with lines",
       ),
       ...keyFields.body,
     },

@@ -10,17 +10,22 @@ const times = { created_at: timeField(), updated_at: timeField() };
 const order = {
   id: Type.Integer(),
   user_id: Type.Integer(),
-  product_id: Type.String(),
-  quantity: Type.Integer(),
+  product_id: Type.String({ description: "For an order with lines: the first line's product" }),
+  quantity: Type.Integer({ description: "For an order with lines: the first line's quantity" }),
   total_price: Type.Number(),
-  invoice_number: Type.String({ description: "The invoice number, which is voided if the order is cancelled" }),
+  invoice_number: Type.String({
+    description: "The invoice number, which is voided if the order is cancelled; empty until a held order is confirmed",
+  }),
   cancellation: Type.Optional(Type.Object({ reason: Type.String(), number_gone: Type.Boolean() })),
 };
 const note = { id: Type.Integer(), number: Type.String() };
 const line = {
   line: Type.Integer({ description: "The line number, starting at 1" }),
   product_id: Type.String(),
-  name: Type.String({ description: "The product's name when the order was placed" }),
+  name: Type.String({
+    description:
+      "The product's name when the order was placed; its id if it wasn't in the inventory, or the order has no lines",
+  }),
   quantity: Type.Integer(),
   unit_price: Type.Optional(Type.Number()),
   discount: Type.Optional(Type.Number()),
@@ -95,7 +100,9 @@ const product = Type.Object({
 });
 const productResult = Type.Object({
   product_id: Type.String(),
-  result: Type.String({ description: "created, changed, kept (it already existed) or refused" }),
+  result: Type.String({
+    description: "created, changed, kept (it exists, and either `update` is off or nothing differs) or refused",
+  }),
   message: Type.Optional(Type.String()),
 });
 const changedStock = Type.Object({
@@ -103,9 +110,11 @@ const changedStock = Type.Object({
   available: Type.Integer(),
   version: Type.Integer(),
   updated_at: timeField(),
-  pieces: Type.Optional(Type.Integer({ description: "For a stock count: the difference from the recorded quantity" })),
+  pieces: Type.Optional(Type.Integer({ description: "For a stock count: the change in the available quantity" })),
   held: Type.Optional(
-    Type.Integer({ description: "For a stock count: how many units belong to orders that have not shipped" }),
+    Type.Integer({
+      description: "For a stock count: how many of the counted units were subtracted because they belong to orders",
+    }),
   ),
 });
 const pieces = (description: string) => Type.Union([Type.Integer(), Type.Null()], { description });
@@ -116,8 +125,10 @@ const stockChange = Type.Object({
   kind: Type.String({ description: MOVEMENT_KINDS.join(", ") }),
   pieces: pieces("The change in the available quantity; null if an older version of Folio didn't record it"),
   set_aside: pieces("The change in the quantity set aside for stores"),
-  available: Type.Integer({ description: "The available quantity after the change" }),
-  by: Type.String({ description: "The name of the API key that made the change" }),
+  available: Type.Integer({
+    description: "The available quantity after the change; for a deletion, the quantity before it",
+  }),
+  by: Type.String({ description: "The name of the caller that made the change; empty if there is none" }),
   generated_by: Type.String({ description: "The person on whose behalf the change was made" }),
   store_id: Type.String(),
   reference: Type.String({ description: "What the change was for, such as order 7" }),
@@ -234,7 +245,14 @@ export const RESPONSES = {
   audits: list(audit),
   product: withErrors(200, product, [400, 404]),
   productCreated: withErrors(201, Type.Pick(product, ["product_id", "name", "available", "price"]), [400, 409]),
-  products: list(product, Type.Object({ ...meta.properties, next_cursor: cursor("next") })),
+  products: list(
+    product,
+    Type.Object({
+      ...meta.properties,
+      page: Type.Integer({ description: "Always 1 if the request has `cursor`" }),
+      next_cursor: cursor("next"),
+    }),
+  ),
   productsPut: withErrors(200, Type.Array(productResult), [400]),
   stockChanged: withErrors(200, changedStock, [400, 404, 409, 412]),
   stockChanges: list(

@@ -14,6 +14,7 @@ import {
   WAIT_SECONDS_MAX,
 } from "../../../api/schema/fields.js";
 import { invalidField, Problem } from "../../../api/schema/problem.js";
+import { optional } from "../../../api/schema/purpose.js";
 import { instantText } from "../../../lib/time.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Held, PastChange } from "../../domain/inventory/history.js";
@@ -38,11 +39,13 @@ const changeBody = Type.Object(
     counted: Type.Optional(
       described(Type.Integer({ ...whole, minimum: 0 }), "a non-negative integer: the quantity on the shelf"),
     ),
-    subtract_unshipped: Type.Optional(
+    subtract_unshipped: optional(
       described(
         Type.Boolean(),
         "true or false: whether counted includes sold units that haven't shipped yet (default: true once any order has shipped)",
       ),
+      "Whether `counted` includes sold units that haven't shipped yet. Defaults to true if any order is shipped " +
+        "or delivered. Only orders with lines count, and the units of held orders are always subtracted",
     ),
     from_store: storeId("the source store; omit it to transfer from central stock"),
     to_store: storeId("the destination store; omit it to transfer to central stock"),
@@ -55,7 +58,7 @@ const changeBody = Type.Object(
         "the product version that you last read; the change is rejected if it is out of date",
       ),
     ),
-    reason: Type.Optional(reasonField),
+    reason: optional(reasonField, "The reason, recorded in the stock history"),
     reference: Type.Optional({ ...nameField, description: "what the change is for, such as a delivery number" }),
     generated_by: Type.Optional({ ...nameField, description: "the person on whose behalf the change is made" }),
     store_id: storeId("the store where the change happened"),
@@ -90,6 +93,10 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
       access: "reader",
       tag: "orders",
       summary: "List stock changes with their author, time and reason, newest first",
+      description:
+        "With `after`, the list is oldest first, and `from`, `to` and `cursor` are rejected. `product_id` then " +
+        "only filters the next `page_size` changes, so a page can be empty although the product has later " +
+        "changes. To follow one product, omit `product_id` and filter the changes yourself.",
       query: historyQuery,
       responses: RESPONSES.stockChanges,
       handler: async ({ query }, reply) => {
@@ -126,6 +133,11 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
       access: "drawer",
       tag: "orders",
       summary: "Add, remove, count or transfer a product's stock",
+      description:
+        "Send either `pieces` or `counted`. A transfer needs a positive `pieces` and at least one of `from_store` " +
+        "and `to_store`; `from_store` also needs `force`. `store_id` is recorded in the history, but doesn't " +
+        "choose whose stock changes. An idempotency key is remembered for 24 hours, or for 2 minutes if the " +
+        "change was rejected.",
       headers: keyFields.headers,
       body: changeBody,
       responses: RESPONSES.stockChanged,

@@ -3,6 +3,7 @@ import { afterCommit } from "../../../api/endpoint/after-commit.js";
 import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
+import { optional } from "../../../api/schema/purpose.js";
 import { lostChanges, withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { instantText } from "../../../lib/time.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
@@ -94,7 +95,7 @@ const productList = Type.Object(
         "true to update existing products with the given fields; otherwise they are left unchanged",
       ),
     ),
-    reason: Type.Optional(reasonField),
+    reason: optional(reasonField, "The reason, recorded in the stock history"),
   },
   { examples: [{ products: [{ product_id: "SKU-001", price: 44.9, reorder_level: 5 }], update: true }] },
 );
@@ -165,7 +166,9 @@ export function productEndpoints(stock: StockPort): readonly DialectEndpoint[] {
       access: "operator",
       tag: "orders",
       summary: "Create products, or update existing ones",
-      description: "Products are processed independently, and the response has a result for each.",
+      description:
+        "Products are processed independently, and the response has a result for each. A new product needs a " +
+        "name. Its quantity and price default to 0, and it starts at `version`, which defaults to 1.",
       body: productList,
       bodyBytesMax: LIST_BYTES_MAX,
       responses: RESPONSES.productsPut,

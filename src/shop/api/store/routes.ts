@@ -92,6 +92,9 @@ function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
       route: "POST /inventory/updates",
       access: "drawer",
       summary: "Record a sale, or change a quantity",
+      description:
+        "If the store is offline or central stock is too low, a sale uses the store's allocated stock. A list in " +
+        "`updates` is rejected: send it to batch-updates.",
       body: updateBody,
       responses: STORE_RESPONSES.update,
       handler: async (request, reply) => {
@@ -110,6 +113,9 @@ function updateEndpoints(store: StorePort): readonly DialectEndpoint[] {
       route: "POST /inventory/batch-updates",
       access: "drawer",
       summary: "Apply several independent updates",
+      description:
+        "Only `updates` and `storeId` are allowed at the top level. The status is 200 even if some updates fail, " +
+        "so check `applied` in each of the `results`.",
       body: updateBody,
       handler: async (request, reply) => {
         const { updates = [] } = request.body;
