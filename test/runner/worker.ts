@@ -1,5 +1,6 @@
 // A process that runs one test file after another. Loading the libraries takes longer than most files do.
 import "./untracked-promises.js";
+import "./uncounted-filters.js";
 import "./exact-lengths.js";
 import "../support/raft-wording.js";
 import type { ChildProcess } from "node:child_process";

@@ -50,9 +50,7 @@ class BloomFilter {
 
   /** @param bytes a power of two, at least one block */
   constructor(bytes: number) {
-    // No other thread uses the buffer. An ordinary one of this size would make V8 run a full collection whenever a store
-    // opens or installs a snapshot, but V8 doesn't count shared memory.
-    this.#words = new Int32Array(new SharedArrayBuffer(bytes));
+    this.#words = new Int32Array(bytes / Int32Array.BYTES_PER_ELEMENT);
   }
 
   clear(): void {
@@ -94,7 +92,10 @@ class BloomFilter {
  */
 export class KeyFilter {
   readonly #bytes: number;
-  /** Its pages take no memory until a key touches them. */
+  /**
+   * Allocated up front, because so large an array makes V8 run a full collection, which the first draw would wait for.
+   * Its pages take no memory until a key touches them.
+   */
   #bloom: BloomFilter | undefined;
   /** "unused" until `load` or the first lookup, so that a tool that only reads the state loads nothing. */
   #state: "unused" | "wanted" | "loading" | "complete" | "off" = "unused";
