@@ -149,16 +149,17 @@ export async function resetCounter(fields: Fields<typeof request>, context: Endp
   };
 }
 
-/** Callers undo a reset by going back to this value, so it must not be below a carried counter. */
+/** Callers undo a reset by going back to this value, so it must include a carried counter. */
 function counterBefore({ carriedValue, oldValue }: ResetDone): number {
   return carriedValue ?? oldValue;
 }
 
 function describeReset(done: ResetDone): string {
   const name = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
-  const moved = `the counter of ${name} was moved from ${counterBefore(done)} to ${done.newValue}`;
+  const oldValue = counterBefore(done);
+  const moved = `the counter of ${name} was moved from ${oldValue} to ${done.newValue}`;
   if (done.isNewSeries) return `${moved}; a new series begins, and earlier documents keep their numbers`;
-  const { skipped, oldValue } = done;
+  const { skipped } = done;
   // `skipped` may include numbers that earlier resets skipped, perhaps with another step, so describe only its new
   // part.
   if (skipped === undefined || skipped.last <= oldValue) return moved;

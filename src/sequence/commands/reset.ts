@@ -10,7 +10,7 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledResetRefusal } from "../definition-checks/profiles.js";
 import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
-import { carriedCounter, goBelowCarried } from "../draws/carried-counters.js";
+import { carriedCounter, goBelowCarried, raisedToCarried } from "../draws/carried-counters.js";
 import { forgetEnd, openEnd } from "../draws/list-ends.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
 import { notGrantedIn } from "../draws/skip-records.js";
@@ -152,7 +152,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   goBelowCarried(sequence, series, days);
   storeReset(state, sequence, series, context);
   const { oldValue, skipped } = plan;
-  const { version } = definition;
+  const { version, step } = definition;
   // Record the day under which period reports list the slots that the reset passed.
   const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan, context.rules), context);
   return {
@@ -167,8 +167,13 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     version,
     ...moved,
     ...(plan.isNewSeries && { isNewSeries: true }),
-    ...(carried > Math.max(oldValue, NO_FLOOR) && { carriedValue: carried }),
+    ...carriedField(oldValue, carried, step),
   };
+}
+
+function carriedField(oldValue: number, carried: number, step: number): Pick<ResetRecord, "carriedValue"> {
+  const carriedValue = raisedToCarried(oldValue, carried, step);
+  return carriedValue > oldValue ? { carriedValue } : {};
 }
 
 function storeReset(state: SequenceState, sequence: Sequence, series: Series, { index, rules }: CommandContext): void {

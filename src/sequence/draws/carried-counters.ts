@@ -93,6 +93,14 @@ export function carriedCounter({ definition, ledger }: Sequence, series: Series 
   return highest;
 }
 
+/**
+ * The value that draws continue from: a series' own counter, raised in whole steps up to a carried one. With a step of
+ * 10, a series at 1 that must stay above 4715 stands at 4711.
+ */
+export function raisedToCarried(own: number, carried: number, step: number): number {
+  return carried === NO_FLOOR || carried <= own ? own : carried - ((carried - own) % step);
+}
+
 function binds(carried: CarriedCounter, series: Series | undefined, days: Days): boolean {
   const isLowered = series !== undefined && series.loweredVersion >= carried.version;
   return !carried.isDormant && !isLowered && carried.firstDay <= days.last && days.first <= carried.lastDay;

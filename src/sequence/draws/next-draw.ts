@@ -15,7 +15,7 @@ import { currentCounter, nextCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { type Allocation, planAllocation, planInSequence, rangesOf } from "./allocate.js";
-import { carriedCounter } from "./carried-counters.js";
+import { carriedCounter, raisedToCarried } from "./carried-counters.js";
 import { mayReuseOn, nextGranted, rangeToDrawFrom } from "./ranges.js";
 import { type RangeUse, rangeUse } from "./remaining.js";
 import { dateRefusal, scopeRefusal, seriesFloor } from "./select-series.js";
@@ -56,9 +56,10 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
   const scope = normalizedScope(given, rules);
   const scopeKey = scopeKeyOf(definition.scope, scope);
   const series = state.series(definition.prefix, period, scopeKey);
+  const carried = carriedCounter(sequence, series, date);
   const floor = Math.max(
     seriesFloor(state, sequence, { place: { date, period }, scope, found: series }, given, rules),
-    carriedCounter(sequence, series, date),
+    carried,
   );
   const pending = skipBeforeDraw(state, definition, { period, scopeKey }, series, floor, time);
   const fresh = nextCounter(definition, pending?.range?.last ?? series?.current, floor);
@@ -73,7 +74,7 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
   return {
     period,
     series,
-    currentCounter: current,
+    currentCounter: raisedToCarried(current, carried, step),
     reach: fresh === undefined ? Math.max(current, floor) + (pending?.slots ?? 0) * step : fresh - step,
     nextCounter: released?.ranges[0]?.first ?? granted,
     use: rangeUse(

@@ -92,6 +92,22 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     }
   });
 
+  await t.test("the status and a reset agree on where a carried counter stands", async (t) => {
+    for (const hasDrawn of [false, true]) {
+      const prefix = `STEP${hasDrawn}`;
+      const { set, reset, next } = await define(prefix, { ...YEARLY, step: 10 });
+      if (hasDrawn) await next();
+      await set({ reset_rule: "never" });
+      await reset(4715);
+      await set(YEARLY);
+      const status = await call(app, { url: `/api/v1/status/${prefix}?site=HQ`, headers: ADMIN });
+      t.has(status.body, { current_counter: 4711, next_counter: 4721 });
+      t.match(await reset(5001), { old_value: 4711, message: "the numbers after 4711 up to 5001" });
+      await reset(4711);
+      t.equal(await next(), 4721);
+    }
+  });
+
   await t.test("a change that is taken back moves no counter", async (t) => {
     const { set, reset, next } = await define("BACK", { scope: "site" });
     await reset(4710);

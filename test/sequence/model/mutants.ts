@@ -29,8 +29,8 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "hidden-carry",
     "a reset doesn't report the carried counter",
     "commands/reset",
-    "{ carriedValue: carried }",
-    "{}",
+    "carriedValue > oldValue",
+    "false",
   ),
   mutant("resets-twice", "a resent reset is applied again", "commands/reset", "!context.rules.resetKeys", "true"),
   mutant(

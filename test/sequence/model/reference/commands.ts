@@ -262,7 +262,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   else moveCounter(books, call, series, { oldValue, skipped, days });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
-  const before = found.carried < 0 ? oldValue : Math.max(oldValue, found.carried);
+  const before = firstAbove(found.carried, oldValue + settings.step, settings.step) - settings.step;
   expectSame(call, "the value that undoes the reset", result.carriedValue ?? result.oldValue, before);
   // After force, the next number follows the new value, without a safety distance.
   if (repeats && books.skips.length > 0) noteRestored(series, call, newValue + 1);

@@ -93,6 +93,8 @@ export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence
   const count = (state: string) =>
     [...(series?.slots.values() ?? [])].filter((candidate) => books.stateOf(candidate) === state);
   const hasText = !lacksScope(settings, HQ) && !lacksCentury(settings, date);
+  const { start, step } = settings;
+  const ownNext = series?.current === undefined ? firstAbove(guard, start, step) : series.current + step;
   const expected = {
     period,
     epoch: series?.epoch ?? 0,
@@ -101,8 +103,7 @@ export async function judgeStatus(books: Books, folio: Folio, sequence: Sequence
     released: count("released").length,
     reserved: count("reserved").length,
     ...((series !== undefined || next !== undefined) && {
-      currentCounter:
-        series?.current ?? firstAbove(Math.max(guard, target.carried), settings.start, settings.step) - settings.step,
+      currentCounter: firstAbove(target.carried, ownNext, step) - step,
     }),
     ...(isKnown && { nextCounter: next, nextFullNumber: texts[0] }),
     ...(isKnown && hasText && { remaining: countRemaining(books, target) }),

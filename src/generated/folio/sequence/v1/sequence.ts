@@ -676,7 +676,7 @@ export interface ResetDone {
   resendOf?:
     | string
     | undefined;
-  /** The counter that a change of the reset rule or scope had carried over, if it was above old_value. */
+  /** Where draws would have continued from, if a change of the reset rule or scope had carried a higher counter over. */
   carriedValue?: number | undefined;
 }
 
