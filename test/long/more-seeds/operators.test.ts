@@ -1,0 +1,7 @@
+import t from "tap";
+import { testRandomHistories } from "../../recovery/operators/random-histories.js";
+
+// Continues ../simulated/operators.test.ts.
+
+testRandomHistories(t, { nodes: 1, first: 34, last: 100 });
+testRandomHistories(t, { nodes: 3, first: 8, last: 20 });
