@@ -98,7 +98,9 @@ export function carriedCounter({ definition, ledger }: Sequence, series: Series 
  * 10, a series at 1 that must stay above 4715 stands at 4711.
  */
 export function raisedToCarried(own: number, carried: number, step: number): number {
-  return carried === NO_FLOOR || carried <= own ? own : carried - ((carried - own) % step);
+  if (carried === NO_FLOOR || carried <= own) return own;
+  // An unused series may stand below 0, so the distance can exceed the safe integers.
+  return carried - Number((BigInt(carried) - BigInt(own)) % BigInt(step));
 }
 
 function binds(carried: CarriedCounter, series: Series | undefined, days: Days): boolean {
@@ -106,9 +108,10 @@ function binds(carried: CarriedCounter, series: Series | undefined, days: Days):
   return !carried.isDormant && !isLowered && carried.firstDay <= days.last && days.first <= carried.lastDay;
 }
 
-/** Frees a series that was just reset from the carried counters above its new value. */
+/** Frees a series that was just reset from the carried counters that its next number wouldn't exceed. */
 export function goBelowCarried({ definition, ledger }: Sequence, series: Series, days: Days): void {
-  const undone = ledger.carried.filter((one) => one.counter > series.current && binds(one, series, days));
+  const next = series.current + definition.step;
+  const undone = ledger.carried.filter((one) => one.counter >= next && binds(one, series, days));
   if (undone.length === 0) return;
   series.loweredVersion = definition.version;
   if (definition.scope !== "global") return;

@@ -108,6 +108,22 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     }
   });
 
+  await t.test("going back to a value that the step rounded down keeps the carried counter", async (t) => {
+    const { set, reset, next } = await define("ROUNDED");
+    await reset(4715);
+    await set({ ...YEARLY, step: 10 });
+    await reset(Number((await reset(9000))["old_value"]));
+    await set({ step: 1 });
+    t.equal(await next(), 4716);
+  });
+
+  await t.test("a carried counter can be reset with the largest step", async (t) => {
+    const { set, reset } = await define("HUGE", { start: 0 });
+    await reset(4);
+    await set({ ...YEARLY, step: Number.MAX_SAFE_INTEGER });
+    t.has(await reset(50), { success: true, old_value: 0 });
+  });
+
   await t.test("a change that is taken back moves no counter", async (t) => {
     const { set, reset, next } = await define("BACK", { scope: "site" });
     await reset(4710);

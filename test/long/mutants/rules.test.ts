@@ -14,6 +14,7 @@ const LIVES_MAX = 5000;
 const FROM: Readonly<Record<string, number>> = {
   "settings-no-room": 4,
   "resets-forgotten": 33,
+  "resets-hide-carried": 33,
   "redated-key": 414,
   "joined-fills": 458,
   "two-systems": 12,

@@ -26,7 +26,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     ],
   },
   mutant(
-    "hidden-carry",
+    "resets-hide-carried",
     "a reset doesn't report the carried counter",
     "commands/reset",
     "carriedValue > oldValue",

@@ -52,7 +52,9 @@ function nearestDay(books: Books, sequence: Sequence, { first, last }: Days): st
 export function noteReset(books: Books, series: Series, days: Days, skipped: readonly number[]): void {
   const { sequence, scopeKey, current = 0 } = series;
   const notes = resetNotes(sequence);
-  const undone = binding({ sequence, series, days }).filter(({ counter }) => counter > current);
+  const undone = binding({ sequence, series, days }).filter(
+    ({ counter }) => counter >= current + sequence.settings.step,
+  );
   if (undone.length > 0) for (const one of notes.carried) one.lowered.add(series.memory);
   for (const one of scopeKey === "" ? undone : []) {
     if (one.days.last <= days.last) one.days = { ...one.days, last: addDays(days.first, -1) };
