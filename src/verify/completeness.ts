@@ -27,15 +27,23 @@ interface Series {
   changes: number;
   /** The number of definition changes at the last draw. Imports don't count. */
   drawnChanges?: number;
+  /** Whether its latest numbers came from an import. */
+  wasImported?: boolean;
 }
 
 /** Tracks a sequence's counters through an export to find missing numbers. */
 export class CompletenessCheck {
   readonly #series = new Map<string, Series>();
+  readonly #isPart: boolean;
   #changes = 0;
   /** The highest counter since the first reset, and what that was at the last change of the definition. */
   #reset = -1;
   #carried = -1;
+
+  /** @param isPart whether the export may lack the sequence's first records */
+  constructor(isPart: boolean) {
+    this.#isPart = isPart;
+  }
 
   /**
    * Follows one record. Numbers are issued by a draw, an import ("takenOver"), a reservation, or the confirmation of a
@@ -112,13 +120,16 @@ export class CompletenessCheck {
     // A draw can include released numbers, which were already counted.
     if (reached !== undefined && last <= reached) return;
     // An import can stay below a counter that the change carried over, so the jump only comes with the first draw.
-    const isCarried = series.drawnChanges !== this.#changes && first - step <= this.#carried;
+    // A partial export may begin after the reset, so it can't tell how high that counter is.
+    const carried = this.#isPart && series.wasImported ? Number.POSITIVE_INFINITY : this.#carried;
+    const isCarried = series.drawnChanges !== this.#changes && first - step <= carried;
     // Numbers are missing if the draw leaves a hole, unless the definition has changed since the counter last moved.
     if (reached !== undefined && first > reached + step && series.changes === this.#changes && !isCarried) {
       series.missing.push({ first: reached + step, last: first - step });
     }
     if (this.#reset >= 0) this.#reset = Math.max(this.#reset, last);
-    if (record["kind"] !== "takenOver") series.drawnChanges = this.#changes;
+    series.wasImported = record["kind"] === "takenOver";
+    if (!series.wasImported) series.drawnChanges = this.#changes;
     series.first ??= first;
     series.reached = last;
     series.changes = this.#changes;

@@ -42,7 +42,7 @@ export class ExportCheck {
   readonly #checkpoints: readonly SignedCheckpoint[];
   readonly #isPart: boolean;
   readonly #faults: Fault[] = [];
-  readonly #accounts = new CompletenessCheck();
+  readonly #accounts: CompletenessCheck;
   /** Records that were missing at their position, and may still appear later. */
   readonly #missing: { readonly first: number; readonly last: number; fault: Fault | undefined }[] = [];
   readonly #compared = new Set<SignedCheckpoint>();
@@ -66,6 +66,7 @@ export class ExportCheck {
   constructor(checkpoints: readonly SignedCheckpoint[], isPart = false) {
     this.#checkpoints = checkpoints;
     this.#isPart = isPart;
+    this.#accounts = new CompletenessCheck(isPart);
   }
 
   /** @returns the line's record; undefined if it isn't a record of this sequence */

@@ -153,6 +153,9 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     const { body } = await app.inject({ url: "/api/v1/export/LIST", headers: ADMIN });
     for (const line of body.trimEnd().split("\n")) check.read(line);
     t.match(check.end(), { faults: [], accounts: [{ missing: [] }, { missing: [] }] });
+    const part = new ExportCheck([], true);
+    for (const line of body.trimEnd().split("\n").slice(-2)) part.read(line);
+    t.match(part.end(), { faults: [], accounts: [{ missing: [] }] }, "so does a part that begins after the reset");
   });
 
   await t.test("a reset that overtakes the change counts", async (t) => {
