@@ -15,7 +15,7 @@ t.test(
     await page.goto(`${server}/swagger/`);
     const groups = page.locator(".opblock-tag-section");
     await groups.last().getByText("New programs should use the calls above").waitFor();
-    await groups.last().getByText("Reset the counter to its first number").waitFor();
+    await groups.last().getByText("Restart the counters by force").waitFor();
     t.equal(await page.title(), "Folio API");
     t.equal(await page.locator("img").count(), 0, "there is no other logo");
     t.notMatch(await groups.first().textContent(), "for a site");
