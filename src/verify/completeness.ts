@@ -119,17 +119,18 @@ export class CompletenessCheck {
     const { reached } = series;
     // A draw can include released numbers, which were already counted.
     if (reached !== undefined && last <= reached) return;
+    const isImport = record["kind"] === "takenOver";
     // An import can stay below a counter that the change carried over, so the jump only comes with the first draw.
     // A partial export may begin after the reset, so it can't tell how high that counter is.
-    const carried = this.#isPart && series.wasImported ? Number.POSITIVE_INFINITY : this.#carried;
+    const carried = this.#isPart && series.wasImported && !isImport ? Number.POSITIVE_INFINITY : this.#carried;
     const isCarried = series.drawnChanges !== this.#changes && first - step <= carried;
     // Numbers are missing if the draw leaves a hole, unless the definition has changed since the counter last moved.
     if (reached !== undefined && first > reached + step && series.changes === this.#changes && !isCarried) {
       series.missing.push({ first: reached + step, last: first - step });
     }
     if (this.#reset >= 0) this.#reset = Math.max(this.#reset, last);
-    series.wasImported = record["kind"] === "takenOver";
-    if (!series.wasImported) series.drawnChanges = this.#changes;
+    series.wasImported = isImport;
+    if (!isImport) series.drawnChanges = this.#changes;
     series.first ??= first;
     series.reached = last;
     series.changes = this.#changes;
