@@ -54,7 +54,7 @@ t.test("a document is dated today in its sequence's time zone", async (t) => {
   t.has(await send("preview/DAY"), today);
 });
 
-t.test("a counter belongs to the period of its message_id, or else to the current one", async (t) => {
+t.test("confirm, release and void look up a counter in its message_id's period, or the current one", async (t) => {
   const { send } = await startServer(t);
   await send("sequences/Y", YEARLY);
   for (const [action, fields] of Object.entries({ confirm: {}, release: { reason }, void: { reason } })) {
@@ -100,7 +100,7 @@ t.test("an imported entry is one number, dated on its latest possible day", asyn
   t.has((await send("imports")).imports, [{ period: "2025" }, { period: "2026" }], "all periods are listed");
 });
 
-t.test("a page has 100 entries", async (t) => {
+t.test("list endpoints return 100 entries per page by default", async (t) => {
   const { send } = await startServer(t);
   await send("sequences/P", { per_tenant: true });
   for (let tenant = 0; tenant <= 100; tenant++) {
@@ -152,7 +152,7 @@ t.test("a new caller has no limits, and its rotated key lasts one day", async (t
   t.equal((await send(`events?after=${next}&kind=cluster`)).events.length, 3);
 });
 
-t.test("the multi-site routes draw one number from INVOICE", async (t) => {
+t.test("the legacy /sequence routes default to the sequence INVOICE and a count of 1", async (t) => {
   const { send } = await startServer(t);
   const site = { siteId: "a", partitionId: "p", invoiceType: "t" };
   t.match(await send("sequence/next", site), { sequenceCount: 1, requestId: /^REQ-/ });
@@ -167,7 +167,7 @@ t.test("the multi-site routes draw one number from INVOICE", async (t) => {
   t.has(await send("status/INVOICE"), { current_counter: 0 });
 });
 
-t.test("without a site, the multi-site routes read and reset all counters", async (t) => {
+t.test("without a site, the legacy /sequence routes read and reset all counters", async (t) => {
   const { send } = await startServer(t);
   await send("sequences/S", { scope: "site", format_template: "S{SITE}-{SEQ}" });
   for (const site of ["a", "b"]) await send(`next/S?site=${site}`);
@@ -176,7 +176,7 @@ t.test("without a site, the multi-site routes read and reset all counters", asyn
   t.has(await send("sequence/health?prefix=S"), { currentCounter: 0 });
 });
 
-t.test("the demos use their stated numbers of callers and calls", async (t) => {
+t.test("the demo endpoints default to the documented numbers of callers and draws", async (t) => {
   const { send } = await startServer(t);
   t.match((await send("demo/concurrent", {})).summary, /^4 callers drew 100 numbers/);
   t.equal((await send("demo/load-test", {})).steps[0], "10 callers ask for 1000 numbers.");

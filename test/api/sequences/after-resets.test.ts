@@ -92,7 +92,7 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     }
   });
 
-  await t.test("the status and a reset agree on where a carried counter stands", async (t) => {
+  await t.test("after the change, a reset's old_value equals the status's current_counter", async (t) => {
     for (const hasDrawn of [false, true]) {
       const prefix = `STEP${hasDrawn}`;
       const { set, reset, next } = await define(prefix, { ...YEARLY, step: 10 });
@@ -108,7 +108,7 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     }
   });
 
-  await t.test("going back to a value that the step rounded down keeps the carried counter", async (t) => {
+  await t.test("undoing a reset and then lowering the step issues no skipped number", async (t) => {
     const { set, reset, next } = await define("ROUNDED");
     await reset(4715);
     await set({ ...YEARLY, step: 10 });
@@ -117,7 +117,7 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
     t.equal(await next(), 4716);
   });
 
-  await t.test("a carried counter can be reset with the largest step", async (t) => {
+  await t.test("a reset after the change succeeds even if the step is the largest safe integer", async (t) => {
     const { set, reset } = await define("HUGE", { start: 0 });
     await reset(4);
     await set({ ...YEARLY, step: Number.MAX_SAFE_INTEGER });

@@ -6,7 +6,7 @@ import { CART, openShop, SINGLE } from "./whole-shop.js";
 
 const readerOf = (stock: StockServer) => async (url: string) => (await stock.call("GET", url)).body;
 
-t.test("a line has the price in stock, no discount and no tax", async (t) => {
+t.test("an order line defaults to the product's price, with no discount and no tax", async (t) => {
   const { orders } = await openShop(t);
   t.has((await orders("POST", "/api/v1/orders", CART)).body.data, {
     taxes_included: false,
@@ -24,7 +24,7 @@ t.test("a credit note covers all that is left, and doesn't restock", async (t) =
   t.equal(lamps(), 8);
 });
 
-t.test("a count subtracts sold units only after an order with lines has shipped", async (t) => {
+t.test("by default, a stock count only subtracts unshipped units once an order with lines has shipped", async (t) => {
   const { place, setStatus, change } = await openShop(t);
   for (const order of [SINGLE, CART, CART]) await place(order);
   await setStatus(1, "shipped");
@@ -70,7 +70,7 @@ t.test("lists start at their first page, with the documented size", async (t) =>
   for (const query of ["", "&limit=1001"]) t.has(await read(`/v1/inventory/events?offset=0${query}`), { count: 100 });
 });
 
-t.test("a request for events doesn't wait", async (t) => {
+t.test("a request for stock events only long-polls if it has a valid wait parameter", async (t) => {
   const { stock } = await openShop(t);
   const read = readerOf(stock);
   const { nextOffset } = await read("/v1/inventory/events?offset=0&limit=1000");
