@@ -53,6 +53,7 @@ const OUTDATED: readonly string[] = [
 ];
 
 const RELEASES = [
+  "a4c1f07f",
   "6d796750",
   "f2b3fb2b",
   "2bdd0ff4",
