@@ -104,6 +104,8 @@ options:
       go: where who document_date document_ref idempotency_key without_key,
     }
   BatchOptions: { of: GetNextBatchRequest, extends: DrawOptions, fields: contiguous }
+  ListedDocument: { of: ListedDocument, fields: document_ref! document_date where who, plain: true }
+  NumberDocumentsOptions: { of: NumberDocumentsRequest, fields: who }
   StatusOptions: { of: GetStatusRequest, fields: where consistency }
   ResetOptions:
     of: ResetCounterRequest
@@ -124,6 +126,8 @@ options:
     python: document_ref who reservation_id prefix counter full_number period where message_id
   IssuedNumber: { of: IssuedNumber, fields: prefix! full_number! message_id, plain: true }
   ConfirmBatchOptions: { of: ConfirmBatchRequest, fields: who }
+  ReleaseBatchOptions: { of: ReleaseBatchRequest, fields: reason! who }
+  VoidBatchOptions: { of: VoidBatchRequest, fields: reason! who }
   ReleaseOptions:
     of: ReleaseRequest
     fields: reason who
@@ -184,12 +188,22 @@ flags:
   without_key: "Draws without any key: then a draw with an unknown outcome isn't retried."
 
 # `send` says when a call is retried after an unknown outcome: `read` always, `keyed` if it has a key or document,
+# `all_keyed` always, since each item of its list has a document,
 # `own` if it can't affect another caller's number, `all_own` if that holds for its whole list, and `once` never.
 # `part` is the field of the response to return. A parameter that lists messages needs an option type of their name.
 # Without `gives`, only the request is generated, and the call itself is handwritten.
 calls:
   next: { rpc: GetNext, takes: prefix, options: DrawOptions, gives: DrawnNumber, send: keyed }
   next_batch: { rpc: GetNextBatch, takes: prefix count, options: BatchOptions, gives: DrawnBatch, send: keyed }
+  number_documents:
+    {
+      rpc: NumberDocuments,
+      takes: prefix documents,
+      options: NumberDocumentsOptions,
+      part: results,
+      gives: DrawnNumber,
+      send: all_keyed,
+    }
   reserve: { rpc: Reserve, takes: prefix, options: ReserveOptions, gives: Reservation, send: once }
   confirm: { rpc: Confirm, takes: number, options: ConfirmOptions, gives: SettledNumbers, send: own }
   confirm_batch:
@@ -202,6 +216,15 @@ calls:
       send: all_own,
     }
   release: { rpc: Release, takes: number, options: ReleaseOptions, gives: SettledNumbers, send: own }
+  release_batch:
+    {
+      rpc: ReleaseBatch,
+      takes: numbers,
+      options: ReleaseBatchOptions,
+      part: results,
+      gives: SettledNumbers,
+      send: all_own,
+    }
   void:
     {
       rpc: Void,
@@ -209,6 +232,15 @@ calls:
       options: { typescript: VoidOptions, python: NumberOptions, go: VoidOptions },
       gives: SettledNumbers,
       send: own,
+    }
+  void_batch:
+    {
+      rpc: VoidBatch,
+      takes: numbers,
+      options: VoidBatchOptions,
+      part: results,
+      gives: SettledNumbers,
+      send: all_own,
     }
   gaps:
     {

@@ -3,6 +3,8 @@ package folio
 import (
 	"errors"
 	"fmt"
+	"regexp"
+	"strconv"
 	"time"
 )
 
@@ -53,6 +55,8 @@ type Error struct {
 	IdempotencyKey string
 
 	cause error
+	// rejected has the positions as the node wrote them, such as "1,5-9".
+	rejected string
 	// unreached: no connection was made.
 	unreached bool
 }
@@ -61,6 +65,22 @@ func (e *Error) Error() string { return fmt.Sprintf("folio: %s: %s", e.Code, e.M
 
 // Unwrap returns the error of the context, if that ended the call, or else gRPC's.
 func (e *Error) Unwrap() error { return e.cause }
+
+// Rejected returns the positions of the rejected items, counting from 0, if a list was only partly executed. Otherwise
+// it is empty.
+func (e *Error) Rejected() []int {
+	positions := []int{}
+	for _, run := range positionRun.FindAllStringSubmatch(e.rejected, -1) {
+		first, _ := strconv.Atoi(run[1])
+		last, _ := strconv.Atoi(firstText(run[2], run[1]))
+		for position := first; position <= last; position++ {
+			positions = append(positions, position)
+		}
+	}
+	return positions
+}
+
+var positionRun = regexp.MustCompile(`(\d{1,3})(?:-(\d{1,3}))?`)
 
 // CodeOf returns the code of an Error, "" for any other error and for nil.
 func CodeOf(err error) Code {

@@ -73,6 +73,7 @@ func readDetails(answer *status.Status, failure *Error) bool {
 	}
 	failure.Code = Code(info.GetReason())
 	failure.Field = info.GetMetadata()["field"]
+	failure.rejected = info.GetMetadata()["rejected"]
 	failure.RetryAfter = retry.GetRetryDelay().AsDuration()
 	return true
 }

@@ -28,6 +28,27 @@ type BatchOptions struct {
 	Contiguous *bool
 }
 
+// ListedDocument are all optional but DocumentRef. See Ptr.
+type ListedDocument struct {
+	// The same document always gets the same number. It must occur only once in a list.
+	DocumentRef string
+	// The document's date, YYYY-MM-DD. It selects the period.
+	DocumentDate  string
+	Site          string
+	Partition     string
+	DocumentType  string
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
+// NumberDocumentsOptions are all optional. See Ptr.
+type NumberDocumentsOptions struct {
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
 // StatusOptions are all optional. See Ptr.
 type StatusOptions struct {
 	Site         string
@@ -111,6 +132,24 @@ type IssuedNumber struct {
 
 // ConfirmBatchOptions are all optional. See Ptr.
 type ConfirmBatchOptions struct {
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
+// ReleaseBatchOptions are all optional but Reason. See Ptr.
+type ReleaseBatchOptions struct {
+	// For the audit record of each number.
+	Reason        string
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
+// VoidBatchOptions are all optional but Reason. See Ptr.
+type VoidBatchOptions struct {
+	// For the audit record of each number.
+	Reason        string
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string

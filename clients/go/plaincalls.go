@@ -20,6 +20,15 @@ func (c *Client) NextBatch(ctx context.Context, prefix string, count int32, opti
 	return run(ctx, c, options.drawing(&request.IdempotencyKey), request, sequentialid.SequentialIDServiceClient.GetNextBatch, drawnBatchOf)
 }
 
+// NumberDocuments draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected,
+// the call fails and names it, but the others are still numbered, except for later dates in a chronological series.
+func (c *Client) NumberDocuments(ctx context.Context, prefix string, documents []ListedDocument, options NumberDocumentsOptions) ([]DrawnNumber, error) {
+	request := numberDocumentsRequest(prefix, documents, options)
+	return run(ctx, c, drawingAll(documents), request, sequentialid.SequentialIDServiceClient.NumberDocuments, func(answer *sequentialid.NumberDocumentsResponse) []DrawnNumber {
+		return each(answer.GetResults(), drawnNumberOf)
+	})
+}
+
 // Reserve reserves numbers. They are released unless they are confirmed in time.
 func (c *Client) Reserve(ctx context.Context, prefix string, options ReserveOptions) (Reservation, error) {
 	request := reserveRequest(prefix, options)
@@ -47,10 +56,28 @@ func (c *Client) Release(ctx context.Context, number NumberName, options Release
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Release, settledNumbersOf)
 }
 
+// ReleaseBatch releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are
+// still released.
+func (c *Client) ReleaseBatch(ctx context.Context, numbers []IssuedNumber, options ReleaseBatchOptions) ([]SettledNumbers, error) {
+	request := releaseBatchRequest(numbers, options)
+	return run(ctx, c, settlingAll(numbers), request, sequentialid.SequentialIDServiceClient.ReleaseBatch, func(answer *sequentialid.ReleaseBatchResponse) []SettledNumbers {
+		return each(answer.GetResults(), settledNumbersOf)
+	})
+}
+
 // Void voids a number, which leaves a permanent gap.
 func (c *Client) Void(ctx context.Context, number NumberName, options VoidOptions) (SettledNumbers, error) {
 	request := voidRequest(number, options)
 	return run(ctx, c, number.settling(), request, sequentialid.SequentialIDServiceClient.Void, settledNumbersOf)
+}
+
+// VoidBatch voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+// voided.
+func (c *Client) VoidBatch(ctx context.Context, numbers []IssuedNumber, options VoidBatchOptions) ([]SettledNumbers, error) {
+	request := voidBatchRequest(numbers, options)
+	return run(ctx, c, settlingAll(numbers), request, sequentialid.SequentialIDServiceClient.VoidBatch, func(answer *sequentialid.VoidBatchResponse) []SettledNumbers {
+		return each(answer.GetResults(), settledNumbersOf)
+	})
 }
 
 // Gaps lists the numbers that no document uses, with who caused each gap, when and why.

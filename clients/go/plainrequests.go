@@ -36,6 +36,16 @@ func nextBatchRequest(prefix string, count int32, options BatchOptions) *sequent
 	}
 }
 
+func numberDocumentsRequest(prefix string, documents []ListedDocument, options NumberDocumentsOptions) *sequentialid.NumberDocumentsRequest {
+	return &sequentialid.NumberDocumentsRequest{
+		Prefix:        prefix,
+		Documents:     each(documents, toListedDocument),
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+	}
+}
+
 func reserveRequest(prefix string, options ReserveOptions) *sequentialid.ReserveRequest {
 	return &sequentialid.ReserveRequest{
 		Prefix:         prefix,
@@ -98,6 +108,16 @@ func releaseRequest(number NumberName, options ReleaseOptions) *sequentialid.Rel
 	}
 }
 
+func releaseBatchRequest(numbers []IssuedNumber, options ReleaseBatchOptions) *sequentialid.ReleaseBatchRequest {
+	return &sequentialid.ReleaseBatchRequest{
+		Numbers:       each(numbers, toIssuedNumber),
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+		Reason:        options.Reason,
+	}
+}
+
 func voidRequest(number NumberName, options VoidOptions) *sequentialid.VoidRequest {
 	return &sequentialid.VoidRequest{
 		Prefix:        number.Prefix,
@@ -112,6 +132,16 @@ func voidRequest(number NumberName, options VoidOptions) *sequentialid.VoidReque
 		ClientId:      options.ClientID,
 		CorrelationId: options.CorrelationID,
 		GeneratedBy:   options.GeneratedBy,
+	}
+}
+
+func voidBatchRequest(numbers []IssuedNumber, options VoidBatchOptions) *sequentialid.VoidBatchRequest {
+	return &sequentialid.VoidBatchRequest{
+		Numbers:       each(numbers, toIssuedNumber),
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+		Reason:        options.Reason,
 	}
 }
 

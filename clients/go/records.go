@@ -6,7 +6,7 @@ import "folio-numbers/folio/sequentialid"
 
 // Times are RFC 3339 in UTC.
 
-// DrawnNumber is what Next answers.
+// DrawnNumber is what Next, NumberDocuments answer.
 type DrawnNumber struct {
 	FullNumber string
 	Prefix     string
@@ -325,7 +325,7 @@ func reservationOf(message *sequentialid.ReserveResponse) Reservation {
 	}
 }
 
-// SettledNumbers is what Confirm, ConfirmBatch, Release, Void answer.
+// SettledNumbers is what Confirm, ConfirmBatch, Release, ReleaseBatch, Void, VoidBatch answer.
 type SettledNumbers struct {
 	// confirmed, released or void.
 	State  string

@@ -109,13 +109,25 @@ func utf8ErrorInList(field protoreflect.FieldDescriptor, values protoreflect.Lis
 var placeholder = regexp.MustCompile(`(undefined|null|None|<nil>|0{8}(-0000){4}0{8})$`)
 var placeholderWarning sync.Once
 
-// drawing says what makes a draw safe to retry: the caller's key, its document, a generated key, or nothing.
-func (o DrawOptions) drawing(key *string) call {
-	if missing := placeholder.FindString(o.DocumentRef); missing != "" {
+func warnOfPlaceholder(documentRef string) {
+	if missing := placeholder.FindString(documentRef); missing != "" {
 		placeholderWarning.Do(func() {
 			log.Printf("folio: DocumentRef ends in %q. If a row has no id yet, all such rows get the same number.", missing)
 		})
 	}
+}
+
+// drawingAll lets a list of draws be retried, because nodes reject it unless every draw has a document.
+func drawingAll(documents []ListedDocument) call {
+	for _, document := range documents {
+		warnOfPlaceholder(document.DocumentRef)
+	}
+	return call{repeatability: keyed}
+}
+
+// drawing says what makes a draw safe to retry: the caller's key, its document, a generated key, or nothing.
+func (o DrawOptions) drawing(key *string) call {
+	warnOfPlaceholder(o.DocumentRef)
 	if o.WithoutKey {
 		*key = ""
 		return call{repeatability: once, key: key}
@@ -143,11 +155,13 @@ func settlingAll(numbers []IssuedNumber) call {
 	return call{repeatability: keyed}
 }
 
-// prefersLeader reports whether a request is one of the frequent writes besides draws, which a follower would forward.
+// prefersLeader reports whether a request is one of the frequent writes besides single draws, which a follower would
+// forward.
 func prefersLeader(request proto.Message) bool {
 	switch request.(type) {
 	case *sequentialid.ReserveRequest, *sequentialid.ConfirmRequest, *sequentialid.ConfirmBatchRequest,
-		*sequentialid.ReleaseRequest, *sequentialid.VoidRequest:
+		*sequentialid.ReleaseRequest, *sequentialid.ReleaseBatchRequest, *sequentialid.VoidRequest,
+		*sequentialid.VoidBatchRequest, *sequentialid.NumberDocumentsRequest:
 		return true
 	}
 	return false

@@ -156,6 +156,7 @@ function requestFunction(call) {
 
 const SENDING = {
   keyed: "options.drawing(&request.IdempotencyKey)",
+  all_keyed: "drawingAll(documents)",
   own: "number.settling()",
   all_own: "settlingAll(numbers)",
   read: "call{repeatability: read}",

@@ -5,6 +5,7 @@ const TYPES = { text: "str", flag: "bool", int32: "int", int64: "int", enum: "bo
 const WIDER_TYPES = {
   document_ref: "Union[str, int, UUID]",
   document_date: "Union[str, date]",
+  documents: "Sequence[options.ListedDocument]",
   numbers: "Sequence[Union[options.IssuedNumber, records.DrawnNumber]]",
   ...Object.fromEntries(
     ["drawn_before", "drawn_since", "from_time", "to_time"].map((name) => [name, "Union[str, datetime]"]),
@@ -73,7 +74,7 @@ function optionLines({ name, base, isPlain, fields }) {
     "",
     "",
     `class _${name}(TypedDict):`,
-    ...required.map((field) => `    ${field.name}: ${TYPES[field.type]}`),
+    ...required.map((field) => `    ${field.name}: ${WIDER_TYPES[field.name] ?? TYPES[field.type]}`),
   ];
   const parent = base ?? (required.length > 0 ? `_${name}` : isPlain ? "TypedDict" : "CallOptions");
   return [
@@ -121,7 +122,14 @@ function methodLines(call, isAsync) {
   ];
 }
 
-const SENDING = { keyed: "draw", own: "settle", all_own: "settle_all", read: "read", once: "change" };
+const SENDING = {
+  keyed: "draw",
+  all_keyed: "draw_all",
+  own: "settle",
+  all_own: "settle_all",
+  read: "read",
+  once: "change",
+};
 
 function answerOf({ name }, part, converter) {
   if (part === undefined) return [`records.${name}`, converter];

@@ -1,5 +1,5 @@
 import { checkIdentifier, invalid, rejection } from "./arguments.js";
-import type { ConfirmOptions, DrawOptions, IssuedNumber, NumberName } from "./generated/options.js";
+import type { ConfirmOptions, DrawOptions, IssuedNumber, ListedDocument, NumberName } from "./generated/options.js";
 import type { Call, CallOptions } from "./transport.js";
 
 /** The target of a confirm, release or void: numbers of a reservation, or a single number. */
@@ -59,6 +59,12 @@ export function drawCall(options: DrawOptions): Call {
   checkIdentifier(key, "idempotencyKey");
   if (key !== undefined) return { repeatability: key === "" ? "once" : "keyed", draw: { key }, options };
   return { repeatability: "keyed", draw: namesDocument(documentRef) ? "document" : "lane", options };
+}
+
+/** A list of draws may always be retried, because nodes reject it unless every draw has a document. */
+export function drawAllCall(documents: readonly ListedDocument[], options: CallOptions): Call {
+  for (const { documentRef } of documents) checkIdentifier(documentRef, "documentRef");
+  return { repeatability: "keyed", options };
 }
 
 /** Whether a draw has a document id that makes it safe to retry. Nodes trim the id, so a blank one counts as none. */

@@ -34,6 +34,8 @@ export interface FolioErrorDetails {
   readonly retryAfterMs?: number | undefined;
   /** Only with OUTCOME_UNKNOWN: the key that the call was sent with. */
   readonly idempotencyKey?: string | undefined;
+  /** The positions of a list's rejected items. */
+  readonly rejected?: readonly number[];
   /** No connection could be made. */
   readonly isUnreached?: boolean;
   /** The attempt timed out without any response. */
@@ -54,6 +56,8 @@ export class FolioError extends Error {
   readonly retryAfterMs: number | undefined;
   /** The key to retry with, if the outcome is unknown and the call had one. */
   readonly idempotencyKey: string | undefined;
+  /** If a list was only partly executed: the positions of its rejected items, counting from 0. Otherwise empty. */
+  readonly rejected: readonly number[];
   /** No connection to a node could be made. */
   readonly isUnreached: boolean;
   /** The attempt timed out without any response. */
@@ -69,6 +73,7 @@ export class FolioError extends Error {
     this.requestId = details.requestId ?? "";
     this.retryAfterMs = details.retryAfterMs;
     this.idempotencyKey = details.idempotencyKey;
+    this.rejected = details.rejected ?? [];
     this.isUnreached = details.isUnreached ?? false;
     this.isUnanswered = details.isUnanswered ?? false;
   }

@@ -45,10 +45,12 @@ export const DECLARED_ROUTES = {
   listWarnings: "GET /warnings",
   makeKey: "POST /keys",
   noteBackup: "POST /cluster/backups",
+  numberDocuments: "POST /documents",
   planSequences: "POST /sequences/plan?preview",
   previewNumbers: "GET /preview/:prefix",
   promoteMember: "POST /cluster/members/:id/promote",
   release: "POST /release",
+  releaseBatch: "POST /release/batch",
   releaseReservation: "POST /reservations/:id/release",
   removeMember: "DELETE /cluster/members/:id",
   reportPeriod: "GET /periods/:prefix/report",
@@ -66,4 +68,5 @@ export const DECLARED_ROUTES = {
   trustMember: "POST /cluster/members/:id/trust",
   validateNumbers: "GET /validate",
   void: "POST /void",
+  voidBatch: "POST /void/batch",
 };

@@ -44,6 +44,10 @@ function script(prefix: string): readonly ((folio: Client, results: readonly nev
     (folio) => folio.confirm("nonsense"),
     (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}000001` }], { clientId: "erp" }),
     (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}0000005`, messageId: "1-0" }]),
+    (folio) => folio.numberDocuments(prefix, [{ documentRef: "e" }, { documentRef: "d", documentDate, site: "B1" }]),
+    (folio) => folio.numberDocuments(prefix, [{ documentRef: "f" }, { documentRef: "d" }], { clientId: "erp" }),
+    (folio) => folio.releaseBatch([{ prefix, fullNumber: `${prefix}0000007` }], { reason }),
+    (folio) => folio.voidBatch([{ prefix, fullNumber: `${prefix}0000008` }], { reason }),
     (folio) => folio.find(prefix, "a/b?c"),
     (folio) => folio.find(prefix, "none"),
     (folio) => folio.correctDate(prefix, documentDate, { documentRef: "d", reason }),
@@ -175,7 +179,7 @@ const GATEWAY_REPLIES = [
 
 t.test("no call mistakes a gateway's own 200 for Folio's response", async (t) => {
   const writes =
-    /folio\.(next|nextBatch|reserve|confirm|confirmBatch|release|void|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|giveUpImport|deleteSequence|\w+Tenant)\(/;
+    /folio\.(next|nextBatch|reserve|numberDocuments|(confirm|release|void)(Batch)?|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|giveUpImport|deleteSequence|\w+Tenant)\(/;
   const wrong: string[] = [];
   for (const [body, type] of [...GATEWAY_REPLIES, ['{"accepted":true,"id":7}', "application/json"]]) {
     const fetch = async () => new Response(body, { headers: { "content-type": type } });

@@ -40,6 +40,9 @@ export async function testSettling(t: Test, driver: Driver): Promise<void> {
       confirm_batch: { numbers: [NUMBER] },
       release: { prefix: "SG", counter: 2, reason: "unused" },
       void: { prefix: "SG", counter: 3, reason: "spoilt" },
+      release_batch: { numbers: [{ prefix: "SG", full_number: "SG000002" }], reason: "unused" },
+      void_batch: { numbers: [{ prefix: "SG", full_number: "SG000003" }], reason: "spoilt" },
+      number_documents: { prefix: "SG", documents: [{ document_ref: "a" }] },
       reserve: { prefix: "SG", ttl_seconds: 60 },
     };
     for (const [call, fields] of Object.entries(calls)) {

@@ -94,11 +94,12 @@ export function typescriptDriver(t: Test, open = overGrpc): Driver {
     }
     if (call === "find") return renamed(await client?.find(String(prefix), String(fields["document_ref"])), snakeCase);
     if (call === "export_records") return taken(client?.exportRecords(String(prefix), options as ExportOptions));
-    const { numbers, tenant, lastFullNumber, ...named } = options;
+    const { numbers, documents, tenant, lastFullNumber, ...named } = options;
     const asked = [
       prefix,
       tenant,
       numbers,
+      documents,
       lastFullNumber,
       period,
       count,

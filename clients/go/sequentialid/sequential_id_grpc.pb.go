@@ -25,6 +25,9 @@ type SequentialIDServiceClient interface {
 	// response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
 	// not executed. After any other status their outcome is unknown.
 	StreamNext(ctx context.Context, opts ...grpc.CallOption) (SequentialIDService_StreamNextClient, error)
+	// Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the call fails
+	// and names it, but the others are still numbered, except for later dates in a chronological series.
+	NumberDocuments(ctx context.Context, in *NumberDocumentsRequest, opts ...grpc.CallOption) (*NumberDocumentsResponse, error)
 	// Reserves numbers. They are released unless they are confirmed in time.
 	Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*ReserveResponse, error)
 	// Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
@@ -34,8 +37,13 @@ type SequentialIDServiceClient interface {
 	ConfirmBatch(ctx context.Context, in *ConfirmBatchRequest, opts ...grpc.CallOption) (*ConfirmBatchResponse, error)
 	// Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 	Release(ctx context.Context, in *ReleaseRequest, opts ...grpc.CallOption) (*SettledResponse, error)
+	// Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+	// released.
+	ReleaseBatch(ctx context.Context, in *ReleaseBatchRequest, opts ...grpc.CallOption) (*ReleaseBatchResponse, error)
 	// Voids a number, which leaves a permanent gap.
 	Void(ctx context.Context, in *VoidRequest, opts ...grpc.CallOption) (*SettledResponse, error)
+	// Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still voided.
+	VoidBatch(ctx context.Context, in *VoidBatchRequest, opts ...grpc.CallOption) (*VoidBatchResponse, error)
 	// Lists the numbers that no document uses, with who caused each gap, when and why.
 	ListGaps(ctx context.Context, in *ListGapsRequest, opts ...grpc.CallOption) (*ListGapsResponse, error)
 	// Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`.
@@ -150,6 +158,15 @@ func (x *sequentialIDServiceStreamNextClient) Recv() (*StreamNextResponse, error
 	return m, nil
 }
 
+func (c *sequentialIDServiceClient) NumberDocuments(ctx context.Context, in *NumberDocumentsRequest, opts ...grpc.CallOption) (*NumberDocumentsResponse, error) {
+	out := new(NumberDocumentsResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/NumberDocuments", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sequentialIDServiceClient) Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*ReserveResponse, error) {
 	out := new(ReserveResponse)
 	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/Reserve", in, out, opts...)
@@ -186,9 +203,27 @@ func (c *sequentialIDServiceClient) Release(ctx context.Context, in *ReleaseRequ
 	return out, nil
 }
 
+func (c *sequentialIDServiceClient) ReleaseBatch(ctx context.Context, in *ReleaseBatchRequest, opts ...grpc.CallOption) (*ReleaseBatchResponse, error) {
+	out := new(ReleaseBatchResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/ReleaseBatch", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sequentialIDServiceClient) Void(ctx context.Context, in *VoidRequest, opts ...grpc.CallOption) (*SettledResponse, error) {
 	out := new(SettledResponse)
 	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/Void", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *sequentialIDServiceClient) VoidBatch(ctx context.Context, in *VoidBatchRequest, opts ...grpc.CallOption) (*VoidBatchResponse, error) {
+	out := new(VoidBatchResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/VoidBatch", in, out, opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -478,6 +513,9 @@ type SequentialIDServiceServer interface {
 	// response is sent as soon as it completes. If the stream ends with OK or NOT_EXECUTED, draws without a response were
 	// not executed. After any other status their outcome is unknown.
 	StreamNext(SequentialIDService_StreamNextServer) error
+	// Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the call fails
+	// and names it, but the others are still numbered, except for later dates in a chronological series.
+	NumberDocuments(context.Context, *NumberDocumentsRequest) (*NumberDocumentsResponse, error)
 	// Reserves numbers. They are released unless they are confirmed in time.
 	Reserve(context.Context, *ReserveRequest) (*ReserveResponse, error)
 	// Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number.
@@ -487,8 +525,13 @@ type SequentialIDServiceServer interface {
 	ConfirmBatch(context.Context, *ConfirmBatchRequest) (*ConfirmBatchResponse, error)
 	// Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps.
 	Release(context.Context, *ReleaseRequest) (*SettledResponse, error)
+	// Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+	// released.
+	ReleaseBatch(context.Context, *ReleaseBatchRequest) (*ReleaseBatchResponse, error)
 	// Voids a number, which leaves a permanent gap.
 	Void(context.Context, *VoidRequest) (*SettledResponse, error)
+	// Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still voided.
+	VoidBatch(context.Context, *VoidBatchRequest) (*VoidBatchResponse, error)
 	// Lists the numbers that no document uses, with who caused each gap, when and why.
 	ListGaps(context.Context, *ListGapsRequest) (*ListGapsResponse, error)
 	// Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`.
@@ -560,6 +603,9 @@ func (UnimplementedSequentialIDServiceServer) GetNextBatch(context.Context, *Get
 func (UnimplementedSequentialIDServiceServer) StreamNext(SequentialIDService_StreamNextServer) error {
 	return status.Errorf(codes.Unimplemented, "method StreamNext not implemented")
 }
+func (UnimplementedSequentialIDServiceServer) NumberDocuments(context.Context, *NumberDocumentsRequest) (*NumberDocumentsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method NumberDocuments not implemented")
+}
 func (UnimplementedSequentialIDServiceServer) Reserve(context.Context, *ReserveRequest) (*ReserveResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Reserve not implemented")
 }
@@ -572,8 +618,14 @@ func (UnimplementedSequentialIDServiceServer) ConfirmBatch(context.Context, *Con
 func (UnimplementedSequentialIDServiceServer) Release(context.Context, *ReleaseRequest) (*SettledResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Release not implemented")
 }
+func (UnimplementedSequentialIDServiceServer) ReleaseBatch(context.Context, *ReleaseBatchRequest) (*ReleaseBatchResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ReleaseBatch not implemented")
+}
 func (UnimplementedSequentialIDServiceServer) Void(context.Context, *VoidRequest) (*SettledResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method Void not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) VoidBatch(context.Context, *VoidBatchRequest) (*VoidBatchResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method VoidBatch not implemented")
 }
 func (UnimplementedSequentialIDServiceServer) ListGaps(context.Context, *ListGapsRequest) (*ListGapsResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ListGaps not implemented")
@@ -725,6 +777,24 @@ func (x *sequentialIDServiceStreamNextServer) Recv() (*StreamNextRequest, error)
 	return m, nil
 }
 
+func _SequentialIDService_NumberDocuments_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(NumberDocumentsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).NumberDocuments(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/NumberDocuments",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).NumberDocuments(ctx, req.(*NumberDocumentsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SequentialIDService_Reserve_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReserveRequest)
 	if err := dec(in); err != nil {
@@ -797,6 +867,24 @@ func _SequentialIDService_Release_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequentialIDService_ReleaseBatch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReleaseBatchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).ReleaseBatch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/ReleaseBatch",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).ReleaseBatch(ctx, req.(*ReleaseBatchRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SequentialIDService_Void_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(VoidRequest)
 	if err := dec(in); err != nil {
@@ -811,6 +899,24 @@ func _SequentialIDService_Void_Handler(srv interface{}, ctx context.Context, dec
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(SequentialIDServiceServer).Void(ctx, req.(*VoidRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SequentialIDService_VoidBatch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(VoidBatchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).VoidBatch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/VoidBatch",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).VoidBatch(ctx, req.(*VoidBatchRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1284,6 +1390,10 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 			Handler:    _SequentialIDService_GetNextBatch_Handler,
 		},
 		{
+			MethodName: "NumberDocuments",
+			Handler:    _SequentialIDService_NumberDocuments_Handler,
+		},
+		{
 			MethodName: "Reserve",
 			Handler:    _SequentialIDService_Reserve_Handler,
 		},
@@ -1300,8 +1410,16 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 			Handler:    _SequentialIDService_Release_Handler,
 		},
 		{
+			MethodName: "ReleaseBatch",
+			Handler:    _SequentialIDService_ReleaseBatch_Handler,
+		},
+		{
 			MethodName: "Void",
 			Handler:    _SequentialIDService_Void_Handler,
+		},
+		{
+			MethodName: "VoidBatch",
+			Handler:    _SequentialIDService_VoidBatch_Handler,
 		},
 		{
 			MethodName: "ListGaps",

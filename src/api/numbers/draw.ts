@@ -146,7 +146,7 @@ function restFieldName(field: string): string {
   return field === "idempotencyKey" ? KEY_HEADER : restName(field);
 }
 
-function nextBody(drawn: DatedDraw, formatter: NumberFormatter): Static<typeof drawResponse> {
+export function nextBody(drawn: DatedDraw, formatter: NumberFormatter): Static<typeof drawResponse> {
   const { counter, fullNumber } = formatter.number(drawn);
   return {
     full_number: fullNumber,
@@ -196,7 +196,7 @@ export function drawRpcs(backend: DrawBackend): { readonly [Name in "getNext" | 
   };
 }
 
-function nextMessage(drawn: DatedDraw, formatter: NumberFormatter, atLeader = false): GetNextResponse {
+export function nextMessage(drawn: DatedDraw, formatter: NumberFormatter, atLeader = false): GetNextResponse {
   const { counter, fullNumber } = formatter.number(drawn);
   return {
     fullNumber,

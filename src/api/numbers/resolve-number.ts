@@ -207,8 +207,13 @@ function requireSameScope(found: FoundNumber, given: NumberFields): void {
   }
 }
 
+/** A site or a document's id in the form in which apply compares it. */
+export function normalized(text: string): string {
+  return withPlainBlanks(text.normalize("NFC"));
+}
+
 export function isEqual(a: string, b: string): boolean {
-  return withPlainBlanks(a.normalize("NFC")) === withPlainBlanks(b.normalize("NFC"));
+  return normalized(a) === normalized(b);
 }
 
 /**

@@ -32,7 +32,7 @@ import { optional } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 import { nullable, seriesPeriod } from "../schema/responses.js";
 import { fieldsValidator } from "../schema/validator.js";
-import { type NumberFields, otherCounter, resolveNumber } from "./resolve-number.js";
+import { type NumberFields, type NumberReader, otherCounter, resolveNumber } from "./resolve-number.js";
 
 /**
  * Imports a number that is missing from an imported list, so that it can then be released or voided like a drawn one.
@@ -86,12 +86,12 @@ async function importUnused(
 
 /** Confirm, release and void: each settles one drawn number, and the first two also a reservation. */
 
-const ACTIONS = {
+export const ACTIONS = {
   confirm: { result: "confirmed", state: "confirmed" },
   release: { result: "released", state: "released" },
   void: { result: "voided", state: "void" },
 } as const;
-type Action = keyof typeof ACTIONS;
+export type Action = keyof typeof ACTIONS;
 type Settled = Extract<CommandResult, { readonly kind: (typeof ACTIONS)[Action]["result"] }>;
 
 const reservationFields = {
@@ -258,14 +258,21 @@ async function settle(
   context: EndpointContext,
 ): Promise<Static<typeof settledResponse>> {
   const { backend, caller } = context;
-  const author = requestProvenance(request, caller);
-  const find = () => resolveNumber(request, backend, action === "release" ? author : undefined);
-  const found = await find().catch(async (error: unknown) => {
-    const mayBeGap = action !== "confirm" && error instanceof Problem && error.code === "NOT_FOUND";
-    if (mayBeGap && (await importUnused(request, context, author))) return find();
-    throw error;
-  });
+  const { find, findUnused } = numberFinder(action, backend, requestProvenance(request, caller), context);
+  const found = await find(request).catch((error: unknown) => findUnused(request, error));
   return settleResolved(action, found, request, context);
+}
+
+/** The lookups that precede a command, for a single call and for each number of a list. */
+export function numberFinder(action: Action, reader: NumberReader, author: Provenance, context: EndpointContext) {
+  const find = (request: NumberFields) => resolveNumber(request, reader, action === "release" ? author : undefined);
+  /** Follows a `find` that failed with `error`, and rethrows that unless `importUnused` can provide the number. */
+  const findUnused = async (request: NumberFields, error: unknown) => {
+    const mayBeGap = action !== "confirm" && error instanceof Problem && error.code === "NOT_FOUND";
+    if (mayBeGap && (await importUnused(request, context, author))) return find(request);
+    throw error;
+  };
+  return { find, findUnused };
 }
 
 /** Proposes the command for a number or reservation that `resolveNumber` has found. */

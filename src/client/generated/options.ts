@@ -30,6 +30,25 @@ export interface BatchOptions extends DrawOptions {
   readonly contiguous?: boolean;
 }
 
+export interface ListedDocument {
+  /** The same document always gets the same number. It must occur only once in a list. */
+  readonly documentRef: string;
+  /** The document's date, YYYY-MM-DD. It selects the period. */
+  readonly documentDate?: string;
+  readonly site?: string;
+  readonly partition?: string;
+  readonly documentType?: string;
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
+export interface NumberDocumentsOptions extends CallOptions {
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
 export interface StatusOptions extends CallOptions {
   readonly site?: string;
   readonly partition?: string;
@@ -111,6 +130,22 @@ export interface IssuedNumber {
 }
 
 export interface ConfirmBatchOptions extends CallOptions {
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
+export interface ReleaseBatchOptions extends CallOptions {
+  /** For the audit record of each number. */
+  readonly reason: string;
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
+export interface VoidBatchOptions extends CallOptions {
+  /** For the audit record of each number. */
+  readonly reason: string;
   readonly clientId?: string;
   readonly correlationId?: string;
   readonly generatedBy?: string;

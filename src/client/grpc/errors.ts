@@ -1,5 +1,6 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { ErrorInfo, RetryInfo, Status } from "../../generated/folio_client/status_details.js";
+import { parsePositions } from "../../lib/rejected-positions.js";
 import { FolioError, type FolioErrorCode, isFolioErrorCode, startHint } from "../error.js";
 
 /**
@@ -36,6 +37,7 @@ export function folioErrorOf(
   if (details?.domain === "folio" && isFolioErrorCode(details.reason)) {
     return new FolioError(details.reason, error.details, {
       field: details.metadata.get("field") ?? "",
+      rejected: parsePositions(details.metadata.get("rejected") ?? ""),
       requestId,
       ...(details.retryAfterMs === undefined ? {} : { retryAfterMs: details.retryAfterMs }),
       cause: error,

@@ -60,8 +60,17 @@ const NO_BYTES = Buffer.alloc(0);
 /** A day. After 24 days, timers overflow: in this process, and in nodes before 0.16.0. */
 const ATTEMPT_MS_MAX = 86_400_000;
 
-/** The frequent writes besides draws. A follower would have to forward them. */
-const PREFER_LEADER: ReadonlySet<RpcName> = new Set(["reserve", "confirm", "confirmBatch", "release", "void"]);
+/** The frequent writes besides single draws. A follower would have to forward them. */
+const PREFER_LEADER: ReadonlySet<RpcName> = new Set([
+  "numberDocuments",
+  "reserve",
+  "confirm",
+  "confirmBatch",
+  "release",
+  "releaseBatch",
+  "void",
+  "voidBatch",
+]);
 
 /** Sends calls over gRPC, with failover and the retries that are safe for each. */
 export class GrpcTransport implements Transport {

@@ -1,4 +1,5 @@
 import { propertiesOf } from "../../lib/properties.js";
+import { rejectedPositions } from "../../lib/rejected-positions.js";
 import { invalid, rejection } from "../arguments.js";
 import { FolioError, type FolioErrorCode, type FolioErrorDetails, isFolioErrorCode, startHint } from "../error.js";
 import { isFromFolio } from "./own-responses.js";
@@ -281,7 +282,12 @@ function decodeError(response: Response, body: unknown, server: string, sentId: 
   if (isFolioErrorCode(code)) {
     const { field } = propertiesOf(propertiesOf(errors)[0]);
     const requestId = typeof ownId === "string" ? ownId : sentId;
-    const about = { ...(typeof field === "string" && { field }), requestId, retryAfterMs };
+    const about = {
+      ...(typeof field === "string" && { field }),
+      rejected: rejectedPositions(errors),
+      requestId,
+      retryAfterMs,
+    };
     return new RestError(code, String(detail ?? title ?? code), about, status, body, true);
   }
   const issues = Array.isArray(details) ? details.map((item) => `; ${item?.field} ${item?.issue}`).join("") : "";

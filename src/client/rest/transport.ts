@@ -140,6 +140,17 @@ function settle(action: "confirm" | "release"): RestCall {
     id === undefined ? same(action)(request, ask) : same(`${action}Reservation`)({ id, ...request }, ask);
 }
 
+/**
+ * Implements an RPC that takes a list in `field`, and returns a result for each item.
+ * @param defaults a result's fields that REST may leave out
+ */
+function list(route: Route, field: string, defaults?: Json): RestCall {
+  return async (request, ask) => {
+    const { results } = await ask(route, { ...request, [field]: request[field].map(toJson) });
+    return { results: results.map((result: Json) => ({ ...defaults, ...toMessage(result) })) };
+  };
+}
+
 /** The flags that REST leaves out of a draw's response when they are false. */
 const DRAWN = { replayed: false, created: false };
 
@@ -148,11 +159,14 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
   getNext: same("drawNumber", DRAWN),
   getNextBatch: async (request, ask) =>
     toBatch(await ask("drawNumbers", { contiguous: true, expand: request["count"] <= FULL_NUMBERS_MAX, ...request })),
+  numberDocuments: list("numberDocuments", "documents", DRAWN),
   reserve: same("reserve"),
   confirm: settle("confirm"),
-  confirmBatch: (request, ask) => same("confirmBatch")({ ...request, numbers: request["numbers"].map(toJson) }, ask),
+  confirmBatch: list("confirmBatch", "numbers"),
   release: settle("release"),
+  releaseBatch: list("releaseBatch", "numbers"),
   void: ({ reservation_id: _, ...request }, ask) => same("void")(request, ask),
+  voidBatch: list("voidBatch", "numbers"),
   listGaps: page("listGaps"),
   // Nodes before 0.16.0 reject `with_owned`, even if it is false.
   listUnconfirmed: (request, ask) =>

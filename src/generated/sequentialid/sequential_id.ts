@@ -158,6 +158,33 @@ export interface GetNextBatchResponse {
   documentDate: string;
 }
 
+/** The fields of a single draw. An empty client_id, correlation_id or generated_by means the request's. */
+export interface ListedDocument {
+  /** The same document always gets the same number. It must occur only once in a list. */
+  documentRef: string;
+  /** The document's date, YYYY-MM-DD. It selects the period. */
+  documentDate: string;
+  site: string;
+  partition: string;
+  documentType: string;
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface NumberDocumentsRequest {
+  prefix: string;
+  documents: ListedDocument[];
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface NumberDocumentsResponse {
+  /** In the order of the request. */
+  results: GetNextResponse[];
+}
+
 export interface ReserveRequest {
   prefix: string;
   /** 1 to 31 622 400, which is 366 days. */
@@ -289,6 +316,34 @@ export interface ConfirmBatchRequest {
 }
 
 export interface ConfirmBatchResponse {
+  /** In the order of the request. */
+  results: SettledResponse[];
+}
+
+export interface ReleaseBatchRequest {
+  numbers: IssuedNumber[];
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+  /** For the audit record of each number. */
+  reason: string;
+}
+
+export interface ReleaseBatchResponse {
+  /** In the order of the request. */
+  results: SettledResponse[];
+}
+
+export interface VoidBatchRequest {
+  numbers: IssuedNumber[];
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+  /** For the audit record of each number. */
+  reason: string;
+}
+
+export interface VoidBatchResponse {
   /** In the order of the request. */
   results: SettledResponse[];
 }
@@ -2401,6 +2456,312 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
   },
 };
 
+function createBaseListedDocument(): ListedDocument {
+  return {
+    documentRef: "",
+    documentDate: "",
+    site: "",
+    partition: "",
+    documentType: "",
+    clientId: "",
+    correlationId: "",
+    generatedBy: "",
+  };
+}
+
+export const ListedDocument: MessageFns<ListedDocument> = {
+  encode(message: ListedDocument, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.documentRef !== "") {
+      writer.uint32(10).string(message.documentRef);
+    }
+    if (message.documentDate !== "") {
+      writer.uint32(18).string(message.documentDate);
+    }
+    if (message.site !== "") {
+      writer.uint32(26).string(message.site);
+    }
+    if (message.partition !== "") {
+      writer.uint32(34).string(message.partition);
+    }
+    if (message.documentType !== "") {
+      writer.uint32(42).string(message.documentType);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(50).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(58).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(66).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListedDocument {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListedDocument();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.documentRef = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.documentDate = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.site = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.partition = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.documentType = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListedDocument>): ListedDocument {
+    return ListedDocument.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListedDocument>): ListedDocument {
+    const message = createBaseListedDocument();
+    message.documentRef = object.documentRef ?? "";
+    message.documentDate = object.documentDate ?? "";
+    message.site = object.site ?? "";
+    message.partition = object.partition ?? "";
+    message.documentType = object.documentType ?? "";
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseNumberDocumentsRequest(): NumberDocumentsRequest {
+  return { prefix: "", documents: [], clientId: "", correlationId: "", generatedBy: "" };
+}
+
+export const NumberDocumentsRequest: MessageFns<NumberDocumentsRequest> = {
+  encode(message: NumberDocumentsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    for (const v of message.documents) {
+      ListedDocument.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.clientId !== "") {
+      writer.uint32(26).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(34).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(42).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NumberDocumentsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNumberDocumentsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.documents.push(ListedDocument.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NumberDocumentsRequest>): NumberDocumentsRequest {
+    return NumberDocumentsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NumberDocumentsRequest>): NumberDocumentsRequest {
+    const message = createBaseNumberDocumentsRequest();
+    message.prefix = object.prefix ?? "";
+    message.documents = object.documents?.map((e) => ListedDocument.fromPartial(e)) || [];
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseNumberDocumentsResponse(): NumberDocumentsResponse {
+  return { results: [] };
+}
+
+export const NumberDocumentsResponse: MessageFns<NumberDocumentsResponse> = {
+  encode(message: NumberDocumentsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.results) {
+      GetNextResponse.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NumberDocumentsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNumberDocumentsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.results.push(GetNextResponse.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NumberDocumentsResponse>): NumberDocumentsResponse {
+    return NumberDocumentsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NumberDocumentsResponse>): NumberDocumentsResponse {
+    const message = createBaseNumberDocumentsResponse();
+    message.results = object.results?.map((e) => GetNextResponse.fromPartial(e)) || [];
+    return message;
+  },
+};
+
 function createBaseReserveRequest(): ReserveRequest {
   return {
     prefix: "",
@@ -3824,6 +4185,322 @@ export const ConfirmBatchResponse: MessageFns<ConfirmBatchResponse> = {
   },
   fromPartial(object: DeepPartial<ConfirmBatchResponse>): ConfirmBatchResponse {
     const message = createBaseConfirmBatchResponse();
+    message.results = object.results?.map((e) => SettledResponse.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseReleaseBatchRequest(): ReleaseBatchRequest {
+  return { numbers: [], clientId: "", correlationId: "", generatedBy: "", reason: "" };
+}
+
+export const ReleaseBatchRequest: MessageFns<ReleaseBatchRequest> = {
+  encode(message: ReleaseBatchRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.numbers) {
+      IssuedNumber.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.clientId !== "") {
+      writer.uint32(18).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(26).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(34).string(message.generatedBy);
+    }
+    if (message.reason !== "") {
+      writer.uint32(42).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReleaseBatchRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReleaseBatchRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.numbers.push(IssuedNumber.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReleaseBatchRequest>): ReleaseBatchRequest {
+    return ReleaseBatchRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReleaseBatchRequest>): ReleaseBatchRequest {
+    const message = createBaseReleaseBatchRequest();
+    message.numbers = object.numbers?.map((e) => IssuedNumber.fromPartial(e)) || [];
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    message.reason = object.reason ?? "";
+    return message;
+  },
+};
+
+function createBaseReleaseBatchResponse(): ReleaseBatchResponse {
+  return { results: [] };
+}
+
+export const ReleaseBatchResponse: MessageFns<ReleaseBatchResponse> = {
+  encode(message: ReleaseBatchResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.results) {
+      SettledResponse.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReleaseBatchResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReleaseBatchResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.results.push(SettledResponse.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReleaseBatchResponse>): ReleaseBatchResponse {
+    return ReleaseBatchResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReleaseBatchResponse>): ReleaseBatchResponse {
+    const message = createBaseReleaseBatchResponse();
+    message.results = object.results?.map((e) => SettledResponse.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseVoidBatchRequest(): VoidBatchRequest {
+  return { numbers: [], clientId: "", correlationId: "", generatedBy: "", reason: "" };
+}
+
+export const VoidBatchRequest: MessageFns<VoidBatchRequest> = {
+  encode(message: VoidBatchRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.numbers) {
+      IssuedNumber.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.clientId !== "") {
+      writer.uint32(18).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(26).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(34).string(message.generatedBy);
+    }
+    if (message.reason !== "") {
+      writer.uint32(42).string(message.reason);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VoidBatchRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVoidBatchRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.numbers.push(IssuedNumber.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<VoidBatchRequest>): VoidBatchRequest {
+    return VoidBatchRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<VoidBatchRequest>): VoidBatchRequest {
+    const message = createBaseVoidBatchRequest();
+    message.numbers = object.numbers?.map((e) => IssuedNumber.fromPartial(e)) || [];
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    message.reason = object.reason ?? "";
+    return message;
+  },
+};
+
+function createBaseVoidBatchResponse(): VoidBatchResponse {
+  return { results: [] };
+}
+
+export const VoidBatchResponse: MessageFns<VoidBatchResponse> = {
+  encode(message: VoidBatchResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.results) {
+      SettledResponse.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VoidBatchResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVoidBatchResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.results.push(SettledResponse.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<VoidBatchResponse>): VoidBatchResponse {
+    return VoidBatchResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<VoidBatchResponse>): VoidBatchResponse {
+    const message = createBaseVoidBatchResponse();
     message.results = object.results?.map((e) => SettledResponse.fromPartial(e)) || [];
     return message;
   },
@@ -11489,6 +12166,21 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: StreamNextResponse): Buffer => Buffer.from(StreamNextResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): StreamNextResponse => StreamNextResponse.decode(value),
   },
+  /**
+   * Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the call fails
+   * and names it, but the others are still numbered, except for later dates in a chronological series.
+   */
+  numberDocuments: {
+    path: "/sequentialid.SequentialIDService/NumberDocuments" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: NumberDocumentsRequest): Buffer =>
+      Buffer.from(NumberDocumentsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): NumberDocumentsRequest => NumberDocumentsRequest.decode(value),
+    responseSerialize: (value: NumberDocumentsResponse): Buffer =>
+      Buffer.from(NumberDocumentsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): NumberDocumentsResponse => NumberDocumentsResponse.decode(value),
+  },
   /** Reserves numbers. They are released unless they are confirmed in time. */
   reserve: {
     path: "/sequentialid.SequentialIDService/Reserve" as const,
@@ -11533,6 +12225,20 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: SettledResponse): Buffer => Buffer.from(SettledResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SettledResponse => SettledResponse.decode(value),
   },
+  /**
+   * Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+   * released.
+   */
+  releaseBatch: {
+    path: "/sequentialid.SequentialIDService/ReleaseBatch" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ReleaseBatchRequest): Buffer => Buffer.from(ReleaseBatchRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ReleaseBatchRequest => ReleaseBatchRequest.decode(value),
+    responseSerialize: (value: ReleaseBatchResponse): Buffer =>
+      Buffer.from(ReleaseBatchResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReleaseBatchResponse => ReleaseBatchResponse.decode(value),
+  },
   /** Voids a number, which leaves a permanent gap. */
   void: {
     path: "/sequentialid.SequentialIDService/Void" as const,
@@ -11542,6 +12248,16 @@ export const SequentialIDServiceService = {
     requestDeserialize: (value: Buffer): VoidRequest => VoidRequest.decode(value),
     responseSerialize: (value: SettledResponse): Buffer => Buffer.from(SettledResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SettledResponse => SettledResponse.decode(value),
+  },
+  /** Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still voided. */
+  voidBatch: {
+    path: "/sequentialid.SequentialIDService/VoidBatch" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: VoidBatchRequest): Buffer => Buffer.from(VoidBatchRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): VoidBatchRequest => VoidBatchRequest.decode(value),
+    responseSerialize: (value: VoidBatchResponse): Buffer => Buffer.from(VoidBatchResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): VoidBatchResponse => VoidBatchResponse.decode(value),
   },
   /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   listGaps: {
@@ -11836,6 +12552,11 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
    * not executed. After any other status their outcome is unknown.
    */
   streamNext: handleBidiStreamingCall<StreamNextRequest, StreamNextResponse>;
+  /**
+   * Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the call fails
+   * and names it, but the others are still numbered, except for later dates in a chronological series.
+   */
+  numberDocuments: handleUnaryCall<NumberDocumentsRequest, NumberDocumentsResponse>;
   /** Reserves numbers. They are released unless they are confirmed in time. */
   reserve: handleUnaryCall<ReserveRequest, ReserveResponse>;
   /** Confirms that numbers are in use: a whole reservation, one of its numbers, or any drawn number. */
@@ -11847,8 +12568,15 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   confirmBatch: handleUnaryCall<ConfirmBatchRequest, ConfirmBatchResponse>;
   /** Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps. */
   release: handleUnaryCall<ReleaseRequest, SettledResponse>;
+  /**
+   * Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+   * released.
+   */
+  releaseBatch: handleUnaryCall<ReleaseBatchRequest, ReleaseBatchResponse>;
   /** Voids a number, which leaves a permanent gap. */
   void: handleUnaryCall<VoidRequest, SettledResponse>;
+  /** Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still voided. */
+  voidBatch: handleUnaryCall<VoidBatchRequest, VoidBatchResponse>;
   /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   listGaps: handleUnaryCall<ListGapsRequest, ListGapsResponse>;
   /** Lists numbers that were drawn before a time and never confirmed, released or voided. A page can be empty and still have a `next`. */
@@ -11960,6 +12688,25 @@ export interface SequentialIDServiceClient extends Client {
     metadata: Metadata,
     options?: Partial<CallOptions>,
   ): ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
+  /**
+   * Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the call fails
+   * and names it, but the others are still numbered, except for later dates in a chronological series.
+   */
+  numberDocuments(
+    request: NumberDocumentsRequest,
+    callback: (error: ServiceError | null, response: NumberDocumentsResponse) => void,
+  ): ClientUnaryCall;
+  numberDocuments(
+    request: NumberDocumentsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: NumberDocumentsResponse) => void,
+  ): ClientUnaryCall;
+  numberDocuments(
+    request: NumberDocumentsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: NumberDocumentsResponse) => void,
+  ): ClientUnaryCall;
   /** Reserves numbers. They are released unless they are confirmed in time. */
   reserve(
     request: ReserveRequest,
@@ -12027,6 +12774,25 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
   ): ClientUnaryCall;
+  /**
+   * Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+   * released.
+   */
+  releaseBatch(
+    request: ReleaseBatchRequest,
+    callback: (error: ServiceError | null, response: ReleaseBatchResponse) => void,
+  ): ClientUnaryCall;
+  releaseBatch(
+    request: ReleaseBatchRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ReleaseBatchResponse) => void,
+  ): ClientUnaryCall;
+  releaseBatch(
+    request: ReleaseBatchRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ReleaseBatchResponse) => void,
+  ): ClientUnaryCall;
   /** Voids a number, which leaves a permanent gap. */
   void(
     request: VoidRequest,
@@ -12042,6 +12808,22 @@ export interface SequentialIDServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SettledResponse) => void,
+  ): ClientUnaryCall;
+  /** Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still voided. */
+  voidBatch(
+    request: VoidBatchRequest,
+    callback: (error: ServiceError | null, response: VoidBatchResponse) => void,
+  ): ClientUnaryCall;
+  voidBatch(
+    request: VoidBatchRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: VoidBatchResponse) => void,
+  ): ClientUnaryCall;
+  voidBatch(
+    request: VoidBatchRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: VoidBatchResponse) => void,
   ): ClientUnaryCall;
   /** Lists the numbers that no document uses, with who caused each gap, when and why. */
   listGaps(

@@ -31,6 +31,8 @@ const MINIMAL: Readonly<Record<string, object>> = {
   "/api/v1/reset/{prefix}": { new_value: 5, reason: "audit" },
   "/api/v1/confirm": { prefix: "SG", counter: 1 },
   "/api/v1/confirm/batch": { numbers: [{ prefix: "SG", full_number: "SG000001" }] },
+  "/api/v1/release/batch": { numbers: [{ prefix: "SG", full_number: "SG000001" }], reason: "cancelled" },
+  "/api/v1/void/batch": { numbers: [{ prefix: "SG", full_number: "SG000001" }], reason: "spoilt" },
   "/api/v1/release": { prefix: "SG", counter: 1, reason: "cancelled" },
   "/api/v1/void": { prefix: "SG", counter: 1, reason: "spoilt" },
   "/api/v1/import/{prefix}": { numbers: [{ full_number: "SG000001" }], reason: "old system" },

@@ -35,6 +35,9 @@ POST /confirm {"prefix":"A","counter":1}
 ? POST /confirm/batch {"numbers":[{"prefix":"A","full_number":"A-4"},{"prefix":"A","full_number":"A-5"}]}
 POST /release {"prefix":"A","counter":2,"reason":"test"}
 POST /void {"prefix":"A","counter":3,"reason":"test"}
+? POST /release/batch {"numbers":[{"prefix":"A","full_number":"A-6"},{"prefix":"A","full_number":"A-7"}],"reason":"test"}
+? POST /void/batch {"numbers":[{"prefix":"A","full_number":"A-8"},{"prefix":"A","full_number":"A-9"}],"reason":"test"}
+? POST /documents {"prefix":"A","documents":[{"document_ref":"b"},{"document_ref":"c"}]}
 POST /reservations {"prefix":"A","ttl_seconds":60} cart
 ? POST /reservations {"prefix":"A","ttl_seconds":60} cart
 POST /reservations/$reservation_id/confirm {}
@@ -103,6 +106,9 @@ Confirm {"prefix":"G","counter":2}
 ? ConfirmBatch {"numbers":[{"prefix":"G","full_number":"G-5"},{"prefix":"G","full_number":"G-6"}]}
 Release {"prefix":"G","counter":3,"reason":"test"}
 Void {"prefix":"G","counter":4,"reason":"test"}
+? NumberDocuments {"prefix":"G","documents":[{"document_ref":"h"},{"document_ref":"i"}]}
+? ReleaseBatch {"numbers":[{"prefix":"G","full_number":"G-3"},{"prefix":"G","full_number":"G-8"}],"reason":"test"}
+? VoidBatch {"numbers":[{"prefix":"G","full_number":"G-5"},{"prefix":"G","full_number":"G-6"}],"reason":"test"}
 CorrectDate {"prefix":"G","full_number":"G-2","document_date":"2026-11-17","reason":"test"}
 Explain {"prefix":"G","reason":"test"}
 ResetCounter {"prefix":"G","new_value":100,"reason":"test"}

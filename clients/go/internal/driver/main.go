@@ -201,11 +201,17 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 	case "explain":
 		return client.Explain(ctx, prefix, rest[folio.ExplainOptions](given))
 	case "confirm_batch":
-		numbers := []folio.IssuedNumber{}
-		for _, one := range take[[]arguments](given, "numbers") {
-			numbers = append(numbers, rest[folio.IssuedNumber](one))
-		}
+		numbers := takeList[folio.IssuedNumber](given, "numbers")
 		return client.ConfirmBatch(ctx, numbers, rest[folio.ConfirmBatchOptions](given))
+	case "release_batch":
+		numbers := takeList[folio.IssuedNumber](given, "numbers")
+		return client.ReleaseBatch(ctx, numbers, rest[folio.ReleaseBatchOptions](given))
+	case "void_batch":
+		numbers := takeList[folio.IssuedNumber](given, "numbers")
+		return client.VoidBatch(ctx, numbers, rest[folio.VoidBatchOptions](given))
+	case "number_documents":
+		documents := takeList[folio.ListedDocument](given, "documents")
+		return client.NumberDocuments(ctx, prefix, documents, rest[folio.NumberDocumentsOptions](given))
 	case "give_up_import":
 		last := take[string](given, "last_full_number")
 		return client.GiveUpImport(ctx, prefix, last, rest[folio.GiveUpImportOptions](given))
@@ -229,6 +235,14 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 	}
 }
 
+func takeList[Item any](given arguments, name string) []Item {
+	items := []Item{}
+	for _, one := range take[[]arguments](given, name) {
+		items = append(items, rest[Item](one))
+	}
+	return items
+}
+
 func outcome(answer any, err error) map[string]any {
 	var failure *folio.Error
 	if err == nil {
@@ -241,6 +255,7 @@ func outcome(answer any, err error) map[string]any {
 		"code":            failure.Code,
 		"message":         failure.Message,
 		"field":           failure.Field,
+		"rejected":        failure.Rejected(),
 		"request_id":      failure.RequestID,
 		"retry_after_ms":  failure.RetryAfter.Milliseconds(),
 		"idempotency_key": failure.IdempotencyKey,

@@ -23,6 +23,10 @@ from .stubs.sequentialid import sequential_id_pb2 as wire
 Result = TypeVar("Result")
 Read = Callable[[Any], Result]
 
+_PREFER_LEADER = frozenset(
+    ("NumberDocuments", "Reserve", "Confirm", "ConfirmBatch", "Release", "ReleaseBatch", "Void", "VoidBatch")
+)
+
 
 @dataclass(frozen=True)
 class Call(Generic[Result]):
@@ -40,8 +44,8 @@ class Call(Generic[Result]):
         return tuple((name, _printable(name, text)) for name, text in texts if text is not None)
 
     def prefers_leader(self) -> bool:
-        """Whether this is one of the frequent writes besides draws, which a follower would forward."""
-        return self.rpc in ("Reserve", "Confirm", "ConfirmBatch", "Release", "Void")
+        """Whether this is one of the frequent writes besides single draws, which a follower would forward."""
+        return self.rpc in _PREFER_LEADER
 
     def needs_lane(self) -> bool:
         """Whether the client must generate a key. Nodes trim a document's id, so a blank one doesn't make a retry
@@ -95,6 +99,14 @@ def _issued(drawn: records.DrawnNumber) -> options.IssuedNumber:
 
 def draw(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
     return _call(rpc, request, fields, "once" if fields.get("idempotency_key") == "" else "keyed", answer, is_draw=True)
+
+
+def draw_all(rpc: str, request: Any, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
+    """A list of draws may always be retried, because nodes reject it unless every draw has a document."""
+    call = _call(rpc, request, fields, "keyed", answer)
+    for document in request.documents:
+        _require_awaited(document)
+    return call
 
 
 def update_config(

@@ -43,6 +43,7 @@ class FolioError(Exception):
         retry_after_ms: Optional[float] = None,
         idempotency_key: Optional[str] = None,
         is_unreached: bool = False,
+        rejected: tuple[int, ...] = (),
     ) -> None:
         super().__init__(code, message)
         self.code = code
@@ -57,6 +58,8 @@ class FolioError(Exception):
         self.idempotency_key = idempotency_key
         #: No connection to a node was made.
         self.is_unreached = is_unreached
+        #: If a list was only partly executed: the positions of its rejected items, counting from 0. Otherwise empty.
+        self.rejected = rejected
 
     def __str__(self) -> str:
         return f"{self.code}: {self.message}"

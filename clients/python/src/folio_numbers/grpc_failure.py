@@ -60,12 +60,19 @@ def folio_error_of(
             field=info.metadata.get("field", ""),
             request_id=request_id,
             retry_after_ms=retry_after_ms,
+            rejected=_positions(info.metadata.get("rejected", "")),
         )
     status = error.code()
     code = codes.get(status, "OUTCOME_UNKNOWN")
     if status is grpc.StatusCode.UNAVAILABLE and _NEVER_SENT.match(text):
         return FolioError("NOT_EXECUTED", f"{address}: {text}", request_id=request_id, is_unreached=True)
     return FolioError(code, f"{address}: {text}", request_id=request_id)
+
+
+def _positions(text: str) -> tuple[int, ...]:
+    """Reads the positions of a list's rejected items, such as "1,5-9"."""
+    runs = re.findall(r"(\d{1,3})(?:-(\d{1,3}))?", text)
+    return tuple(position for first, last in runs for position in range(int(first), int(last or first) + 1))
 
 
 def _status_details(trailers: Any) -> Optional[tuple[ErrorInfo, Optional[float]]]:

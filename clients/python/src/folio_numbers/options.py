@@ -49,6 +49,27 @@ class BatchOptions(DrawOptions, total=False):
     contiguous: Optional[bool]
 
 
+class _ListedDocument(TypedDict):
+    document_ref: Union[str, int, UUID]
+
+
+class ListedDocument(_ListedDocument, total=False):
+    #: The document's date, YYYY-MM-DD. It selects the period.
+    document_date: Optional[Union[str, date]]
+    site: Optional[str]
+    partition: Optional[str]
+    document_type: Optional[str]
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
+class NumberDocumentsOptions(CallOptions, total=False):
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
 class StatusOptions(CallOptions, total=False):
     site: Optional[str]
     partition: Optional[str]
@@ -135,6 +156,18 @@ class IssuedNumber(_IssuedNumber, total=False):
 
 
 class ConfirmBatchOptions(CallOptions, total=False):
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
+class ReleaseBatchOptions(CallOptions, total=False):
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
+class VoidBatchOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]

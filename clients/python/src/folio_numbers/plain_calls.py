@@ -31,6 +31,16 @@ class PlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "count": count, **given}
         return self._run(calls.draw("GetNextBatch", wire.GetNextBatchRequest(), fields, records.drawn_batch_of))
 
+    def number_documents(
+        self, prefix: str, documents: Sequence[options.ListedDocument], **given: Unpack[options.NumberDocumentsOptions]
+    ) -> tuple[records.DrawnNumber, ...]:
+        """Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the
+        call fails and names it, but the others are still numbered, except for later dates in a chronological
+        series.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "documents": documents, **given}
+        return self._run(calls.draw_all("NumberDocuments", wire.NumberDocumentsRequest(), fields, lambda answer: tuple(map(records.drawn_number_of, answer.results))))
+
     def reserve(self, prefix: str, *, ttl_seconds: int, **given: Unpack[options.ReserveOptions]) -> records.Reservation:
         """Reserves numbers. They are released unless they are confirmed in time."""
         fields: dict[str, object] = {"prefix": prefix, "ttl_seconds": ttl_seconds, **given}
@@ -53,10 +63,28 @@ class PlainCalls:
         """Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps."""
         return self._run(calls.settle("Release", wire.ReleaseRequest(), given, records.settled_numbers_of))
 
+    def release_batch(
+        self, numbers: Sequence[Union[options.IssuedNumber, records.DrawnNumber]], *, reason: str, **given: Unpack[options.ReleaseBatchOptions]
+    ) -> tuple[records.SettledNumbers, ...]:
+        """Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are
+        still released.
+        """
+        fields: dict[str, object] = {"numbers": numbers, "reason": reason, **given}
+        return self._run(calls.settle_all("ReleaseBatch", wire.ReleaseBatchRequest(), fields, lambda answer: tuple(map(records.settled_numbers_of, answer.results))))
+
     def void(self, *, reason: str, **given: Unpack[options.NumberOptions]) -> records.SettledNumbers:
         """Voids a number, which leaves a permanent gap."""
         fields: dict[str, object] = {"reason": reason, **given}
         return self._run(calls.settle("Void", wire.VoidRequest(), fields, records.settled_numbers_of))
+
+    def void_batch(
+        self, numbers: Sequence[Union[options.IssuedNumber, records.DrawnNumber]], *, reason: str, **given: Unpack[options.VoidBatchOptions]
+    ) -> tuple[records.SettledNumbers, ...]:
+        """Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+        voided.
+        """
+        fields: dict[str, object] = {"numbers": numbers, "reason": reason, **given}
+        return self._run(calls.settle_all("VoidBatch", wire.VoidBatchRequest(), fields, lambda answer: tuple(map(records.settled_numbers_of, answer.results))))
 
     def gaps(self, prefix: str, **given: Unpack[options.GapOptions]) -> records.GapPage:
         """Lists the numbers that no document uses, with who caused each gap, when and why."""
@@ -203,6 +231,16 @@ class AsyncPlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "count": count, **given}
         return await self._run(calls.draw("GetNextBatch", wire.GetNextBatchRequest(), fields, records.drawn_batch_of))
 
+    async def number_documents(
+        self, prefix: str, documents: Sequence[options.ListedDocument], **given: Unpack[options.NumberDocumentsOptions]
+    ) -> tuple[records.DrawnNumber, ...]:
+        """Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the
+        call fails and names it, but the others are still numbered, except for later dates in a chronological
+        series.
+        """
+        fields: dict[str, object] = {"prefix": prefix, "documents": documents, **given}
+        return await self._run(calls.draw_all("NumberDocuments", wire.NumberDocumentsRequest(), fields, lambda answer: tuple(map(records.drawn_number_of, answer.results))))
+
     async def reserve(
         self, prefix: str, *, ttl_seconds: int, **given: Unpack[options.ReserveOptions]
     ) -> records.Reservation:
@@ -227,10 +265,28 @@ class AsyncPlainCalls:
         """Releases unused numbers. Depending on the gap policy, they are reused or stay explained gaps."""
         return await self._run(calls.settle("Release", wire.ReleaseRequest(), given, records.settled_numbers_of))
 
+    async def release_batch(
+        self, numbers: Sequence[Union[options.IssuedNumber, records.DrawnNumber]], *, reason: str, **given: Unpack[options.ReleaseBatchOptions]
+    ) -> tuple[records.SettledNumbers, ...]:
+        """Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are
+        still released.
+        """
+        fields: dict[str, object] = {"numbers": numbers, "reason": reason, **given}
+        return await self._run(calls.settle_all("ReleaseBatch", wire.ReleaseBatchRequest(), fields, lambda answer: tuple(map(records.settled_numbers_of, answer.results))))
+
     async def void(self, *, reason: str, **given: Unpack[options.NumberOptions]) -> records.SettledNumbers:
         """Voids a number, which leaves a permanent gap."""
         fields: dict[str, object] = {"reason": reason, **given}
         return await self._run(calls.settle("Void", wire.VoidRequest(), fields, records.settled_numbers_of))
+
+    async def void_batch(
+        self, numbers: Sequence[Union[options.IssuedNumber, records.DrawnNumber]], *, reason: str, **given: Unpack[options.VoidBatchOptions]
+    ) -> tuple[records.SettledNumbers, ...]:
+        """Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+        voided.
+        """
+        fields: dict[str, object] = {"numbers": numbers, "reason": reason, **given}
+        return await self._run(calls.settle_all("VoidBatch", wire.VoidBatchRequest(), fields, lambda answer: tuple(map(records.settled_numbers_of, answer.results))))
 
     async def gaps(self, prefix: str, **given: Unpack[options.GapOptions]) -> records.GapPage:
         """Lists the numbers that no document uses, with who caused each gap, when and why."""

@@ -927,6 +927,26 @@ class ListUnconfirmedResponse(_message.Message):
     numbers: _containers.RepeatedCompositeFieldContainer[UnconfirmedNumbers]
     def __init__(self, numbers: _Optional[_Iterable[_Union[UnconfirmedNumbers, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
 
+class ListedDocument(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "document_type", "generated_by", "partition", "site"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_TYPE_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    SITE_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    document_date: str
+    document_ref: str
+    document_type: str
+    generated_by: str
+    partition: str
+    site: str
+    def __init__(self, document_ref: _Optional[str] = ..., document_date: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
 class Number(_message.Message):
     __slots__ = ["counter", "full_number"]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
@@ -934,6 +954,26 @@ class Number(_message.Message):
     counter: int
     full_number: str
     def __init__(self, counter: _Optional[int] = ..., full_number: _Optional[str] = ...) -> None: ...
+
+class NumberDocumentsRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "documents", "generated_by", "prefix"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENTS_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    documents: _containers.RepeatedCompositeFieldContainer[ListedDocument]
+    generated_by: str
+    prefix: str
+    def __init__(self, prefix: _Optional[str] = ..., documents: _Optional[_Iterable[_Union[ListedDocument, _Mapping]]] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
+class NumberDocumentsResponse(_message.Message):
+    __slots__ = ["results"]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[GetNextResponse]
+    def __init__(self, results: _Optional[_Iterable[_Union[GetNextResponse, _Mapping]]] = ...) -> None: ...
 
 class NumberRange(_message.Message):
     __slots__ = ["first_counter", "first_full_number", "last_counter", "last_full_number"]
@@ -958,6 +998,26 @@ class OldNumber(_message.Message):
     document_ref: str
     full_number: str
     def __init__(self, full_number: _Optional[str] = ..., count: _Optional[int] = ..., document_ref: _Optional[str] = ..., document_date: _Optional[str] = ...) -> None: ...
+
+class ReleaseBatchRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "generated_by", "numbers", "reason"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    NUMBERS_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    generated_by: str
+    numbers: _containers.RepeatedCompositeFieldContainer[IssuedNumber]
+    reason: str
+    def __init__(self, numbers: _Optional[_Iterable[_Union[IssuedNumber, _Mapping]]] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
+
+class ReleaseBatchResponse(_message.Message):
+    __slots__ = ["results"]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[SettledResponse]
+    def __init__(self, results: _Optional[_Iterable[_Union[SettledResponse, _Mapping]]] = ...) -> None: ...
 
 class ReleaseRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "counter", "document_type", "full_number", "generated_by", "message_id", "partition", "period", "prefix", "reason", "reservation_id", "site"]
@@ -1300,6 +1360,26 @@ class ValidateResponse(_message.Message):
     series: _containers.RepeatedCompositeFieldContainer[SeriesCount]
     valid: bool
     def __init__(self, valid: bool = ..., series: _Optional[_Iterable[_Union[SeriesCount, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
+
+class VoidBatchRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "generated_by", "numbers", "reason"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    NUMBERS_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    generated_by: str
+    numbers: _containers.RepeatedCompositeFieldContainer[IssuedNumber]
+    reason: str
+    def __init__(self, numbers: _Optional[_Iterable[_Union[IssuedNumber, _Mapping]]] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
+
+class VoidBatchResponse(_message.Message):
+    __slots__ = ["results"]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[SettledResponse]
+    def __init__(self, results: _Optional[_Iterable[_Union[SettledResponse, _Mapping]]] = ...) -> None: ...
 
 class VoidRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "counter", "document_type", "full_number", "generated_by", "message_id", "partition", "period", "prefix", "reason", "site"]

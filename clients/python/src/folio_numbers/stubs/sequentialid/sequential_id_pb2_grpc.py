@@ -29,6 +29,11 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.StreamNextRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.StreamNextResponse.FromString,
                 )
+        self.NumberDocuments = channel.unary_unary(
+                '/sequentialid.SequentialIDService/NumberDocuments',
+                request_serializer=sequentialid_dot_sequential__id__pb2.NumberDocumentsRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.NumberDocumentsResponse.FromString,
+                )
         self.Reserve = channel.unary_unary(
                 '/sequentialid.SequentialIDService/Reserve',
                 request_serializer=sequentialid_dot_sequential__id__pb2.ReserveRequest.SerializeToString,
@@ -49,10 +54,20 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.ReleaseRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.SettledResponse.FromString,
                 )
+        self.ReleaseBatch = channel.unary_unary(
+                '/sequentialid.SequentialIDService/ReleaseBatch',
+                request_serializer=sequentialid_dot_sequential__id__pb2.ReleaseBatchRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.ReleaseBatchResponse.FromString,
+                )
         self.Void = channel.unary_unary(
                 '/sequentialid.SequentialIDService/Void',
                 request_serializer=sequentialid_dot_sequential__id__pb2.VoidRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.SettledResponse.FromString,
+                )
+        self.VoidBatch = channel.unary_unary(
+                '/sequentialid.SequentialIDService/VoidBatch',
+                request_serializer=sequentialid_dot_sequential__id__pb2.VoidBatchRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.VoidBatchResponse.FromString,
                 )
         self.ListGaps = channel.unary_unary(
                 '/sequentialid.SequentialIDService/ListGaps',
@@ -207,6 +222,14 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def NumberDocuments(self, request, context):
+        """Draws a number for each of 1 to 1 000 documents, and is safe to repeat. If any document is rejected, the call fails
+        and names it, but the others are still numbered, except for later dates in a chronological series.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def Reserve(self, request, context):
         """Reserves numbers. They are released unless they are confirmed in time.
         """
@@ -236,8 +259,23 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ReleaseBatch(self, request, context):
+        """Releases 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still
+        released.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def Void(self, request, context):
         """Voids a number, which leaves a permanent gap.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def VoidBatch(self, request, context):
+        """Voids 1 to 1 000 numbers. If any number is rejected, the call fails and names it, but the others are still voided.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -441,6 +479,11 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     request_deserializer=sequentialid_dot_sequential__id__pb2.StreamNextRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.StreamNextResponse.SerializeToString,
             ),
+            'NumberDocuments': grpc.unary_unary_rpc_method_handler(
+                    servicer.NumberDocuments,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.NumberDocumentsRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.NumberDocumentsResponse.SerializeToString,
+            ),
             'Reserve': grpc.unary_unary_rpc_method_handler(
                     servicer.Reserve,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ReserveRequest.FromString,
@@ -461,10 +504,20 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     request_deserializer=sequentialid_dot_sequential__id__pb2.ReleaseRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.SettledResponse.SerializeToString,
             ),
+            'ReleaseBatch': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReleaseBatch,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.ReleaseBatchRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.ReleaseBatchResponse.SerializeToString,
+            ),
             'Void': grpc.unary_unary_rpc_method_handler(
                     servicer.Void,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.VoidRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.SettledResponse.SerializeToString,
+            ),
+            'VoidBatch': grpc.unary_unary_rpc_method_handler(
+                    servicer.VoidBatch,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.VoidBatchRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.VoidBatchResponse.SerializeToString,
             ),
             'ListGaps': grpc.unary_unary_rpc_method_handler(
                     servicer.ListGaps,
@@ -653,6 +706,23 @@ class SequentialIDService(object):
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
     @staticmethod
+    def NumberDocuments(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/NumberDocuments',
+            sequentialid_dot_sequential__id__pb2.NumberDocumentsRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.NumberDocumentsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
     def Reserve(request,
             target,
             options=(),
@@ -721,6 +791,23 @@ class SequentialIDService(object):
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
     @staticmethod
+    def ReleaseBatch(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/ReleaseBatch',
+            sequentialid_dot_sequential__id__pb2.ReleaseBatchRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.ReleaseBatchResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
     def Void(request,
             target,
             options=(),
@@ -734,6 +821,23 @@ class SequentialIDService(object):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/Void',
             sequentialid_dot_sequential__id__pb2.VoidRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.SettledResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def VoidBatch(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/VoidBatch',
+            sequentialid_dot_sequential__id__pb2.VoidBatchRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.VoidBatchResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
