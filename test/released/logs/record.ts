@@ -5,7 +5,8 @@ import type { CommandPart } from "../../../src/raft/state-machine/state-machine.
 import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { Random } from "../../simulation/engine/random.js";
 import { instrument } from "./coverage.js";
-import { NUMBERING_STORIES, NumberingCalls, type Proposal, type Story } from "./numbering-calls.js";
+import { NumberingCalls } from "./numbering-calls.js";
+import { NUMBERING_STORIES, type Proposal, type Story } from "./numbering-stories.js";
 import { loadRelease, type Release } from "./release.js";
 import {
   findDifference,

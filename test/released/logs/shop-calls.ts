@@ -8,7 +8,7 @@ import { INVENTORY_MACHINE_ID } from "../../../src/shop/domain/inventory/machine
 import { ORDERS_MACHINE_ID } from "../../../src/shop/domain/orders/machine/orders-machine.js";
 import { draw, NOBODY } from "../../sequence/world.js";
 import type { Random } from "../../simulation/engine/random.js";
-import type { Proposal, Story } from "./numbering-calls.js";
+import type { Proposal, Story } from "./numbering-stories.js";
 
 const PRODUCTS = ["P1", "P1", "P1", "P2", "P2", "P3"];
 const STORES = ["north", "north", "south"];
@@ -26,9 +26,45 @@ const CREATE = proposeStock({ $case: "create", value: { products: [BOLT] } });
 /** A newer node sends a version, which level 3 ignores. */
 const STALE_EDIT = proposeStock({ $case: "set", value: { products: [{ productId: "P1", price: 2, version: 7 }] } });
 
+function proposeOrder(body: orders.Command["body"]): Proposal {
+  const payload = orders.Command.encode({ author: { principal: "shop", requestId: "" }, body }).finish();
+  return { parts: [{ machine: ORDERS_MACHINE_ID, payload }] };
+}
+
+const BOLT_LINE = { productId: "P1", name: "Bolt", quantity: 2, unitPrice: 150, discount: 0, taxRate: 19_000 };
+const ORDER: orders.CreateOrder = {
+  userId: 1,
+  productId: "P1",
+  askedProductId: "",
+  quantity: 2,
+  totalPrice: 3,
+  reference: "reference-1",
+  foreignUser: true,
+  uncheckedUser: false,
+  takesStock: false,
+  cart: {
+    lines: [{ ...BOLT_LINE, takesStock: false }],
+    currency: "EUR",
+    taxesIncluded: true,
+    billingAddress: "",
+    request: "hash",
+  },
+};
+const CHANGE = { id: 1, movesStock: false, userChecked: false, productId: "" };
+const DELIVER = [
+  proposeOrder({ $case: "createOrder", value: ORDER }),
+  proposeOrder({ $case: "changeOrder", value: { ...CHANGE, revision: 1, status: "delivered" } }),
+];
+/** A newer node says that the invoice is void, which level 14 ignores. */
+const CANCEL_VOID = proposeOrder({
+  $case: "changeOrder",
+  value: { ...CHANGE, revision: 2, status: "cancelled", invoiceVoid: true },
+});
+
 // biome-ignore format: one story a line
 export const SHOP_STORIES: readonly Story[] = [
   [[3, [CREATE, STALE_EDIT]], [4, [STALE_EDIT]]],
+  [[14, [...DELIVER, CANCEL_VOID]], [15, [CANCEL_VOID]]],
 ];
 
 export class ShopCalls {
