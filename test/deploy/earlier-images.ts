@@ -1,5 +1,5 @@
 import t from "tap";
-import { oldestAndLast } from "../released/choice.js";
+import { lastRelease } from "../released/choice.js";
 import { testImages } from "./release-images.js";
 
-testImages(t, oldestAndLast);
+testImages(t, lastRelease);

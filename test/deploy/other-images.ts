@@ -1,5 +1,5 @@
 import t from "tap";
-import { inBetween } from "../released/choice.js";
+import { earlierReleases } from "../released/choice.js";
 import { testImages } from "./release-images.js";
 
-testImages(t, inBetween);
+testImages(t, earlierReleases);

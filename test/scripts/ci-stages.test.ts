@@ -34,11 +34,24 @@ t.test("the workflow's groups cover every CI stage that can run in a container",
   t.strictSame(others, ["kubernetes", "compose", "scanner"]);
 });
 
-t.test("a plain run of CI tests what users run, and leaves only repeats to --all", { skip }, async (t) => {
-  const plain = listed();
-  const further = listed("--all").filter((stage) => !plain.includes(stage));
-  t.strictSame(further, ["mutants", "other-nodes", "other-images", "other-releases", "more-seeds", "more-workers"]);
-});
+t.test(
+  "a plain run of CI tests what users run, and leaves only repeats and benchmarks to --all",
+  { skip },
+  async (t) => {
+    const plain = listed();
+    const further = listed("--all").filter((stage) => !plain.includes(stage));
+    t.strictSame(further, [
+      "mutants",
+      "other-nodes",
+      "other-images",
+      "other-releases",
+      "more-seeds",
+      "workers",
+      "more-workers",
+      "benchmarks",
+    ]);
+  },
+);
 
 t.test("the workflow runs .ci/run --all every week, and before it publishes", async (t) => {
   const { on, jobs } = parse(read(".github/workflows/build.yml"));

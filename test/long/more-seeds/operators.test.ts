@@ -3,5 +3,5 @@ import { testRandomHistories } from "../../recovery/operators/random-histories.j
 
 // Continues ../simulated/operators.test.ts.
 
-testRandomHistories(t, { nodes: 1, first: 34, last: 100 });
-testRandomHistories(t, { nodes: 3, first: 8, last: 20 });
+testRandomHistories(t, { nodes: 1, first: 11, last: 100 });
+testRandomHistories(t, { nodes: 3, first: 3, last: 20 });

@@ -1,5 +1,5 @@
 import t from "tap";
-import { inBetween } from "../../released/choice.js";
+import { earlierReleases } from "../../released/choice.js";
 import { testArchives } from "../upgrade/release-archives.js";
 
-testArchives(t, inBetween);
+testArchives(t, earlierReleases);

@@ -1,5 +1,5 @@
 import t from "tap";
-import { inBetween } from "../../released/choice.js";
+import { earlierReleases } from "../../released/choice.js";
 import { testRestoredUpgrades } from "../upgrade/restored-upgrade.js";
 
-testRestoredUpgrades(t, inBetween);
+testRestoredUpgrades(t, earlierReleases);

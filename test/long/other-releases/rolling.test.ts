@@ -1,5 +1,5 @@
 import t from "tap";
-import { inBetween } from "../../released/choice.js";
+import { earlierReleases } from "../../released/choice.js";
 import { testUpgrades } from "../upgrade/rolling-upgrade.js";
 
-testUpgrades(t, inBetween);
+testUpgrades(t, earlierReleases);

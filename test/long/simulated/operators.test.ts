@@ -6,8 +6,8 @@ import { playHistory } from "../../recovery/operators/run.js";
 // An operator history is a seeded, random series of draws, failures and commands such as restores, during which the
 // manual's guarantees are checked.
 
-testRandomHistories(t, { nodes: 1, first: 1, last: 33 });
-testRandomHistories(t, { nodes: 3, first: 1, last: 7 });
+testRandomHistories(t, { nodes: 1, first: 1, last: 10 });
+testRandomHistories(t, { nodes: 3, first: 1, last: 2 });
 
 for (const { title, script } of RARE_HISTORIES) {
   t.test(title, async (t) => {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { oldestAndLast } from "../../released/choice.js";
+import { lastRelease } from "../../released/choice.js";
 import { testArchives } from "./release-archives.js";
 
-testArchives(t, oldestAndLast);
+testArchives(t, lastRelease);

@@ -1,5 +1,5 @@
 import t from "tap";
-import { oldestAndLast } from "../../released/choice.js";
+import { lastRelease } from "../../released/choice.js";
 import { testRestoredUpgrades } from "./restored-upgrade.js";
 
-testRestoredUpgrades(t, oldestAndLast);
+testRestoredUpgrades(t, lastRelease);

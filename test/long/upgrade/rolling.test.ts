@@ -1,5 +1,5 @@
 import t from "tap";
-import { oldestAndLast } from "../../released/choice.js";
+import { lastRelease } from "../../released/choice.js";
 import { testUpgrades } from "./rolling-upgrade.js";
 
-testUpgrades(t, oldestAndLast);
+testUpgrades(t, lastRelease);
