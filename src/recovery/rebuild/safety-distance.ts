@@ -3,18 +3,17 @@ import type { StateStore } from "../../raft/machine.js";
 import type { Provenance, Reset } from "../../sequence/command.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { isSameFormat } from "../../sequence/definition/overlap-index.js";
-import { dayOfPeriod, periodStartDays } from "../../sequence/definition/period.js";
+import { dayOfPeriod } from "../../sequence/definition/period.js";
 import { countUngranted } from "../../sequence/definition/ranges.js";
 import { localDate } from "../../sequence/definition/time-zone.js";
-import { carriedCounter } from "../../sequence/draws/carried-counters.js";
 import { openEnd } from "../../sequence/draws/list-ends.js";
+import { firstSlot, locate } from "../../sequence/draws/position.js";
 import { distanceInSlots } from "../../sequence/draws/ranges.js";
 import { reaches } from "../../sequence/draws/select-series.js";
-import { skipBeforeDraw } from "../../sequence/draws/skips.js";
+import { NEWEST_RULES } from "../../sequence/levels.js";
 import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/result.js";
-import { floorFor } from "../../sequence/state/ledger.js";
-import { NO_FLOOR, nextCounter, roomFrom, type SeriesRef } from "../../sequence/state/series.js";
+import { NO_FLOOR, roomFrom, type SeriesRef } from "../../sequence/state/series.js";
 import { scopeValuesOf } from "../../sequence/state/series-identity.js";
 import type { HistoryEnd, LostCounter } from "../../sequence/state/state.js";
 import {
@@ -202,7 +201,7 @@ function planReset(
   if (!isReachable) return { ...name, outcome: { kind: "unreachable" } };
   const sequence = tables.sequence(prefix);
   invariant(sequence !== undefined, "a sequence that has a definition must also exist in the state");
-  const { definition, ledger } = sequence;
+  const { definition } = sequence;
   const date =
     period === "" ? localDate(options.window.to, definition.zoneTransitions) : dayOfPeriod(period, definition);
   const scope = scopeValuesOf(definition.scope, scopeKey);
@@ -210,12 +209,12 @@ function planReset(
     date !== undefined && scope !== undefined,
     "a series that still accepts draws must have a date and a scope",
   );
-  const series = tables.series(prefix, period, scopeKey);
-  const floor = Math.max(
-    floorFor(ledger, series, periodStartDays(date, definition)),
-    carriedCounter(sequence, series, date),
-  );
-  const first = nextCounter(definition, series?.current, floor);
+  // Each stored spelling of a site is a candidate itself, and all their resets go to the normalized series. So the
+  // highest of them wins without a lookup of the others, which is all that `rules` would decide.
+  const lookup = { place: { date, period, scopeKey }, scope, given: undefined };
+  const position = locate("draw", tables, sequence, lookup, { rules: NEWEST_RULES, time: options.window.to });
+  const { found: series, floor } = position;
+  const first = firstSlot(definition, position);
   const { provenance, reason } = options;
   const resetTo = (newValue: number): Reset => {
     return { kind: "reset", provenance, prefix, newValue, reason, force: false, scope, period, mayBeIssued: true };
@@ -231,7 +230,7 @@ function planReset(
   // The lost data may have had a smaller step, so this rounds up.
   const slotsTo = (counter: number) => (counter === NO_FLOOR ? 0 : Math.ceil((counter - first) / definition.step) + 1);
   // In the lost data, the series may have skipped an earlier restore's distance or an unfinished import before it drew.
-  const pending = skipBeforeDraw(tables, definition, candidate, series, floor, options.window.to)?.slots ?? 0;
+  const pending = position.pending?.slots ?? 0;
   // `openEnd` is the list end of an unfinished import.
   const highest = Math.max(issued, openEnd(tables, prefix, candidate, series));
   // Adds a distance to a count of slots. Slots outside the granted ranges don't count towards the distance.

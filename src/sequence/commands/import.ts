@@ -21,7 +21,8 @@ import {
   orderRefusal,
 } from "../draws/import-rules.js";
 import { advanceToEnd, ENDS_MAX, type LastListed, noteEnds } from "../draws/list-ends.js";
-import { dateOf, resolveDrawTarget, seriesFloor } from "../draws/select-series.js";
+import { firstSlot, locate } from "../draws/position.js";
+import { dateOf, resolveDrawTarget } from "../draws/select-series.js";
 import { noteImport } from "../draws/since-restore.js";
 import { notGrantedIn } from "../draws/skip-records.js";
 import type { Rules } from "../levels.js";
@@ -41,7 +42,7 @@ import {
   storedCase,
 } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { NO_DAYS, type NumberRange, nextCounter, recordedStep, type Series } from "../state/series.js";
+import { NO_DAYS, type NumberRange, recordedStep, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
@@ -137,7 +138,7 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   const scope = normalizedScope(given, context.rules);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, context.time);
   if (isRefused(place)) return place;
-  const found = state.series(prefix, place.period, place.scopeKey);
+  const { found, floor } = locate("import", state, sequence, { place, scope, given }, context);
   const documentRef = normalizedDocument(given, context.rules);
   const spellings = documentRef === "" ? [] : [documentRef, ...otherCases(documentRef, context.rules)];
   // A document may have drawn a number from Folio before its row of the list arrived. It keeps that one
@@ -150,7 +151,6 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   if (isRefused(parts)) return parts;
   const isRepeat = parts.skipped.length === 0 && parts.unreached === undefined;
   if (found !== undefined && isRepeat) return repeatOf(list, found, context);
-  const floor = seriesFloor(state, sequence, list, given, context.rules);
   const violation =
     futureRefusal(definition, documentDate, place.day, context.time) ??
     closedRefusal(sequence, place.day, given.provenance) ??
@@ -228,7 +228,7 @@ function importNumbers(
   const { index, ordinal, time } = context;
   const { unreached } = parts;
   const skipped =
-    skippedBefore(range.first, definition.step, nextCounter(definition, found?.current, floor)) ??
+    skippedBefore(range.first, definition.step, firstSlot(definition, { found, floor })) ??
     holeAfter(state, list, context.rules);
   const lastDay = latestDocumentDay(list, context.rules);
   const added = unreached === undefined ? parts.skipped : [...parts.skipped, unreached];

@@ -10,21 +10,21 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledResetRefusal } from "../definition-checks/profiles.js";
 import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
-import { carriedCounter, goBelowCarried, raisedToCarried } from "../draws/carried-counters.js";
+import { goBelowCarried, raisedToCarried } from "../draws/carried-counters.js";
 import { forgetEnd, openEnd } from "../draws/list-ends.js";
-import { dateRefusal, scopeRefusal, seriesFloor } from "../draws/select-series.js";
+import { locate, openSeries, type Position, type SeriesLookup, textFloor } from "../draws/position.js";
+import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
 import { notGrantedIn } from "../draws/skip-records.js";
 import { waiveSkipIfForced } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetRefusal } from "../slots/slot-dates.js";
-import { isFormUnused, type Ledger, recordFormat, recordReach, reuseFloor, type Sequence } from "../state/ledger.js";
+import { isFormUnused, type Ledger, recordFormat, recordReach, type Sequence } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import type { ResetRecord } from "../state/reset-record.js";
 import {
-  applyFloor,
   guardCurrent,
   moveCounter,
   NO_FLOOR,
@@ -68,7 +68,8 @@ export interface ResetDone extends ResetRecord {
 /** Answers a resend before any check, so that nothing that has happened since the first attempt can reject it. */
 function applyOnce(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, resetKey, newValue, force, period } = reset;
-  if (resetKey === undefined || !context.rules.resetKeys) return applyReset(state, reset, context);
+  const apply = reset.mayBeIssued === true ? applySafetyDistance : applyReset;
+  if (resetKey === undefined || !context.rules.resetKeys) return apply(state, reset, context);
   const { site, partition, documentType } = normalizedScope(reset, context.rules);
   const fingerprint = JSON.stringify([newValue, force, period, site, partition, documentType]);
   const first = state.keyedReset(prefix, resetKey);
@@ -77,7 +78,7 @@ function applyOnce(state: SequenceState, reset: Reset, context: CommandContext):
     if (first.fingerprint === fingerprint) return fromRecord(first.result, reset);
     return refused("IDEMPOTENCY_MISMATCH", "resetKey", "resetKeyMismatch", { prefix });
   }
-  const done = applyReset(state, reset, context);
+  const done = apply(state, reset, context);
   if (isRefused(done)) return done;
   const result = toRecord({ ...done, resendOf: reset.provenance.requestId });
   state.putKeyedReset(prefix, resetKey, { fingerprint, result });
@@ -101,65 +102,120 @@ function fromRecord(stored: ResetRecord, { prefix }: Reset): ResetDone {
   };
 }
 
+/** The series that a reset names. */
+interface Target extends SeriesLookup {
+  readonly sequence: Sequence;
+  /** The days of its period. */
+  readonly days: Days;
+}
+
+/** An operator's reset. */
 function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
-  const { prefix, newValue } = reset;
-  const sequence = sequenceToReset(state, reset, context);
-  if (isRefused(sequence)) return sequence;
-  const { definition, template, ledger } = sequence;
-  const date = dayOf(definition, reset.period, context.time);
-  if (isRefused(date)) return date;
-  const scope = normalizedScope(reset, context.rules);
-  const refusal =
-    dateRefusal(definition, template, date) ?? scopeRefusal(template, scope, seriesFields(definition.scope));
-  if (refusal !== undefined) return refusal;
-
-  const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
-  if (isHardClosed(sequence.closings, days)) return closedRefusal(sequence, days, context.rules);
-
-  const period = periodOf(date, definition);
-  const scopeKey = scopeKeyOf(definition.scope, scope);
-  const found = state.series(prefix, period, scopeKey);
-  const carried = carriedCounter(sequence, found, date);
-  const floor = Math.max(
-    seriesFloor(state, sequence, { place: { date, period }, scope, found }, reset, context.rules),
-    // A safety distance begins where the lost draws began.
-    reset.mayBeIssued === true ? carried : NO_FLOOR,
-  );
-  // `floor` is NO_FLOOR once the series has moved above the sequence's floor. But restarting the counter could take it
-  // below that floor again, so `textFloor` includes it either way.
-  const textFloor = Math.max(floor, reuseFloor(ledger, days.first));
-  const isFormatNew = mayStartAnew(ledger, found, reset, textFloor, context.rules);
-  const target = { newValue, force: reset.force, isFormatNew, rules: context.rules };
-  const plan =
-    frozenResetRefusal(state, { sequence, found, days, floor }, target) ?? planReset(definition, found, floor, target);
+  const { prefix, newValue, force } = reset;
+  const { rules } = context;
+  const target = targetOf(state, state.sequence(prefix) ?? unusedCopy(state, prefix, context), reset, context);
+  if (isRefused(target)) return target;
+  const { sequence, place } = target;
+  const { definition, ledger } = sequence;
+  const position = locate("reset", state, sequence, target, context);
+  const { found } = position;
+  const isFormatNew = mayStartAnew(ledger, found, reset, textFloor(state, sequence, target, found, rules), rules);
+  const plan = planMove(state, target, position, { newValue, force, isFormatNew, rules });
   if (isRefused(plan)) return plan;
   const violation =
-    profiledResetRefusal(definition, found, { ...reset, ...plan }, context.rules) ??
-    repeatRefusal(state, reset, { period, scopeKey, found }, context.rules);
+    profiledResetRefusal(definition, found, plan, rules) ?? repeatRefusal(state, reset, { ...place, found }, rules);
   if (violation !== undefined) return violation;
-  if (state.sequence(prefix) === undefined) createSequence(state, sequence, context.rules);
-  const series = found ?? state.newSeries(prefix, period, scopeKey);
-  applyFloor(series, floor, ledger.floor.generation);
-  if (definition.scope !== "global") series.hasPassedSpellings = context.rules.normalizesTexts;
-  // Used by a restore's reset only: the last counter that the restored data knows.
-  const reached = Math.min(series.current, newValue);
+  if (state.sequence(prefix) === undefined) createSequence(state, sequence, rules);
+  const series = openSeries(state, sequence, place, position, rules);
   giveUpList(state, series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
-  if (context.rules.indexesResets) indexReset(state, series, plan, context);
+  indexReset(state, series, plan, context);
   waiveSkipIfForced(state, definition, series, plan, context.index);
-  if (reset.mayBeIssued === true) skipSafetyDistance(state, sequence, series, { days, reached }, context);
+  return finishMove(state, target, series, { ...plan, carried: position.carried }, context);
+}
+
+/**
+ * A restore's skip over its safety distance. Every profile allows it, since a gap is better than a duplicate. It never
+ * creates a tenant's sequence: if that was lost, we don't know which definition it had. Such a sequence skips the
+ * distance at its first draw instead.
+ */
+function applySafetyDistance(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
+  const { prefix, newValue, force } = reset;
+  const { rules } = context;
+  const target = targetOf(state, state.sequence(prefix), reset, context);
+  if (isRefused(target)) return target;
+  const { sequence, place, days } = target;
+  const position = locate("draw", state, sequence, target, context);
+  const plan = planMove(state, target, position, { newValue, force, rules });
+  if (isRefused(plan)) return plan;
+  const series = openSeries(state, sequence, place, position, rules);
+  // The last counter that the restored data knows.
+  const reached = Math.min(series.current, newValue);
+  moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
+  indexReset(state, series, plan, context);
+  waiveSkipIfForced(state, sequence.definition, series, plan, context.index);
+  countAsIssued(state, sequence, series, { days, reached }, context);
+  return finishMove(state, target, series, { ...plan, carried: position.carried }, context);
+}
+
+/** Checks the sequence's version and maximum, and the period and scope that the reset names. */
+function targetOf(
+  state: SequenceState,
+  sequence: Sequence | undefined,
+  reset: Reset,
+  { rules, time }: CommandContext,
+): Target | Refused {
+  const { prefix, newValue } = reset;
+  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
+  const { definition, template } = sequence;
+  const { maximum } = definition;
+  const stale = versionRefusal(prefix, state.sequence(prefix)?.definition.version ?? 0, reset.expectedVersion);
+  if (stale !== undefined) return stale;
+  const isInRange = Number.isSafeInteger(newValue) && newValue >= 0 && newValue <= maximum;
+  if (!isInRange) return invalid("newValue", "invalidNewValue", { maximum });
+  const date = dayOf(definition, reset.period, time);
+  if (isRefused(date)) return date;
+  const scope = normalizedScope(reset, rules);
+  const refusal =
+    dateRefusal(definition, template, date) ?? scopeRefusal(template, scope, seriesFields(definition.scope));
+  if (refusal !== undefined) return refusal;
+  const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
+  if (isHardClosed(sequence.closings, days)) return closedRefusal(sequence, days, rules);
+  const place = { date, period: periodOf(date, definition), scopeKey: scopeKeyOf(definition.scope, scope) };
+  return { sequence, place, scope, given: reset, days };
+}
+
+function planMove(
+  state: SequenceState,
+  { sequence, days }: Target,
+  { found, floor }: Position,
+  wanted: Parameters<typeof planReset>[3],
+): SeriesReset | Refused {
+  const frozen = frozenResetRefusal(state, { sequence, found, days, floor }, wanted);
+  return frozen ?? planReset(sequence.definition, found, floor, wanted);
+}
+
+/** Dates and stores a counter's move, and returns its result. */
+function finishMove(
+  state: SequenceState,
+  { sequence, days }: Target,
+  series: Series,
+  plan: SeriesReset & Pick<Position, "carried">,
+  context: CommandContext,
+): ResetDone {
   goBelowCarried(sequence, series, days);
   storeReset(state, sequence, series, context);
-  const { oldValue, skipped } = plan;
-  const { version, step } = definition;
+  const { prefix, period, scopeKey, epoch, current: newValue } = series;
+  const { oldValue, skipped, carried } = plan;
+  const { version, step } = sequence.definition;
   // Record the day under which period reports list the slots that the reset passed.
   const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan, context.rules), context);
   return {
     kind: "reset",
     prefix,
     period,
-    epoch: series.epoch,
+    epoch,
     oldValue,
     newValue,
     skipped,
@@ -184,31 +240,17 @@ function storeReset(state: SequenceState, sequence: Sequence, series: Series, { 
   state.putSeries(series);
 }
 
-/** The sequence, or the copy that a tenant would get, if its version and maximum allow the reset. */
-function sequenceToReset(state: SequenceState, reset: Reset, context: CommandContext): Sequence | Refused {
-  const { prefix, newValue } = reset;
-  const known = state.sequence(prefix);
-  // `mayBeIssued` marks a reset that a restore sends. It never creates a tenant's sequence: if that was lost, we don't
-  // know which definition it had. Such a sequence skips the safety distance at its first draw instead.
-  const sequence = known ?? (reset.mayBeIssued === true ? undefined : unusedCopy(state, prefix, context));
-  if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
-  const { maximum } = sequence.definition;
-  const isInRange = Number.isSafeInteger(newValue) && newValue >= 0 && newValue <= maximum;
-  const stale = versionRefusal(prefix, known?.definition.version ?? 0, reset.expectedVersion);
-  return stale ?? (isInRange ? sequence : invalid("newValue", "invalidNewValue", { maximum }));
-}
-
 /**
  * Rejects a reset that would repeat numbers that the series' guard doesn't cover: those of an unfinished import, or of
  * a deleted sequence of this name.
  */
 function repeatRefusal(
   state: SequenceState,
-  { prefix, newValue, force, mayBeIssued }: Reset,
+  { prefix, newValue, force }: Reset,
   { period, scopeKey, found }: Pick<Series, "period" | "scopeKey"> & { readonly found: Series | undefined },
   rules: Rules,
 ): Refused | undefined {
-  if (force || mayBeIssued === true) return undefined;
+  if (force) return undefined;
   const listed = openEnd(state, prefix, { period, scopeKey }, found);
   if (newValue < listed) return refused("CONFLICT", "newValue", "resetBelowList", { last: listed, newValue });
   if (!rules.resetsCheckDeleted || found !== undefined || tenantOf(prefix) === "") return undefined;
@@ -222,9 +264,9 @@ function repeatRefusal(
  * Abandons an unfinished import if the reset goes below the guard, or is forced below the list end. Must run before the
  * counter moves.
  */
-function giveUpList(state: SequenceState, series: Series, { newValue, force, mayBeIssued }: Reset): void {
+function giveUpList(state: SequenceState, series: Series, { newValue, force }: Reset): void {
   const { listEnd, guard } = series;
-  if (listEnd === undefined || mayBeIssued === true) return;
+  if (listEnd === undefined) return;
   if (newValue < guard || (force && newValue < listEnd.counter)) forgetEnd(state, series);
 }
 
@@ -238,7 +280,7 @@ function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {
  * @param floor up to this counter, other series may have issued the same texts
  */
 function mayStartAnew(ledger: Ledger, series: Series | undefined, reset: Reset, floor: number, rules: Rules): boolean {
-  if (!rules.newSeries || series === undefined || reset.mayBeIssued === true) return false;
+  if (!rules.newSeries || series === undefined) return false;
   return reset.newValue >= floor && isFormUnused(ledger, series);
 }
 
@@ -253,7 +295,7 @@ function startNewSeries(state: SequenceState, ledger: Ledger, series: Series, { 
 }
 
 /** Treats the slots up to the counter as issued, because the entries that a restore lost may have issued them. */
-function skipSafetyDistance(
+function countAsIssued(
   state: SequenceState,
   sequence: Sequence,
   series: Series,
@@ -293,6 +335,7 @@ function indexReset(
   { newEpoch, skipped }: SeriesReset,
   context: CommandContext,
 ): void {
+  if (!context.rules.indexesResets) return;
   // The epoch's first number needs its own row, even if this entry also drew from the previous epoch.
   if (newEpoch) series.lastIndex = 0;
   const { indexesEveryReset } = context.rules;

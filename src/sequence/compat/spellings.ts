@@ -11,12 +11,11 @@ import type { SequenceState } from "../state/state.js";
 // Before `normalizesTexts`, each spelling of a site or document had its own rows. Those rows are never migrated, so
 // lookups must still find them.
 
-interface SeriesLookup {
-  readonly definition: Definition;
+interface Spelt {
   readonly place: { readonly period: string };
   /** Normalized. */
   readonly scope: ScopeValues;
-  readonly found: Series | undefined;
+  readonly given: (NormalForms & { readonly scope: ScopeValues }) | undefined;
 }
 
 /**
@@ -25,12 +24,14 @@ interface SeriesLookup {
  */
 export function highestOfOtherSpellings(
   state: Pick<SequenceState, "series">,
-  { definition, place, scope, found }: SeriesLookup,
-  given: NormalForms & { readonly scope: ScopeValues },
+  definition: Definition,
+  { place, scope, given }: Spelt,
+  found: Series | undefined,
   rules: Rules,
 ): number {
+  if (given === undefined || !rules.normalizesTexts || found?.hasPassedSpellings === true) return NO_FLOOR;
   const [field] = seriesFields(definition.scope);
-  if (field === undefined || !rules.normalizesTexts || found?.hasPassedSpellings === true) return NO_FLOOR;
+  if (field === undefined) return NO_FLOOR;
   let reached = NO_FLOOR;
   for (const text of otherSpellings(scope[field], given.scope[field], given.decomposed?.[field])) {
     const scopeKey = scopeKeyOf(definition.scope, { ...scope, [field]: text });

@@ -109,8 +109,6 @@ interface ProfiledReset {
   readonly newEpoch: boolean;
   readonly isNewSeries?: true;
   readonly skipped: NumberRange | undefined;
-  /** The reset skips a restore's safety distance. Every profile allows that, since a gap is better than a duplicate. */
-  readonly mayBeIssued?: boolean;
 }
 
 /** Brazil requires unused numbers to be declared by this day of the next month. */
@@ -139,7 +137,7 @@ export function profiledResetRefusal(
   rules: Rules,
 ): Refused | undefined {
   const profile = rules.profiles ? profileOf(definition) : undefined;
-  if (profile === undefined || reset.mayBeIssued === true || reset.isNewSeries) return undefined;
+  if (profile === undefined || reset.isNewSeries) return undefined;
   if (reset.newEpoch) return refused("CONFLICT", "force", "profileRepeats", { profile: definition.profile });
   const hasBegun = series?.run !== undefined;
   if (!profile.isConsecutive || !hasBegun || reset.skipped === undefined) return undefined;

@@ -24,30 +24,21 @@ import { messageIdOf } from "../state/idempotency-record.js";
 import { recordDraw, recordFormat, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import {
-  appendRange,
-  applyFloor,
-  type DrawSkip,
-  type NumberRange,
-  nextCounter,
-  roomFrom,
-  type Series,
-} from "../state/series.js";
+import { appendRange, type DrawSkip, type NumberRange, roomFrom, type Series } from "../state/series.js";
 import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf, withTenant } from "../tenants.js";
-import { carriedCounter } from "./carried-counters.js";
+import { firstFresh, locate, openSeries } from "./position.js";
 import { mayReuseOn, rangeToDrawFrom } from "./ranges.js";
 import {
   backdatingRefusal,
   type DrawTarget,
   farDateRefusal,
   resolveDrawTarget,
-  seriesFloor,
   validityRefusal,
 } from "./select-series.js";
-import { assertSkipped, type PendingSkip, recordRestoreSkip, skipBeforeDraw } from "./skips.js";
+import { assertSkipped, type PendingSkip, recordRestoreSkip } from "./skips.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;
@@ -120,12 +111,9 @@ export function planInSequence(
   if (dateRefusal !== undefined) return dateRefusal;
 
   const { count, scope } = wanted;
-  const found = state.series(wanted.prefix, place.period, place.scopeKey);
+  const { found, issued, floor, pending } = locate("draw", state, sequence, { place, scope, given }, context);
   const backdated = backdatingRefusal(definition, found, place.day);
   if (backdated !== undefined) return backdated;
-  const issuedFloor = seriesFloor(state, sequence, { place, scope, found }, given, context.rules);
-  const floor = Math.max(issuedFloor, carriedCounter(sequence, found, place.date));
-  const pending = skipBeforeDraw(state, definition, place, found, floor, context.time);
   const mayReuse = !wanted.contiguous && definition.gapPolicy === "reuse" && pending === undefined;
   const reuse =
     found === undefined || found.pooled === 0 || !mayReuse || !mayReuseOn(definition, found, place.date)
@@ -149,7 +137,7 @@ export function planInSequence(
     skipped: pending?.range,
   };
   // Reusing numbers doesn't take the series past a carried counter, so that must not become its guard.
-  if (reuse?.count === count) return Object.assign(allocation, { floor: issuedFloor });
+  if (reuse?.count === count) return Object.assign(allocation, { floor: issued });
   const fresh =
     definition.ranges.length === 0 ? freshNumbers(allocation, wanted) : freshInRange(allocation, wanted, context.time);
   if (isRefused(fresh)) return fresh;
@@ -161,12 +149,12 @@ export function planInSequence(
 
 /** The numbers that the pool doesn't supply. */
 function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): NumberRange | Refused {
-  const { sequence, found, floor, reuse, pending } = allocation;
+  const { sequence, reuse, pending } = allocation;
   const skipped = pending?.range;
   const { definition } = sequence;
   const { prefix, maximum, step } = definition;
   const left = wanted.count - (reuse?.count ?? 0);
-  const first = nextCounter(definition, skipped?.last ?? found?.current, floor);
+  const first = firstFresh(definition, allocation);
   const room = first === undefined ? 0 : roomFrom(definition, first);
   if (first !== undefined && room >= left) return { first, last: first + (left - 1) * step };
   if (skipped?.cause === "restore") {
@@ -178,9 +166,9 @@ function freshNumbers(allocation: Allocation, wanted: NormalizedRequest): Number
 
 /** Like `freshNumbers`, for a definition with ranges. Adds the slots before the chosen range to the draft's skip. */
 function freshInRange(draft: Draft, { prefix, count }: NormalizedRequest, time: number): NumberRange | Refused {
-  const { sequence, place, found, floor, reuse, skipped } = draft;
+  const { sequence, place, found, reuse, skipped } = draft;
   const { definition } = sequence;
-  const next = nextCounter(definition, skipped?.last ?? found?.current, floor);
+  const next = firstFresh(definition, draft);
   if (next === undefined && skipped?.cause === "restore") {
     return refused("EXHAUSTED", "", "distancePastRanges", { prefix });
   }
@@ -210,7 +198,8 @@ export function takeNumbers(
   initialState?: InitialState,
 ): Drawn {
   const { sequence, place, pending, skipped, reuse } = allocation;
-  const series = openSeries(state, allocation, context.rules);
+  if (allocation.created) createSequence(state, sequence, context.rules);
+  const series = openSeries(state, sequence, place, allocation, context.rules);
   if (pending !== undefined) skipPending(state, allocation, series, context);
   if (allocation.fresh !== undefined && !allocation.isImport)
     assertSkipped(state, sequence.definition, series, allocation.fresh);
@@ -226,19 +215,6 @@ export function takeNumbers(
   const drawn = toDrawn(allocation, series, wanted, context);
   storeDraw(state, allocation, series, drawn, context);
   return drawn;
-}
-
-/** The series to draw from. Its first draw creates it, and its sequence too if that is new. */
-function openSeries(state: SequenceState, allocation: Allocation, rules: Rules): Series {
-  const { sequence, created, place, found, floor } = allocation;
-  const { definition, ledger } = sequence;
-  if (created) createSequence(state, sequence, rules);
-  const series = found ?? state.newSeries(definition.prefix, place.period, place.scopeKey);
-  applyFloor(series, floor, ledger.floor.generation);
-  // Old versions kept a separate series for each spelling of a site. `floor` includes their counters, so this series
-  // now continues above them all. The flag saves later draws from looking them up again.
-  if (definition.scope !== "global") series.hasPassedSpellings = rules.normalizesTexts;
-  return series;
 }
 
 /**

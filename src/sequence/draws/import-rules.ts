@@ -1,9 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import { wereImported } from "../compat/old-rules.js";
-import { highestOfOtherSpellings } from "../compat/spellings.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
-import { periodStartDays } from "../definition/period.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { numberRenderer } from "../format/render.js";
@@ -23,12 +21,13 @@ import {
 } from "../slots/fills.js";
 import { fillFrom, isImportedSlot, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
-import { reuseFloor, type Sequence } from "../state/ledger.js";
+import type { Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type NumberRange, nextCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
+import { textFloor } from "./position.js";
 import { ownRangeRefusal } from "./ranges.js";
 import { type DrawTarget, farDateRefusal } from "./select-series.js";
 import { isSkipping } from "./since-restore.js";
@@ -347,15 +346,12 @@ function fillRefusal(
   fills: readonly SlotRange[],
   rules: Rules,
 ): Refused | undefined {
-  const { given, sequence, place, scope, found } = list;
-  const { definition, ledger } = sequence;
+  const { given, sequence, found } = list;
+  const { definition } = sequence;
   const first = fills[0]?.first;
   if (first === undefined || found === undefined) return undefined;
   // The slots below a floor are in no run either, but they can't be filled: other series may have issued their texts.
-  const floor = Math.max(
-    reuseFloor(ledger, periodStartDays(place.date, definition)),
-    highestOfOtherSpellings(state, { definition, place, scope, found: undefined }, given, rules),
-  );
+  const floor = textFloor(state, sequence, list, undefined, rules);
   if (first <= floor || !isOfEpoch(state, found, first, definition.start)) {
     return refused("CONFLICT", "first", "importBelowFloor", { number: numberText(list, first), prefix: given.prefix });
   }

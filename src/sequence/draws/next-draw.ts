@@ -11,15 +11,16 @@ import { countFree, lowestFree, NO_REUSE, reuseLimits } from "../slots/pool.js";
 import type { Sequence } from "../state/ledger.js";
 import { normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { currentCounter, nextCounter, type Series } from "../state/series.js";
+import { currentCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { type Allocation, planAllocation, planInSequence, rangesOf } from "./allocate.js";
-import { carriedCounter, raisedToCarried } from "./carried-counters.js";
+import { raisedToCarried } from "./carried-counters.js";
+import { firstFresh, locate } from "./position.js";
 import { mayReuseOn, nextGranted, rangeToDrawFrom } from "./ranges.js";
 import { type RangeUse, rangeUse } from "./remaining.js";
-import { dateRefusal, scopeRefusal, seriesFloor } from "./select-series.js";
-import { skipBeforeDraw, skipsWithin } from "./skips.js";
+import { dateRefusal, scopeRefusal } from "./select-series.js";
+import { skipsWithin } from "./skips.js";
 
 // Predicts the next draw, for statuses, previews and warnings. It plans the draw as apply would, but changes no state.
 
@@ -54,15 +55,10 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
   const period = periodOf(date, definition);
   const given = { scope: prospect.scope, ...normalForms(prospect.scope, "") };
   const scope = normalizedScope(given, rules);
-  const scopeKey = scopeKeyOf(definition.scope, scope);
-  const series = state.series(definition.prefix, period, scopeKey);
-  const carried = carriedCounter(sequence, series, date);
-  const floor = Math.max(
-    seriesFloor(state, sequence, { place: { date, period }, scope, found: series }, given, rules),
-    carried,
-  );
-  const pending = skipBeforeDraw(state, definition, { period, scopeKey }, series, floor, time);
-  const fresh = nextCounter(definition, pending?.range?.last ?? series?.current, floor);
+  const place = { date, period, scopeKey: scopeKeyOf(definition.scope, scope) };
+  const position = locate("draw", state, sequence, { place, scope, given }, context);
+  const { found: series, carried, floor, pending } = position;
+  const fresh = firstFresh(definition, position);
   const mayReuse = pending === undefined && series !== undefined && mayReuseOn(definition, series, date);
   const limits = mayReuse ? reuseLimits(sequence, series, date, rules) : NO_REUSE;
   const granted = fresh === undefined ? fresh : nextGranted(definition, fresh, date, time);

@@ -1,5 +1,4 @@
 import type { Message } from "../../lib/messages.js";
-import { highestOfOtherSpellings } from "../compat/spellings.js";
 import {
   type CivilDate,
   daysFromCivil,
@@ -9,18 +8,14 @@ import {
 } from "../definition/civil-date.js";
 import { dayText } from "../definition/closed-periods.js";
 import { DEFINITION_SETTINGS, type Definition } from "../definition/definition.js";
-import { dayOfPeriod, periodOf, periodStartDays } from "../definition/period.js";
+import { dayOfPeriod, periodOf } from "../definition/period.js";
 import { isValidOn } from "../definition/ranges.js";
 import { dateTextRefusal } from "../definition/template/date-tokens.js";
 import type { ScopeField, ScopeValues, Template } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
-import type { Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused, refusedWith } from "../refusal.js";
-import { floorFor, type Sequence } from "../state/ledger.js";
-import type { NormalForms } from "../state/normalize.js";
 import type { Series } from "../state/series.js";
 import { scopeKeyOf, scopeValuesOf } from "../state/series-identity.js";
-import type { SequenceState } from "../state/state.js";
 import { isPrintable } from "../text.js";
 
 /** Which series a draw is for. */
@@ -51,24 +46,6 @@ export function resolveDrawTarget(
     period: periodOf(date, definition),
     scopeKey: scopeKeyOf(definition.scope, draw.scope),
   };
-}
-
-/** The counter that new numbers of a series must stay above, because other series may have issued the same texts. */
-export function seriesFloor(
-  state: Pick<SequenceState, "series">,
-  { definition, ledger }: Sequence,
-  {
-    place,
-    scope,
-    found,
-  }: { place: Pick<DrawTarget, "date" | "period">; scope: ScopeValues; found: Series | undefined },
-  given: NormalForms & { readonly scope: ScopeValues },
-  rules: Rules,
-): number {
-  return Math.max(
-    floorFor(ledger, found, periodStartDays(place.date, definition)),
-    highestOfOtherSpellings(state, { definition, place, scope, found }, given, rules),
-  );
 }
 
 /** Rejects a document date far from today, which is usually a typo. Sequences for old documents can set `anyDate`. */

@@ -1,0 +1,113 @@
+import { highestOfOtherSpellings } from "../compat/spellings.js";
+import type { CivilDate } from "../definition/civil-date.js";
+import type { Definition } from "../definition/definition.js";
+import { periodStartDays } from "../definition/period.js";
+import type { ScopeValues } from "../definition/template/template.js";
+import type { Rules } from "../levels.js";
+import { floorFor, reuseFloor, type Sequence } from "../state/ledger.js";
+import type { NormalForms } from "../state/normalize.js";
+import { applyFloor, nextCounter, type Series } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
+import { carriedCounter } from "./carried-counters.js";
+import { type PendingSkip, skipBeforeDraw } from "./skips.js";
+
+// Where a series continues. Usually that is one step after its counter, but five things can hold it higher:
+//
+// | bound                                                 | a draw      | an import   | an operator's reset      |
+// | texts issued under earlier settings (state/ledger.ts) | stays above | stays above | needs `force` to go back |
+// | a site's other spellings (compat/spellings.ts)        | stays above | stays above | needs `force` to go back |
+// | a carried counter (carried-counters.ts)               | stays above | ignores it  | may go back              |
+// | a restore's safety distance (skips.ts)                | skips it    | ignores it  | leaves it to the draw    |
+// | the end of an unfinished import (list-ends.ts)        | skips it    | ignores it  | needs `force` to go back |
+//
+// Previews and restores ask as a draw does: a preview predicts one, and a safety distance begins where the lost draws
+// began.
+
+export type Purpose = "draw" | "import" | "reset";
+
+/** Names a series. */
+export interface SeriesLookup {
+  readonly place: { readonly date: CivilDate; readonly period: string; readonly scopeKey: string };
+  /** Normalized. */
+  readonly scope: ScopeValues;
+  /** The scope as the caller sent it; undefined leaves out its other spellings. */
+  readonly given: (NormalForms & { readonly scope: ScopeValues }) | undefined;
+}
+
+/** A series and its bounds. A bound that doesn't exist is NO_FLOOR. */
+export interface Position {
+  /** The stored series; undefined before its first draw, import or reset. */
+  readonly found: Series | undefined;
+  /** Other series may have issued the same texts up to this counter. */
+  readonly issued: number;
+  readonly carried: number;
+  /** The highest bound that holds for the purpose. New numbers must be above it. */
+  readonly floor: number;
+  /** What a draw must skip after that; undefined for other purposes. */
+  readonly pending?: PendingSkip | undefined;
+}
+
+export function locate(
+  purpose: Purpose,
+  state: SequenceState,
+  sequence: Sequence,
+  lookup: SeriesLookup,
+  { rules, time }: { readonly rules: Rules; readonly time: number },
+): Position {
+  const { definition, ledger } = sequence;
+  const { place } = lookup;
+  const found = state.series(definition.prefix, place.period, place.scopeKey);
+  const issued = Math.max(
+    floorFor(ledger, found, periodStartDays(place.date, definition)),
+    highestOfOtherSpellings(state, definition, lookup, found, rules),
+  );
+  const carried = carriedCounter(sequence, found, place.date);
+  const floor = purpose === "draw" ? Math.max(issued, carried) : issued;
+  const pending = purpose === "draw" ? skipBeforeDraw(state, definition, place, found, floor, time) : undefined;
+  return { found, issued, carried, floor, pending };
+}
+
+/**
+ * Like `issued`, for a counter that would go back or a hole that would be filled: the sequence's floor counts even if
+ * the series has already moved above it.
+ * @param found undefined if the same goes for other spellings
+ */
+export function textFloor(
+  state: SequenceState,
+  { definition, ledger }: Sequence,
+  lookup: SeriesLookup,
+  found: Series | undefined,
+  rules: Rules,
+): number {
+  return Math.max(
+    reuseFloor(ledger, periodStartDays(lookup.place.date, definition)),
+    highestOfOtherSpellings(state, definition, lookup, found, rules),
+  );
+}
+
+type Bounded = Pick<Position, "found" | "floor" | "pending">;
+
+/** The first slot above the counter and the floor; undefined if it would exceed the maximum. */
+export function firstSlot(definition: Definition, { found, floor }: Bounded): number | undefined {
+  return nextCounter(definition, found?.current, floor);
+}
+
+/** The first slot after the pending skip. Granted ranges can move a draw further (ranges.ts). */
+export function firstFresh(definition: Definition, { found, floor, pending }: Bounded): number | undefined {
+  return nextCounter(definition, pending?.range?.last ?? found?.current, floor);
+}
+
+/** The series to change. Creates it if it is new, and raises its guard to the floor. */
+export function openSeries(
+  state: SequenceState,
+  { definition, ledger }: Sequence,
+  place: SeriesLookup["place"],
+  { found, floor }: Bounded,
+  rules: Rules,
+): Series {
+  const series = found ?? state.newSeries(definition.prefix, place.period, place.scopeKey);
+  applyFloor(series, floor, ledger.floor.generation);
+  // The floor includes the counters of a site's other spellings, so later commands needn't look them up again.
+  if (definition.scope !== "global") series.hasPassedSpellings = rules.normalizesTexts;
+  return series;
+}
