@@ -54,7 +54,16 @@ export const SERVER_PREFIX = "FOLIO-BENCH";
 /** The options that can be combined with --server. All others concern servers that the benchmark starts itself. */
 const SERVER_OPTIONS = ["server", "quick", "seconds", "runs", "in-flight", "built-in", "no-documents", "page", "json"];
 const WORKLOAD_OPTIONS = ["workloads", "baseline", "quick", "seconds", "runs", "nodes", "against", "page", "json"];
-export const WORKLOAD_NAMES = ["draw", "confirm", "confirm-batch", "reserve", "status", "daily-status"] as const;
+export const WORKLOAD_NAMES = [
+  "draw",
+  "confirm",
+  "confirm-batch",
+  "list",
+  "list-confirm",
+  "reserve",
+  "status",
+  "daily-status",
+] as const;
 export type WorkloadName = (typeof WORKLOAD_NAMES)[number];
 const LOADS = [...PROTOCOLS, "go"] as const;
 
@@ -68,7 +77,7 @@ Options:
   --server ADDRESS     measure a running cluster instead, at a node's REST port, such as http://10.0.0.1:8080.
                        Draws from the sequence ${SERVER_PREFIX}, whose records stay; define it first if AUTO_CREATE
                        is off. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
-  --workloads LIST     measure confirms and status reads beside the plain draw instead, with 64 callers:
+  --workloads LIST     measure confirms, lists and status reads beside the plain draw instead:
                        ${WORKLOAD_NAMES.join(",")}, or all
   --baseline FOLDER    with --workloads: take turns with another built checkout, such as the last release
   --quick              one short run per load, and no draws from many sequences unless you ask for them

@@ -9,7 +9,8 @@ import { pidsOf } from "../lib/measured-cluster.js";
 import { processorSeconds } from "../lib/processor-time.js";
 import { callEtcd, type EtcdCluster, getCall } from "../systems/etcd.js";
 import type { BenchOptions, WorkloadName } from "./options.js";
-import { type Prepared, reading, WORKLOADS } from "./workloads.js";
+import type { Prepared } from "./workload.js";
+import { reading, WORKLOADS } from "./workloads.js";
 
 /** One system's medians under one workload. */
 export interface WorkloadCost {
@@ -80,7 +81,7 @@ class Runs {
   readonly total = { acknowledged: 0, failed: 0 };
 
   constructor(
-    readonly system: WorkloadSystem,
+    readonly system: Pick<WorkloadSystem, "name" | "pids">,
     readonly load: Prepared,
   ) {}
 
@@ -94,7 +95,8 @@ class Runs {
   async measure(seconds: number): Promise<void> {
     const before = processorSeconds(this.system.pids);
     const counts = await this.run(seconds);
-    this.costsUs.push(((processorSeconds(this.system.pids) - before) / counts.acknowledged) * 1e6);
+    const spent = counts.processorSeconds ?? processorSeconds(this.system.pids) - before;
+    this.costsUs.push((spent / counts.acknowledged) * 1e6);
     this.rates.push(counts.acknowledged / counts.seconds);
   }
 }
@@ -109,6 +111,7 @@ export async function measureWorkload(
   for (const system of systems) {
     const load = await system.prepare(workload);
     if (load !== undefined) all.push(new Runs(system, load));
+    if (load?.rival !== undefined) all.push(new Runs({ name: load.rival.name, pids: system.pids }, load.rival));
   }
   for (const one of all) await one.run(warmUpSeconds);
   for (let round = 0; round < runs; round++) for (const one of all) await one.measure(seconds);

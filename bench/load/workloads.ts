@@ -1,68 +1,26 @@
 import { randomUUID } from "node:crypto";
 import autocannon from "autocannon";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import type { DrawnNumber, FolioClient } from "../../src/client/index.js";
+import type { DrawnNumber } from "../../src/client/index.js";
 import { GetStatusRequest } from "../../src/generated/sequentialid/sequential_id.js";
 import { frameOf } from "../drivers/grpc-frame.js";
 import { http2Load } from "../drivers/http2-load.js";
-import { disagreement, type GrpcCall, type LoadOutcome } from "../drivers/load.js";
+import type { GrpcCall } from "../drivers/load.js";
 import { leaderOf } from "../lib/measured-cluster.js";
+import { confirmLists, numberLists } from "./list-workloads.js";
 import type { WorkloadName } from "./options.js";
+import { CALLERS, checkConfirmed, checkCount, drawOne, type Prepared, repeat, type Target } from "./workload.js";
 
-const CALLERS = 64;
 const CONFIRMS_PER_CALL = 100;
 const DAYS = 120;
 const DAY_MS = 86_400_000;
 
-type Counts = Pick<LoadOutcome, "acknowledged" | "failed" | "seconds">;
-
-/** A workload that is ready to run on one system. */
-export interface Prepared {
-  run(seconds: number): Promise<Counts>;
-  /** How the system's state disagrees with this many acknowledged operations; "" if it agrees. */
-  check?(acknowledged: number): Promise<string>;
-}
-
-interface Target {
-  readonly cluster: LocalCluster;
-  readonly client: FolioClient;
-  /** A sequence that hasn't been used yet. */
-  readonly prefix: string;
-}
-
-/** Each caller repeats the operation until the time is up. An error ends the benchmark, since the client retries. */
-async function repeat(seconds: number, operation: () => Promise<unknown>, finish?: () => unknown): Promise<Counts> {
-  const startMs = performance.now();
-  let acknowledged = 0;
-  const caller = async () => {
-    for (; performance.now() < startMs + seconds * 1000; acknowledged++) await operation();
-  };
-  await Promise.all(Array.from({ length: CALLERS }, caller));
-  await finish?.();
-  return { acknowledged, failed: 0, seconds: (performance.now() - startMs) / 1000 };
-}
-
-function drawOne({ client, prefix }: Target): Promise<DrawnNumber> {
-  return client.next(prefix, { documentRef: randomUUID() });
-}
-
-async function checkCount({ client, prefix }: Target, acknowledged: number): Promise<string> {
-  const { totalGenerated, reserved } = await client.status(prefix);
-  return reserved > 0 ? `STILL RESERVED: ${reserved}` : disagreement(totalGenerated, { acknowledged, unknownMax: 0 });
-}
-
 /** A workload after which every number must be confirmed. */
 function confirming(target: Target, operation: () => Promise<unknown>, finish?: () => unknown): Prepared {
-  const check = async (acknowledged: number) => {
-    let after = "";
-    do {
-      const page = await target.client.unconfirmed(target.prefix, { drawnBefore: "2999-01-01T00:00:00Z", after });
-      if (page.numbers[0] !== undefined) return `UNCONFIRMED: ${page.numbers[0].firstFullNumber}`;
-      after = page.next ?? "";
-    } while (after !== "");
-    return checkCount(target, acknowledged);
+  return {
+    run: (seconds) => repeat(seconds, operation, { finish }),
+    check: (acknowledged) => checkConfirmed(target, acknowledged),
   };
-  return { run: (seconds) => repeat(seconds, operation, finish), check };
 }
 
 /** Repeats one gRPC call. @param address host:port */
@@ -79,7 +37,10 @@ async function followerOf(cluster: LocalCluster): Promise<number> {
   return cluster.ids.find((id) => id !== leader) ?? leader;
 }
 
-export const WORKLOADS: Readonly<Record<WorkloadName, (target: Target) => Prepared | Promise<Prepared>>> = {
+/** Returns undefined for a release that lacks the workload's calls. */
+type Workload = (target: Target) => Prepared | undefined | Promise<Prepared | undefined>;
+
+export const WORKLOADS: Readonly<Record<WorkloadName, Workload>> = {
   draw: (target) => ({
     run: (seconds) => repeat(seconds, () => drawOne(target)),
     check: (acknowledged) => checkCount(target, acknowledged),
@@ -93,6 +54,8 @@ export const WORKLOADS: Readonly<Record<WorkloadName, (target: Target) => Prepar
     const issue = async () => drawn.push(await drawOne(target)) === CONFIRMS_PER_CALL && confirmAll();
     return confirming(target, issue, confirmAll);
   },
+  list: numberLists,
+  "list-confirm": confirmLists,
   reserve: (target) =>
     confirming(target, async () => {
       const { reservationId } = await target.client.reserve(target.prefix, { ttlSeconds: 600 });
