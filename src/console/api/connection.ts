@@ -15,7 +15,7 @@ import { whileWorking } from "../../client/rest/long-read.js";
 import { isLoopback, isSameServer } from "../../lib/net/loopback.js";
 import { propertiesOf } from "../../lib/properties.js";
 import { SINGLE_USE_ID } from "../../lib/single-use-id.js";
-import { OpenWrites } from "../writes/open-writes.js";
+import { OpenWrites, writeId } from "../writes/open-writes.js";
 
 /** How long to wait for one node before trying the next. */
 const READ_TIMEOUT_MS = 4000;
@@ -64,6 +64,8 @@ interface PathOptions extends Limits, Pick<CallOptions, "repeatability"> {
   /** An idempotency key, which allows a retry on another node. Reads are always retried. */
   readonly key?: string | undefined;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Who or what a write is for, in the warning after a reload. Defaults to its sequence and document. */
+  readonly subject?: string;
 }
 
 type OnBytes = (bytes: number) => void;
@@ -193,13 +195,12 @@ export class Connection {
   ): Promise<Result> {
     const send = () => this.#failOver(method, path, options, attempt);
     const { body, key } = options;
-    const { dry_run: isDryRun, reset_key: anyKey = key } = propertiesOf(body);
+    const { dry_run: isDryRun, reset_key: anyKey = key, prefix, document_ref: document } = propertiesOf(body);
     if (method === "GET" || isDryRun || path.endsWith("sequences/plan")) return send();
     const request = anyKey === undefined ? undefined : { body, key };
-    return this.openWrites.track(
-      { id: `${path} ${anyKey ?? ""}`, path, sentAt: new Date().toISOString(), request },
-      send,
-    );
+    const subject = options.subject ?? [prefix, document && `(document ${document})`].filter(Boolean).join(" ");
+    const write = { id: writeId(path, anyKey), path, sentAt: new Date().toISOString(), subject, request };
+    return this.openWrites.track(write, send);
   }
 
   /**

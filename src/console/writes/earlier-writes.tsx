@@ -27,7 +27,7 @@ export function EarlierWrites() {
   );
 }
 
-function EarlierWrite({ write: { id, path, sentAt, request } }: { readonly write: OpenWrite }) {
+function EarlierWrite({ write: { id, path, sentAt, subject, request } }: { readonly write: OpenWrite }) {
   const { connection, showToast, reloadPage } = useShared();
   const [{ isBusy, isDismissed, error }, setState] = useState<{ isBusy?: true; isDismissed?: true; error?: Error }>({});
   const send = async (): Promise<void> => {
@@ -47,12 +47,11 @@ function EarlierWrite({ write: { id, path, sentAt, request } }: { readonly write
     setState({ isDismissed: true });
   };
   if (isDismissed) return null;
-  const { prefix } = propertiesOf(request?.body);
   const name = NAMES.get(path.split("/").at(-1) ?? "") ?? `a change (${path.replace("api/v1/", "")})`;
   return (
     <p class="failure no-print" role="alert">
       <span>
-        <strong>This may have gone through.</strong> You sent {prefix ? `${name} for ${prefix}` : name} at{" "}
+        <strong>This may have gone through.</strong> You sent {subject ? `${name} for ${subject}` : name} at{" "}
         {instant(sentAt)}, before the page was reloaded. {request ? ADVICE.retry : ADVICE.stale}
         {error && ` The retry failed: ${error.message}`}
       </span>

@@ -3,11 +3,22 @@ import { isOutcomeUnknown } from "./write-state.js";
 
 /** A write that is under way, or whose outcome is unknown. */
 export interface OpenWrite {
+  /** Its path and its key. */
   readonly id: string;
   readonly path: string;
   readonly sentAt: string;
+  /** Who or what it is for, so that the user recognizes it after a reload: "Ada Lovelace (39.90 EUR)". */
+  readonly subject?: string | undefined;
   /** Only for a POST that its key makes safe to send again. */
   readonly request?: { readonly body: unknown; readonly key: string | undefined } | undefined;
+}
+
+export function writeId(path: string, key: unknown): string {
+  return `${path} ${key ?? ""}`;
+}
+
+function asWarning(write: OpenWrite): OpenWrite {
+  return { ...write, request: undefined };
 }
 
 const WRITES_MAX = 20;
@@ -30,6 +41,9 @@ export class OpenWrites {
     if (known === undefined && this.earlier.some((other) => other.path === path && other.request)) {
       throw new Error("Nothing was sent. First send or dismiss the earlier request at the top of the page.");
     }
+    // The user may have left a form that is still waiting, and entered its request again. Resending the first one would
+    // then repeat the effect, so it only keeps its warning.
+    if (known === undefined) this.#store(this.#writes.map((other) => (other.path === path ? asWarning(other) : other)));
     const keep = () => this.#store([...this.#writes.filter((other) => other.id !== id), known ?? write]);
     keep();
     try {
@@ -49,9 +63,17 @@ export class OpenWrites {
     this.#store(this.#writes.filter((write) => write.id !== id));
   }
 
+  /**
+   * Forgets the request of a form that the user has left. They may enter it again under a new key, and a resend would
+   * then be a second order, refund or draw.
+   */
+  abandon(key: string): void {
+    this.#store(this.#writes.filter(({ id, path }) => id !== writeId(path, key)));
+  }
+
   /** Signing out forgets everything. Another caller only keeps the warnings, because idempotency keys are per caller. */
   changeCaller(isSignedOut: boolean): void {
-    this.#store(isSignedOut ? [] : this.#writes.map((write) => ({ ...write, request: undefined })));
+    this.#store(isSignedOut ? [] : this.#writes.map((write) => ({ ...asWarning(write), subject: undefined })));
   }
 
   #store(writes: readonly OpenWrite[]): void {

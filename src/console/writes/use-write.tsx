@@ -5,9 +5,11 @@ import { isOutcomeUnknown, type Recovery, useWriteState, type Write, type WriteO
 
 /** Runs a form's writes, and asks the user to sign in if one needs an API key. */
 export function useWrite(options: WriteOptions = {}): Write {
-  const { withKey, showToast } = useShared();
-  const warn = () => showToast("Your last change may have gone through. Check before you make it again.", "bad");
-  const write = useWriteState(options, warn);
+  const { connection, withKey, showToast } = useShared();
+  const write = useWriteState(options, (key) => {
+    if (key !== undefined) connection.openWrites.abandon(key);
+    showToast("Your last change may have gone through. Check before you make it again.", "bad");
+  });
   return { ...write, run: (send) => write.run((attempt) => withKey(() => send(attempt))) };
 }
 

@@ -64,10 +64,15 @@ export function isOutcomeUnknown(error: unknown): boolean {
 
 /**
  * Runs a form's writes, so that a second click never repeats an effect.
- * @param onAbandoned called if an outcome is unknown, and the form is no longer there to say so
+ * @param onAbandoned called if an outcome is unknown, and the form is no longer there to say so. It gets the key of
+ *   the request that the form would have sent again.
  * @param resumed a request from before a reload, which has its own keys and an unknown outcome
  */
-export function useWriteState(options: WriteOptions, onAbandoned?: () => void, resumed?: Send): Write {
+export function useWriteState(
+  options: WriteOptions,
+  onAbandoned?: (key: string | undefined) => void,
+  resumed?: Send,
+): Write {
   const [state, setState] = useState<State>({ isBusy: false, recovery: resumed && "retry" });
   // A second click can arrive before the next render.
   const current = useRef(state);
@@ -80,7 +85,7 @@ export function useWriteState(options: WriteOptions, onAbandoned?: () => void, r
   useEffect(
     () => () => {
       isUnmounted.current = true;
-      if (isLocked(current.current) && !current.current.isBusy) onAbandoned?.();
+      if (isLocked(current.current) && !current.current.isBusy) onAbandoned?.(kept.current?.key);
     },
     [],
   );
@@ -103,7 +108,7 @@ export function useWriteState(options: WriteOptions, onAbandoned?: () => void, r
       const recovery = isRetry ? "retry" : await recover(failure, { ...options, isRepeatable });
       if (recovery === "retry") kept.current = request;
       update({ isBusy: false, error: failure as Error, recovery });
-      if (recovery !== undefined && isUnmounted.current) onAbandoned?.();
+      if (recovery !== undefined && isUnmounted.current) onAbandoned?.(kept.current?.key);
       return false;
     }
   };

@@ -125,7 +125,8 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await see("It went through");
     t.same(await kinds("K"), ["configured", "drawn", "reset", "drawn"]);
     t.same(await warning("a reservation").getByRole("button").allTextContents(), ["Dismiss"], "it had no key");
-    for (const text of ["a draw for D", "a reservation"]) await warning(text).getByText("Dismiss").click();
+    t.equal(await warning("a draw for D").count(), 0, "its form was closed");
+    await warning("a reservation").getByText("Dismiss").click();
     t.equal(await page.getByText(UNKNOWN).count(), 0);
   });
 

@@ -286,5 +286,61 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await checkLayout("long-cart");
   });
 
+  await step("a request is only offered after a reload if its form was still open, and says what it is", async (t) => {
+    const warnings = page.getByRole("alert").filter({ hasText: "before the page was reloaded" });
+    const resends = warnings.getByRole("button", { name: "Send again" });
+    const reload = async (heading: string | RegExp) => {
+      await page.reload();
+      await page.getByRole("heading", { name: heading }).first().waitFor();
+    };
+    const order = async () => {
+      await visit("orders/new");
+      await press("Add Tea book to the cart");
+      await page.getByRole("radio", { name: "Ada Lovelace" }).check();
+      await fill("Tax rate (%)", "7");
+      await press("Order for 10.70 USD");
+    };
+    const refund = async () => {
+      await press("Issue a credit note");
+      await fill("Reason", "it came back");
+      await press("Select all");
+      await press("Refund 10.70 USD");
+    };
+    const loseRequest = (path: string) => page.route(path, (route) => route.fulfill({ status: 502 }), { times: 1 });
+    await putProducts({ product_id: "book", available: 9 });
+    await visit("orders");
+
+    await loseRequest("**/api/v1/orders");
+    await order();
+    await follow("Leave the cart, and check this customer's orders");
+    await order();
+    await see("Save the invoice");
+    await loseRequest("**/credit-notes");
+    await refund();
+    await see("It is safe to send the same request again");
+    await page.getByRole("dialog").getByRole("button", { name: "Close" }).last().click();
+    await reload(/^Order \d/);
+    t.equal(await resends.count(), 0);
+
+    await loseRequest("**/credit-notes");
+    await refund();
+    await see("It is safe to send the same request again");
+    await reload(/^Order \d/);
+    t.match(
+      await warnings.filter({ hasText: "Send again" }).textContent(),
+      "a credit note for Ada Lovelace (10.70 USD",
+    );
+
+    // This request is still under way when the user orders again.
+    await page.route("**/api/v1/orders", () => undefined, { times: 1 });
+    await order();
+    await visit("orders");
+    await order();
+    await see("Save the invoice");
+    await reload(/^Order \d/);
+    const left = warnings.filter({ hasText: "an order for Ada Lovelace (10.70 USD)" });
+    t.same(await left.getByRole("button").allTextContents(), ["Dismiss"]);
+  });
+
   t.same(tooWide, [], "every page fits the screen");
 });

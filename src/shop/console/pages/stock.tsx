@@ -241,7 +241,8 @@ function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps
     const changed = isCount ? { counted: Number(pieces) } : { pieces: Number(pieces) };
     const given = Object.entries({ reference, reason, generated_by }).filter(([, text]) => text);
     const body = { product_id, ...changed, ...Object.fromEntries(given) };
-    const { data } = await connection.post<One<Changed>>("api/v1/stock/changes", { body, key });
+    const subject = `${product.name} (${count(Number(pieces))} ${isCount ? "counted" : "received"})`;
+    const { data } = await connection.post<One<Changed>>("api/v1/stock/changes", { body, key, subject });
     const held = data.held ? `, and ${count(data.held)} are held for orders` : "";
     showToast(`${product.name}: ${count(data.available)} are available${held}`);
     onSaved();

@@ -47,8 +47,9 @@ export function CartCard({ lines, user, write, onLines }: CartCardProps) {
     };
     lastTerms = terms;
     sentLines.current = lines;
+    const subject = `${user.name ?? `customer ${user.id}`} (${priceText(total, terms.currency)})`;
     void write.run(async ({ key }) => {
-      const { data } = await connection.post<One<Order>>("api/v1/orders", { body, key });
+      const { data } = await connection.post<One<Order>>("api/v1/orders", { body, key, subject });
       showToast(`Ordered: ${data.invoice_number}`);
       // Otherwise a click before the next page appears would place a second order.
       onLines([]);

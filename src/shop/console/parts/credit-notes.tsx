@@ -38,7 +38,8 @@ export function CreditForm({
     if (lines.length === 0) throw new Error("Enter how many pieces to refund.");
     setSent(invoice);
     const body = { lines, reason, restock: restock === "yes" };
-    const { data } = await connection.post<One<Note>>(`api/v1/orders/${order.id}/credit-notes`, { body, key });
+    const subject = `${order.user?.name ?? `customer ${order.user_id}`} (${total}, invoice ${order.invoice_number})`;
+    const { data } = await connection.post<One<Note>>(`api/v1/orders/${order.id}/credit-notes`, { body, key, subject });
     showToast(`${data.number} credits ${order.invoice_number} with ${priceText(data.total_price, invoice.currency)}`);
     onSaved();
   };
