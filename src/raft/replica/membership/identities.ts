@@ -402,7 +402,7 @@ export class Identities {
 
   /**
    * Why the cluster can't be created with this founder yet; undefined once it is empty, has the same list of founders
-   * and has seen the same stores.
+   * and has seen the same stores, among those that this node has heard from.
    */
   #bootstrapBlocker(founder: NodeId): string | undefined {
     if (founder === this.#options.self.nodeId) return undefined;
@@ -424,7 +424,10 @@ export class Identities {
     if (!hello.empty) return `node ${founder} has data, but has not reported a cluster configuration yet`;
     const unknown = hello.seen.filter(({ storeId }) => storeId === "");
     if (unknown.length > 0) return `node ${founder} has not connected to node ${idsOf(unknown)} yet`;
-    return JSON.stringify(hello.seen) === JSON.stringify(seenHere)
+    // Node 2 may have heard from node 3 before this node has. That is no disagreement, and node 3's own reason, that it
+    // hasn't responded, keeps this node waiting.
+    const isHeard = ({ nodeId }: SeenStore) => nodeId === this.#options.self.nodeId || this.#hellos.has(nodeId);
+    return JSON.stringify(hello.seen.filter(isHeard)) === JSON.stringify(seenHere.filter(isHeard))
       ? undefined
       : `node ${founder} and this node disagree about the initial members' storage ids`;
   }

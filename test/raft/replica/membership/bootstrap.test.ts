@@ -246,6 +246,24 @@ t.test("an initial member reports which peers it is waiting for, and why", async
   );
 });
 
+t.test("an initial member that is the last to reach a peer only says that it is waiting for it", async (t) => {
+  const cluster = new VirtualCluster(3);
+  cluster.network.cut(1, 3);
+  await cluster.start();
+  cluster.time.advance(1000);
+  t.strictSame(
+    cluster.nodes.map((node) => node.replica?.view().reason),
+    [
+      "The cluster is starting: node 3 has not responded yet.",
+      "The cluster is starting: node 1 has not connected to node 3 yet; node 3 has not connected to node 1 yet.",
+      "The cluster is starting: node 1 has not responded yet.",
+    ],
+  );
+  cluster.network.heal(1, 3);
+  cluster.untilReady();
+  t.ok(cluster.nodes.every((node) => node.isReady));
+});
+
 t.test("initial members with different PEERS settings don't create a cluster, and report why", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.node(3).founders = [...cluster.founders, { id: 4, address: "node-4:7070" }];

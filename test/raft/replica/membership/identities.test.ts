@@ -250,3 +250,28 @@ t.test(
     );
   },
 );
+
+t.test("founders that have seen different stores of a node disagree, and create no cluster", async (t) => {
+  const founders = [1, 2, 3].map((id) => ({ id, address: `node-${id}:7070` }));
+  const identities = new Identities({
+    self: { nodeId: 1, storeId: "a", address: "node-1:7070", version: "1", level: 1 },
+    levelInForce: () => 1,
+    wall: () => 0,
+    founders,
+    configuration: undefined,
+    empty: true,
+  });
+  const greet = (nodeId: number, stores: string) => {
+    const seen = [...stores].map((storeId, index) => ({ nodeId: index + 1, storeId }));
+    identities.received(
+      hello(nodeId, { storeId: stores.charAt(nodeId - 1), empty: true, seen, configuration: undefined }),
+    );
+    return identities.membershipState();
+  };
+  const disagreement = "node 2 and this node disagree about the initial members' storage ids";
+  const silence = "node 3 has not responded yet";
+  t.strictSame(greet(2, "xbc"), { kind: "founding", waitingFor: [disagreement, silence] });
+  t.strictSame(greet(2, "abc"), { kind: "founding", waitingFor: [silence] });
+  t.strictSame(greet(3, "abd"), { kind: "founding", waitingFor: [disagreement] });
+  t.match(greet(2, "abd"), { kind: "member" });
+});
