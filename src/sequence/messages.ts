@@ -52,7 +52,7 @@ export const MESSAGES = {
   invalidScope: "{name} must be 1 to {max} printable characters",
   scopeHasDelimiter: "{name} must not contain \"{character}\", which the template uses as its delimiter",
   andOthers: "{numbers} and possibly others",
-  partlyEnded: "part of the batch originally drawn by this request is no longer in use ({numbers}): release the rest, or send a new request with a different document and idempotency key",
+  partlyEnded: "part of the batch originally drawn by this request is no longer in use ({numbers}). Its other numbers stay valid: look the batch up by its document (folio find --document-ref, or find in the clients), or by its idempotency key in the audit trail. To replace a number, draw with a different document and idempotency key",
   range: "{first} to {last}",
   keyLimit: "the cluster has reached IDEMPOTENCY_KEYS_MAX: send a document_ref instead of a key, or retry when older keys have expired. To use fewer keys, share one client across your program",
   keyMismatch: "this idempotency key was already used with a different request: use a new key for each request",

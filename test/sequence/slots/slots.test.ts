@@ -67,6 +67,18 @@ t.test("after a number is released, a request with the same document and idempot
   t.end();
 });
 
+t.test("retrying a partly voided batch says how to look it up, and never advises a release", async (t) => {
+  const world = reusing();
+  const request = batch("INV", 3, { documentRef: "SO-1" });
+  world.drawn(request);
+  world.apply(voided("INV", 2));
+  const { detail } = world.refused(request);
+  t.match(detail, /look the batch up by its document/);
+  t.notMatch(detail, /release/);
+  const found = await world.query({ kind: "document", prefix: "INV", documentRef: "SO-1" });
+  t.match(found, { drawn: { ranges: [{ first: 1, last: 3 }] } });
+});
+
 t.test("retrying a partly released batch is rejected, and the error lists the released numbers", (t) => {
   const world = reusing();
   const request = batch("INV", 3, { documentRef: "SO-1", idempotencyKey: "k", contiguous: false });
