@@ -4,7 +4,7 @@ import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import { type DrawRights, type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";
-import type { HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
+import type { FeedPage, HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
 import { keyProblemsIn } from "../domain/inventory/keyed-request.js";
 import { rulesAt } from "../domain/inventory/levels.js";
 import { INVENTORY_MACHINE_ID, type InventoryMachine } from "../domain/inventory/machine/inventory-machine.js";
@@ -176,6 +176,21 @@ export class StockBackend implements StockPort {
         AbortSignal.any([signal, AbortSignal.timeout(waitMs)]),
       );
     return queries.events(page);
+  }
+
+  async changesOf(productId: string, page: Parameters<StockPort["events"]>[0]): Promise<FeedPage> {
+    await this.caughtUp();
+    const { machine, queries } = this.#options;
+    const { limit, waitMs, signal } = page;
+    const timeout = AbortSignal.timeout(waitMs);
+    const isOver = AbortSignal.any([signal, timeout]);
+    for (let { offset } = page; ; ) {
+      const found = await queries.changesOf(productId, { offset, limit });
+      if (found.changes.length > 0 || offset > found.end || waitMs === 0 || timeout.aborted || signal.aborted)
+        return found;
+      offset = found.end;
+      await this.#until(() => machine.tables.eventCount > found.end, isOver);
+    }
   }
 
   #until(isThere: () => boolean, given: AbortSignal): Promise<void> {

@@ -1,7 +1,7 @@
 import type { Caller } from "../../../api/schema/caller.js";
 import { OperatingFailure } from "../../../lib/errors.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
-import type { Held, HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
+import type { FeedPage, Held, HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
 import { type Outcome, refused } from "../../domain/inventory/outcome.js";
 import type { EventPage, Product, ProductPage, ProductWindow, Share } from "../../domain/inventory/state.js";
 
@@ -58,6 +58,8 @@ export interface StockPort {
     readonly waitMs: number;
     readonly signal: AbortSignal;
   }): Promise<EventPage>;
+  /** Like `events`, but only returns and waits for the changes of one product. */
+  changesOf(productId: string, page: Parameters<StockPort["events"]>[0]): Promise<FeedPage>;
 }
 
 /**

@@ -17,7 +17,7 @@ import { invalidField, Problem } from "../../../api/schema/problem.js";
 import { optional } from "../../../api/schema/purpose.js";
 import { instantText } from "../../../lib/time.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
-import type { Held, PastChange } from "../../domain/inventory/history.js";
+import type { FeedPage, Held, PastChange } from "../../domain/inventory/history.js";
 import { CHANGE_KEY_TTL_MS } from "../../domain/inventory/keyed-request.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import { offsetProblem, type StockPort } from "../inventory/backend.js";
@@ -94,9 +94,8 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
       tag: "orders",
       summary: "List stock changes with their author, time and reason, newest first",
       description:
-        "With `after`, the list is oldest first, and `from`, `to` and `cursor` are rejected. `product_id` then " +
-        "only filters the next `page_size` changes, so a page can be empty although the product has later " +
-        "changes. To follow one product, omit `product_id` and filter the changes yourself.",
+        "With `after`, the list is oldest first, and `from`, `to` and `cursor` are rejected. With `product_id` " +
+        "as well, the call only returns and waits for that product's changes.",
       query: historyQuery,
       responses: RESPONSES.stockChanges,
       handler: async ({ query }, reply) => {
@@ -164,11 +163,17 @@ async function changesAfter(
   page: Omit<Parameters<StockPort["events"]>[0], "offset">,
 ): Promise<readonly object[]> {
   const offset = Number(after) + 1;
-  const { events, end } = await stock.events({ ...page, offset });
+  const { changes, end } = await (id === undefined
+    ? changesOfAll(stock, { ...page, offset })
+    : stock.changesOf(id, { ...page, offset }));
   const problem = offsetProblem(offset, end);
   if (problem !== undefined) throw badRequest(problem);
-  const changes = events.map((event, index) => ({ ...event, offset: offset + index }));
-  return changes.filter(({ product }) => id === undefined || product.productId === id).map(changeResponse);
+  return changes.map(changeResponse);
+}
+
+async function changesOfAll(stock: StockPort, page: Parameters<StockPort["events"]>[0]): Promise<FeedPage> {
+  const { events, end } = await stock.events(page);
+  return { changes: events.map((event, index) => ({ ...event, offset: page.offset + index })), end };
 }
 
 /** @throws Problem if the fields belong to different kinds of change */

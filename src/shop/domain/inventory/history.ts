@@ -90,6 +90,13 @@ export interface PastChange extends StockEvent {
   readonly offset: number;
 }
 
+/** Changes after an offset, oldest first. */
+export interface FeedPage {
+  readonly changes: readonly PastChange[];
+  /** The offset of the next change of any product. */
+  readonly end: number;
+}
+
 export interface HistoryPage {
   readonly changes: readonly PastChange[];
   /** The `before` of the next page; undefined on the last page. */

@@ -74,6 +74,24 @@ t.test("stock can be added, counted and transferred, and its history records who
   t.match((await ask("GET", "stock/changes?from=2027-01-01T00:00:00Z")).body, { data: [] });
 });
 
+t.test("a feed of one product passes over the changes of others, and waits for its own", async (t) => {
+  const ask = await start(t);
+  for (const id of ["A", "B"]) await ask("POST", "products", { ...LAMP, product_id: id });
+  const change = (id: string) => ask("POST", "stock/changes", { product_id: id, pieces: 1 });
+  const ids = async (query: string) =>
+    ((await ask("GET", `stock/changes?product_id=B&${query}`)).body["data"] as { id: number }[]).map(({ id }) => id);
+  for (const id of `${"A".repeat(25)}BABA`) await change(id);
+  t.strictSame(await ids("after=1&wait_seconds=50"), [27, 29]);
+  t.strictSame(await ids("after=0&page_size=2"), [1, 27]);
+  t.strictSame(await ids("after=29"), []);
+  const awaited = ids("after=29&wait_seconds=50");
+  for (const id of "AAB") await change(id);
+  t.strictSame(await awaited, [33]);
+  await change("A");
+  t.strictSame(await ids("after=33&wait_seconds=1"), []);
+  t.match(await ask("GET", "stock/changes?product_id=B&after=99&wait_seconds=50"), { status: 400 });
+});
+
 t.test("a long poll isn't cut off by the idle socket timeout", async (t) => {
   const edge = await startStockServer(t);
   await create(edge, ["A", 1]);

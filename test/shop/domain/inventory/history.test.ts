@@ -207,6 +207,9 @@ t.test("before feature level 5, a stock change's author and reference aren't sto
   inventory.run({ ...told, body: { $case: "create", value: { products: [LAMP] } } });
   inventory.run({ ...told, body: change("k", "A", { delta: -1 }) });
   t.strictSame((await inventory.queries.events({ offset: 1, limit: 1 })).events[0]?.movement, undefined);
+  const page = { offset: 1, limit: 5 };
+  t.match(await inventory.queries.changesOf("A", page), { changes: [{ offset: 1 }] }, "its feed needs no index");
+  t.match(await inventory.queries.changesOf("B", page), { changes: [] });
   // These rows index each product's history, and are only written from level 5 on.
   t.strictSame(
     inventory.rows().filter((key) => key.startsWith("m2/h/")),

@@ -73,9 +73,9 @@ export function productEventKey(productId: string, offset: number): string {
   return `m2/h/${hexOf(productId)}/${indexKey(offset)}`;
 }
 
-/** A product's events before that offset. */
-export function productEventRange(productId: string, before: number): RowRange {
-  return { gte: productEventKey(productId, 0), lt: productEventKey(productId, before) };
+/** A product's events between two offsets. */
+export function productEventRange(productId: string, before: number, from = 0): RowRange {
+  return { gte: productEventKey(productId, from), lt: productEventKey(productId, before) };
 }
 
 /** Extracts the offset from the key of an event, or of its entry in a product's index. */

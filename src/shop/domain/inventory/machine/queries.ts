@@ -1,7 +1,7 @@
 import { StoredEvent, StoredProduct, StoredShare } from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
 import { eachRow, type StateStore, scanRows } from "../../../../raft/machine.js";
-import type { HistoryFilter, HistoryPage, PastChange } from "../history.js";
+import type { FeedPage, HistoryFilter, HistoryPage, PastChange } from "../history.js";
 import type { EventKind, EventPage, Product, ProductPage, ProductWindow, Share, StockEvent } from "../state.js";
 import type { InventoryMachine } from "./inventory-machine.js";
 import {
@@ -177,12 +177,34 @@ export class InventoryQueries {
       const rows = await scanRows(this.#state, { ...range, limit: HISTORY_ROWS_PER_SCAN, reverse: true });
       for (const { key, value } of rows) {
         end = offsetOf(key);
-        const row = productId === undefined ? value : this.#state.get(eventKey(end));
-        invariant(row !== undefined, () => `stock event ${end} is missing`);
-        yield { ...toEvent(StoredEvent.decode(row)), offset: end };
+        yield productId === undefined ? { ...toEvent(StoredEvent.decode(value)), offset: end } : this.#changeAt(end);
       }
       if (rows.length < HISTORY_ROWS_PER_SCAN) return;
     }
+  }
+
+  #changeAt(offset: number): PastChange {
+    const row = this.#state.get(eventKey(offset));
+    invariant(row !== undefined, () => `stock event ${offset} is missing`);
+    return { ...toEvent(StoredEvent.decode(row)), offset };
+  }
+
+  /** A page of one product's changes from an offset on, oldest first. @throws StorageFailure */
+  async changesOf(productId: string, page: { readonly offset: number; readonly limit: number }): Promise<FeedPage> {
+    const end = this.#machine.tables.eventCount;
+    const changes: PastChange[] = [];
+    let { offset } = page;
+    // The oldest events may lack a `movement`. They aren't in the product's index, so each one has to be read.
+    for (; offset < end && changes.length < page.limit; offset++) {
+      const change = this.#changeAt(offset);
+      if (change.movement !== undefined) break;
+      if (change.product.productId === productId) changes.push(change);
+      if (offset % HISTORY_ROWS_PER_SCAN === 0) await this.#pause();
+    }
+    const limit = page.limit - changes.length;
+    if (offset >= end || limit === 0) return { changes, end };
+    const rows = await scanRows(this.#state, { ...productEventRange(productId, end, offset), limit });
+    return { changes: [...changes, ...rows.map(({ key }) => this.#changeAt(offsetOf(key)))], end };
   }
 
   /** @throws StorageFailure */
