@@ -270,8 +270,10 @@ export class OrdersBackend implements OrdersPort {
       const known = creditNotes.find((note) => note.reference === reference);
       const isNew = known === undefined;
       const isInvoiced = seen.status !== CANCELLED && seen.invoiceNumber !== "";
+      // An order without lines can't be cancelled once it is credited. Apply then says that nothing is left to credit.
+      const isCancellable = seen.cart !== undefined || liveNotes(seen).length === 0;
       // A void that overtakes this check has the same result as one just after the credit note, which is allowed.
-      if (isNew && isInvoiced && (await this.numberStatus(seen)).isVoid) return voidInvoice(seen);
+      if (isNew && isInvoiced && isCancellable && (await this.numberStatus(seen)).isVoid) return voidInvoice(seen);
       const credited = lines ?? known?.lines ?? uncreditedLines(seen);
       const returned = isNew && restocks ? stockedPieces(seen, credited) : [];
       const notRestocked = this.#parts.notReturned(returned);
@@ -443,8 +445,7 @@ function stockedPieces(order: Order, lines: readonly CreditedLine[]) {
 
 /** Rejects a credit note for a void invoice, which would reverse the sale a second time. */
 function voidInvoice(order: Order): Outcome {
-  const notes = liveNotes(order).length > 0 ? "void its credit notes and " : "";
-  const detail = `invoice ${order.invoiceNumber} is void, so it can't be credited: ${notes}cancel order ${order.id} instead`;
+  const detail = `invoice ${order.invoiceNumber} is void, so it can't be credited: cancel order ${order.id} instead`;
   return refuses("conflict", detail).outcome;
 }
 

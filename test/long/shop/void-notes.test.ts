@@ -100,7 +100,7 @@ for (const kind of ["void", "release"]) {
     await setStatus(1, "delivered");
     await credit(earlier);
     await endNumber(1, kind);
-    t.match(await credit(), conflict(/INV000001 is void.*cancel order 1/));
+    t.match(await credit(), conflict(/INV000001 is void, so it can't be credited: cancel order 1 instead/));
     t.match(await credit(earlier), { status: 201, body: { data: { number: "INV000002" } } });
     if (kind === "release") await close();
     t.strictSame([(await setStatus(1, "cancelled")).status, lamps()], [200, 10]);
@@ -108,6 +108,14 @@ for (const kind of ["void", "release"]) {
     if (kind === "void") t.strictSame([(await voidNote()).status, lamps()], [200, 10]);
   });
 }
+
+t.test("a credited order without lines can't be cancelled, so its void invoice doesn't advise that", async (t) => {
+  const { credit, endNumber, setStatus } = await start(t, SINGLE);
+  await credit({});
+  await endNumber(1);
+  t.match(await credit({}), conflict(/order 1 is already fully credited/));
+  t.match(await setStatus(1, "cancelled"), conflict(/nothing left to cancel/));
+});
 
 t.test("a voided note keeps its invoice when an order without lines is reopened", async (t) => {
   const { credit, voidNote, setStatus, read, lamps } = await start(t, SINGLE);
