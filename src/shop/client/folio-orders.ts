@@ -49,6 +49,8 @@ export interface Order {
   readonly fullyCredited?: boolean;
   /** numberGone: the invoice number could not be voided, because it was reused, or its sequence reset or deleted. */
   readonly cancellation?: { readonly reason: string; readonly numberGone: boolean };
+  /** From `place`: the fields that had no effect because the order has no lines, such as `currency`. */
+  readonly ignoredFields?: readonly string[];
   /** Changes with every update. Pass it to `setStatus` to detect concurrent changes. Absent in lists. */
   readonly version?: number;
 }
@@ -204,9 +206,11 @@ export class FolioOrders {
   }
 
   /** Creates an order, draws its invoice number and takes its pieces from stock: all or nothing. */
-  place({ key, ...order }: NewOrder | NewCart): Promise<Order> {
-    const call = { method: "POST", path: "/orders", body: bodyOf(order) } as const;
-    return this.#one({ ...call, repeatability: "keyed", idempotencyKey: key });
+  async place({ key, ...order }: NewOrder | NewCart): Promise<Order> {
+    const { body, ignoredFields } = requestOf(order);
+    const call = { method: "POST", path: "/orders", body } as const;
+    const placed: Order = await this.#one({ ...call, repeatability: "keyed", idempotencyKey: key });
+    return ignoredFields.length === 0 ? placed : { ...placed, ignoredFields };
   }
 
   invoice(id: number): Promise<OrderDocument> {
@@ -285,10 +289,14 @@ function creating(path: string): Pick<RestCall, "method" | "path" | "repeatabili
   return { method: "POST", path, repeatability: "once" };
 }
 
-function bodyOf(order: Omit<NewOrder, "key"> | Omit<NewCart, "key">): Fields {
-  if ("lines" in order) return snakeCased(order) as Fields;
-  const { userId, productId, quantity, totalPrice } = order;
-  return { user_id: userId, product_id: productId, quantity, total_price: totalPrice };
+/** An order's body, and the fields that it leaves out because the order has no lines. */
+function requestOf(order: Omit<NewOrder, "key"> | Omit<NewCart, "key">): { body: Fields; ignoredFields: string[] } {
+  if ("lines" in order) return { body: snakeCased(order) as Fields, ignoredFields: [] };
+  const { userId, productId, quantity, totalPrice, ...others } = order;
+  return {
+    body: { user_id: userId, product_id: productId, quantity, total_price: totalPrice },
+    ignoredFields: Object.entries(others).flatMap(([name, value]) => (value ? name : [])),
+  };
 }
 
 function camelCased(value: unknown): unknown {

@@ -1,6 +1,6 @@
 import t from "tap";
 import { startStockServer } from "./inventory/stock-edge.js";
-import { CART, openShop } from "./whole-shop.js";
+import { CART, openShop, SINGLE } from "./whole-shop.js";
 
 const NOTES = "/api/v1/orders/1/credit-notes";
 const HEADER = "folio-ignored-fields";
@@ -28,6 +28,31 @@ t.test("a response lists every request field that was ignored", async (t) => {
     t.equal(headers[HEADER], body === update ? "till" : "updates[].till");
   }
 });
+
+for (const rejectsUnknownFields of [false, true]) {
+  t.test(
+    `an order without lines names the fields that need lines (strict mode: ${rejectsUnknownFields})`,
+    async (t) => {
+      const { orders } = await openShop(t, { rejectsUnknownFields });
+      const reported = async (method: "POST" | "PUT", path: string, body: object) => {
+        const response = await orders(method, `/api/v1/orders${path}`, body);
+        return [response.status, Object(response.body).ignored_fields, response.headers[HEADER]];
+      };
+      const terms = { currency: "EUR", taxes_included: true, billing_address: "12 Mill Lane" };
+      const named = [Object.keys(terms), "currency, taxes_included, billing_address"];
+      t.strictSame(await reported("POST", "", { ...SINGLE, ...terms }), [201, ...named]);
+      t.strictSame(await reported("PUT", "/1", { status: "confirmed", ...terms }), [200, ...named]);
+      t.strictSame(await reported("PUT", "/1", terms), [200, ...named]);
+      const unset = { lines: null, currency: null, taxes_included: false, billing_address: "" };
+      t.strictSame(await reported("POST", "", { ...SINGLE, ...unset }), [201, undefined, undefined]);
+      t.strictSame(await reported("POST", "", { ...CART, ...terms }), [201, undefined, undefined]);
+      t.strictSame(await reported("PUT", "/3", { status: "confirmed", ...terms }), [200, undefined, undefined]);
+      if (rejectsUnknownFields) return;
+      const mixed = await reported("POST", "", { ...SINGLE, till: 3, currency: "EUR" });
+      t.strictSame(mixed, [201, ["till", "currency"], "till, currency"]);
+    },
+  );
+}
 
 t.test("in strict mode, a request with an unknown field is rejected and changes nothing", async (t) => {
   const { orders, place, replica, lamps } = await openShop(t, { rejectsUnknownFields: true });

@@ -9,6 +9,7 @@ import { instantField, reasonField } from "../../../api/schema/fields.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { optional, withPurpose } from "../../../api/schema/purpose.js";
 import { withUnknownFields } from "../../../api/schema/unknown-fields.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { type CartRequest, LINES_MAX } from "../../domain/orders/cart.js";
 import type { Order } from "../../domain/orders/state.js";
 import type { UserDirectory, UserLookup } from "../users/directory.js";
@@ -27,6 +28,7 @@ import {
   versionHeaders,
 } from "../wire/field-schemas.js";
 import { cursorPage, cursorQuery, windowOf } from "../wire/paging.js";
+import { reportUnusedFields } from "../wire/unknown-fields.js";
 import type { OrdersPort } from "./backend.js";
 import type { ServiceDialect } from "./dialects.js";
 import { invoiceEndpoints } from "./invoice-routes.js";
@@ -226,7 +228,13 @@ function changeEndpoints({ orders, dialect }: OrderParts): readonly DialectEndpo
   ];
 }
 
-/** Also sets the order's revision as the ETag. @param found the order's user; undefined to leave it out */
+/** The fields that only an order with lines stores, and prints on its invoice. */
+const CART_TERMS = ["currency", "taxes_included", "billing_address"];
+
+/**
+ * Also sets the order's revision as the ETag, and names the request's fields that the order can't store.
+ * @param found the order's user; undefined to leave it out
+ */
 function orderResponse(
   reply: FastifyReply,
   dialect: ServiceDialect,
@@ -235,6 +243,10 @@ function orderResponse(
 ): object {
   if (order === undefined) throw new Error("the command returned no order");
   reply.header("etag", versionTag(order.revision));
+  const sent = propertiesOf(reply.request.body);
+  // Generated clients send null, "" or false for the fields that they don't use.
+  const unused = order.cart === undefined ? CART_TERMS.filter((field) => sent[field]) : [];
+  reportUnusedFields(reply, unused);
   return { ...dialect.order(order), ...(found?.kind === "known" && { user: dialect.userOfOrder(found.user) }) };
 }
 
@@ -317,7 +329,7 @@ const newCart = () =>
       user_id: positiveInteger(),
       currency: withPurpose(
         described(Type.Enum([...Intl.supportedValuesOf("currency")]), "an ISO 4217 currency code, such as EUR"),
-        "The currency, which an order with lines must have; ignored without lines",
+        "The currency, which an order with lines must have. Without lines, it is listed in ignored_fields",
       ),
       taxes_included: optional(
         described(Type.Boolean(), "true or false"),
@@ -326,7 +338,7 @@ const newCart = () =>
       total_price: Type.Optional(amount()),
       billing_address: optional(
         described(Type.String({ maxLength: 500 }), "a string of at most 500 characters"),
-        "The address on the invoice; ignored without lines",
+        "The address on the invoice. Without lines, it is listed in ignored_fields",
       ),
       hold_seconds: optional(
         described(Type.Integer({ minimum: 1, maximum: HOLD_SECONDS_MAX }), `an integer from 1 to ${HOLD_SECONDS_MAX}`),

@@ -186,7 +186,7 @@ export const fault = Type.Object({
 
 const ignored = {
   ignored_fields: Type.Optional(
-    Type.Array(Type.String(), { description: "The request's unknown fields, which had no effect" }),
+    Type.Array(Type.String(), { description: "The request's fields that had no effect, such as unknown ones" }),
   ),
 };
 

@@ -1,4 +1,4 @@
-import type { FastifyRequest, FastifySchemaCompiler } from "fastify";
+import type { FastifyReply, FastifyRequest, FastifySchemaCompiler } from "fastify";
 import type { TSchema } from "typebox";
 import type { RestApp } from "../../../api/rest/types.js";
 import { tolerantValidator } from "../../../api/rest/validator.js";
@@ -115,9 +115,24 @@ export function reportIgnoredFields(app: RestApp, { rejectsUnknownFields }: Unkn
         .map((field) => ({ field, expected: "absent", message: `${field} is not a field of this request` }));
       throw invalidFields(errors);
     }
-    const escaped = ignored.map((name) =>
-      name.replace(/[^\w.[\]-]/gu, (sign) => Buffer.from(sign).toString("hex").toUpperCase().replace(/../g, "%$&")),
-    );
-    reply.header("folio-ignored-fields", escaped.join(", ").slice(0, HEADER_LENGTH_MAX));
+    setIgnoredHeader(reply, ignored);
   });
+}
+
+/**
+ * Adds known fields that have no effect on this request to the ignored ones in its response. Unlike unknown fields, they
+ * are never rejected.
+ */
+export function reportUnusedFields(reply: FastifyReply, names: readonly string[]): void {
+  if (names.length === 0) return;
+  const body: object = Object(reply.request.body);
+  IGNORED.set(body, [...(IGNORED.get(body) ?? []), ...names]);
+  setIgnoredHeader(reply, ignoredFields(reply.request));
+}
+
+function setIgnoredHeader(reply: FastifyReply, ignored: readonly string[]): void {
+  const escaped = ignored.map((name) =>
+    name.replace(/[^\w.[\]-]/gu, (sign) => Buffer.from(sign).toString("hex").toUpperCase().replace(/../g, "%$&")),
+  );
+  reply.header("folio-ignored-fields", escaped.join(", ").slice(0, HEADER_LENGTH_MAX));
 }

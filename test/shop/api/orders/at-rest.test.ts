@@ -142,6 +142,10 @@ t.test("the FolioOrders client can call the order API", async (t) => {
   t.match(await shop.order(cart.id), { voidedCreditNotes: [1] });
   t.match(await shop.orders({ invoiceNumber, minTotal: 110 }), { items: [{ id: cart.id }], total: 1 });
   t.match(await shop.restoreUser(userId), { id: userId });
+  t.equal(order.ignoredFields, undefined);
+  const terms = { currency: "EUR", billingAddress: "12 Mill Lane" };
+  const single = await shop.place({ ...wanted, ...terms, key: "cart-5" });
+  t.strictSame(single.ignoredFields, ["currency", "billingAddress"], "an order without lines has neither");
 });
 
 t.test("an API key that isn't allowed to draw invoice numbers can't place orders", async (t) => {
