@@ -193,6 +193,14 @@ const SINCE = {
   carriesResets: 15,
   /** A reset can have a key, so that sending it again changes nothing. */
   resetKeys: 15,
+
+  /**
+   * A carried counter is tied to its formats, and a restore's skip is no reset. A change that is taken back moves
+   * nothing, and one that raises a counter after a restore makes it skip again (draws/carry-over.ts).
+   */
+  tiesCarriedCounters: 16,
+  /** A reset reports the exact carried counter, and a draw that it leaves no number names the reset that helps. */
+  namesCarriedCounters: 16,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -95,7 +95,7 @@ export function datedYearsOf(ledger: Ledger, next: Definition, versions: (versio
 
 /** A floor over everything ever drawn, so it includes all earlier floors. */
 function nextFloor({ highest, latestDay, floor }: Ledger): Floor {
-  return { counter: highest, latestDay, generation: floor.generation + 1 };
+  return { ...floor, counter: highest, latestDay, generation: floor.generation + 1 };
 }
 
 function formOf(definition: Definition, template: Template): Form {

@@ -38,7 +38,26 @@ export interface Ledger {
   overlapAllowedIndex: number;
   /** The entry of the last reset; 0 if there was none since the rule `carriesResets` (levels.ts). */
   resetIndex: number;
+  /** The definition's version at an operator's last reset; 0 if there was none since the rule `tiesCarriedCounters`. */
+  resetVersion: number;
   carried: readonly CarriedCounter[];
+  /** Set while the form has changed, and no draw, import or reset has followed. */
+  lastUse: LastUse | undefined;
+  /** `highest` and `latestDay` without the skips of restores; undefined until the first of those. */
+  unskipped: Extent | undefined;
+  /** `unskipped` as it was when the last restore moved a counter. */
+  atRestore: Extent | undefined;
+}
+
+/** How far a sequence's numbers go. */
+export type Extent = Pick<Ledger, "highest" | "latestDay">;
+
+/** The bounds under which a sequence was last used, so that a change that is taken back can return to them. */
+export interface LastUse {
+  /** The definition's version. */
+  readonly version: number;
+  readonly floor: Floor;
+  readonly carried: readonly CarriedCounter[];
 }
 
 /** A counter's value, and the days that it stood for, in days since 1970-01-01. */
@@ -56,6 +75,8 @@ export interface CarriedCounter extends DatedCounter {
   readonly version: number;
   /** It doesn't apply to the current format. */
   readonly isDormant: boolean;
+  /** The only formats that it applies to, by a version of each; undefined until Folio has issued numbers beyond it. */
+  readonly tiedTo?: { readonly versions: readonly number[] } | undefined;
 }
 
 /** What a later sequence of the same name needs from a deleted one. */
@@ -99,6 +120,8 @@ export interface Floor {
   readonly latestDay: number;
   /** 0 if there is no floor. Each new floor gets the next number, so that a series applies it once. */
   readonly generation: number;
+  /** A series that hasn't applied this generation skips a restore's safety distance again (draws/skips.ts); 0 if none. */
+  readonly skipGeneration: number;
 }
 
 /** A sequence as apply sees it. */
@@ -123,7 +146,7 @@ export const BEFORE_ALL_DAYS = -1_000_000;
 export const NO_CLOSINGS: readonly Closing[] = [];
 export const NO_PAST_FORMS: readonly FormUse[] = [];
 export const NOTHING_CARRIED: readonly CarriedCounter[] = [];
-const UNSET_FLOOR: Floor = { counter: NO_FLOOR, latestDay: BEFORE_ALL_DAYS, generation: 0 };
+const UNSET_FLOOR: Floor = { counter: NO_FLOOR, latestDay: BEFORE_ALL_DAYS, generation: 0, skipGeneration: 0 };
 
 export function sharedFloor(floor: Floor): Floor {
   const isUnset = floor.generation === 0 && floor.counter === NO_FLOOR && floor.latestDay === BEFORE_ALL_DAYS;
@@ -149,7 +172,11 @@ export function emptyLedger(prefix: string, width: number, former?: FormerSequen
     createdIndex: 0,
     overlapAllowedIndex: 0,
     resetIndex: 0,
+    resetVersion: 0,
     carried: NOTHING_CARRIED,
+    lastUse: undefined,
+    unskipped: undefined,
+    atRestore: undefined,
   };
 }
 
@@ -199,7 +226,13 @@ export function recordDraw(ledger: Ledger, draw: { last: number; count: number; 
 
 /** Records that numbers up to `last` were or may have been issued, in the current form and for days up to `day`. */
 export function recordReach(ledger: Ledger, { last, day }: { readonly last: number; readonly day: number }): void {
-  if (last > ledger.highest) ledger.highest = last;
+  extend(ledger, last, day);
+  if (ledger.unskipped !== undefined) extend(ledger.unskipped, last, day);
   if (last > ledger.form.highest) ledger.form.highest = last;
-  if (day > ledger.latestDay) ledger.latestDay = day;
+  ledger.lastUse = undefined;
+}
+
+function extend(extent: Extent, last: number, day: number): void {
+  if (last > extent.highest) extent.highest = last;
+  if (day > extent.latestDay) extent.latestDay = day;
 }

@@ -8,6 +8,8 @@ export interface ResetRecord {
   readonly oldValue: number;
   /** The carried counter that draws would have continued from, if it was above `oldValue`. */
   readonly carriedValue?: number | undefined;
+  /** The carried counter itself, if it lies between two steps and so is above the value before the reset. */
+  readonly exactValue?: number | undefined;
   readonly newValue: number;
   /** The slots that a forward reset skipped. */
   readonly skipped: NumberRange | undefined;

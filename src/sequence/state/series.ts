@@ -92,6 +92,11 @@ export interface Series extends SeriesRef {
   listEnd: ListEnd | undefined;
   /** The definition's version when a reset last went below a carried counter (draws/carried-counters.ts); 0 if none did. */
   loweredVersion: number;
+  /**
+   * Where a reset had left the counter before a restore's skip moved it on; NO_FLOOR if no reset held it. undefined if
+   * no restore has moved it in this epoch since the rule `tiesCarriedCounters` (levels.ts).
+   */
+  resetBeforeSkip: number | undefined;
 }
 
 /** Where the list of an unfinished import ends in a series. */
@@ -195,6 +200,7 @@ export function newSeries(prefix: string, period: string, scopeKey: string, epoc
     restoredIndex: 0,
     listEnd: undefined,
     loweredVersion: 0,
+    resetBeforeSkip: undefined,
   };
 }
 
@@ -315,6 +321,7 @@ export function moveCounter(series: Series, newValue: number, newEpoch: boolean,
   series.wasRestored = false;
   series.firstAfterRestore = undefined;
   series.restoredIndex = 0;
+  series.resetBeforeSkip = undefined;
 }
 
 /** Treats everything up to the current counter as issued, so that no reset goes back without force. */

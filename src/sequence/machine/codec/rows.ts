@@ -21,15 +21,7 @@ import type { Pool } from "../../slots/pool.js";
 import type { SlotMark } from "../../slots/slots.js";
 import { KeyRing, NO_LIMITS } from "../../state/api-keys.js";
 import type { IdempotencyRecord, KeyUsage, LaneTurn } from "../../state/idempotency-record.js";
-import {
-  type CarriedCounter,
-  type FormUse,
-  type Ledger,
-  NO_CLOSINGS,
-  NO_PAST_FORMS,
-  NOTHING_CARRIED,
-  sharedFloor,
-} from "../../state/ledger.js";
+import { type Ledger, NO_CLOSINGS, NO_PAST_FORMS, NOTHING_CARRIED, sharedFloor } from "../../state/ledger.js";
 import type { Reservation } from "../../state/reservation.js";
 import { type DayCount, NO_DAYS, type Series, type SeriesRef } from "../../state/series.js";
 import { MARKED_STATES } from "../../state/slot-states.js";
@@ -79,12 +71,12 @@ export function decodeFormat(bytes: Uint8Array): NumberFormat {
 
 export function encodeLedger(ledger: Ledger, writer?: BinaryWriter): Uint8Array {
   // The cast is safe, because encoding doesn't modify it.
-  return StoredLedger.encode(ledger as Ledger & { pastForms: FormUse[]; carried: CarriedCounter[] }, writer).finish();
+  return StoredLedger.encode(ledger as Ledger & StoredLedger, writer).finish();
 }
 
 export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
   const stored = StoredLedger.decode(bytes);
-  const { form, floor } = stored;
+  const { form, floor, lastUse } = stored;
   invariant(
     form !== undefined && floor !== undefined,
     "a stored ledger row lacks the required field `form` or `floor`",
@@ -104,7 +96,11 @@ export function decodeLedger(prefix: string, bytes: Uint8Array): Ledger {
     createdIndex: stored.createdIndex,
     overlapAllowedIndex: stored.overlapAllowedIndex,
     resetIndex: stored.resetIndex,
+    resetVersion: stored.resetVersion,
     carried: stored.carried.length === 0 ? NOTHING_CARRIED : stored.carried,
+    lastUse: lastUse?.floor && { ...lastUse, floor: lastUse.floor },
+    unskipped: stored.unskipped,
+    atRestore: stored.atRestore,
   };
 }
 
@@ -162,6 +158,7 @@ export function decodeSeries(key: SeriesRef, bytes: Uint8Array): Series {
     restoredIndex: stored.restoredIndex,
     listEnd: stored.listEnd,
     loweredVersion: stored.loweredVersion,
+    resetBeforeSkip: stored.resetBeforeSkip,
   };
 }
 

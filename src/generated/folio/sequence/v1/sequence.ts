@@ -677,7 +677,11 @@ export interface ResetDone {
     | string
     | undefined;
   /** Where draws would have continued from, if a change of the reset rule or scope had carried a higher counter over. */
-  carriedValue?: number | undefined;
+  carriedValue?:
+    | number
+    | undefined;
+  /** Level 16: that counter itself, if it lies between two steps. */
+  exactValue?: number | undefined;
 }
 
 export interface StoredKeyedReset {
@@ -845,6 +849,28 @@ export interface StoredLedger {
   overlapAllowedIndex: number;
   resetIndex: number;
   carried: CarriedCounter[];
+  /** Level 16: the definition's version at an operator's last reset. */
+  resetVersion: number;
+  /** Level 16: set while the form has changed, and no draw, import or reset has followed. */
+  lastUse:
+    | LastUse
+    | undefined;
+  /** Level 16, once a restore has moved a counter: `highest` and `latest_day` without its skips, and as they were then. */
+  unskipped: Extent | undefined;
+  atRestore: Extent | undefined;
+}
+
+export interface LastUse {
+  version: number;
+  floor: Floor | undefined;
+  carried: CarriedCounter[];
+}
+
+export interface Extent {
+  /** -1: nothing was issued. */
+  highest: number;
+  /** Days since 1970-01-01. */
+  latestDay: number;
 }
 
 export interface CarriedCounter {
@@ -855,6 +881,13 @@ export interface CarriedCounter {
   identity: string;
   version: number;
   isDormant: boolean;
+  /** Level 16: set once Folio has issued numbers beyond the counter. */
+  tiedTo: TiedFormats | undefined;
+}
+
+export interface TiedFormats {
+  /** A version of the definition for each format. */
+  versions: number[];
 }
 
 export interface StoredPrefix {
@@ -882,6 +915,8 @@ export interface Floor {
   counter: number;
   latestDay: number;
   generation: number;
+  /** Level 16: a series below this generation skips a restore's safety distance again. */
+  skipGeneration: number;
 }
 
 export interface StoredSeries {
@@ -931,6 +966,8 @@ export interface StoredSeries {
   /** Level 11. */
   listEnd: ListEnd | undefined;
   loweredVersion: number;
+  /** Level 16: where a reset had left the counter before a restore moved it; -1 if no reset held it. */
+  resetBeforeSkip?: number | undefined;
 }
 
 /** Level 13: what happened to a series since a restore, while the cluster was skipping. */
@@ -6651,6 +6688,7 @@ function createBaseResetDone(): ResetDone {
     isNewSeries: undefined,
     resendOf: undefined,
     carriedValue: undefined,
+    exactValue: undefined,
   };
 }
 
@@ -6688,6 +6726,9 @@ export const ResetDone: MessageFns<ResetDone> = {
     }
     if (message.carriedValue !== undefined) {
       writer.uint32(184).uint64(message.carriedValue);
+    }
+    if (message.exactValue !== undefined) {
+      writer.uint32(192).uint64(message.exactValue);
     }
     return writer;
   },
@@ -6791,6 +6832,14 @@ export const ResetDone: MessageFns<ResetDone> = {
             }
 
             message.carriedValue = longToNumber(reader.uint64());
+            continue;
+          }
+          case 24: {
+            if (tag !== 192) {
+              break;
+            }
+
+            message.exactValue = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -8234,6 +8283,10 @@ function createBaseStoredLedger(): StoredLedger {
     overlapAllowedIndex: 0,
     resetIndex: 0,
     carried: [],
+    resetVersion: 0,
+    lastUse: undefined,
+    unskipped: undefined,
+    atRestore: undefined,
   };
 }
 
@@ -8280,6 +8333,18 @@ export const StoredLedger: MessageFns<StoredLedger> = {
     }
     for (const v of message.carried) {
       CarriedCounter.encode(v!, writer.uint32(170).fork()).join();
+    }
+    if (message.resetVersion !== 0) {
+      writer.uint32(176).uint64(message.resetVersion);
+    }
+    if (message.lastUse !== undefined) {
+      LastUse.encode(message.lastUse, writer.uint32(186).fork()).join();
+    }
+    if (message.unskipped !== undefined) {
+      Extent.encode(message.unskipped, writer.uint32(194).fork()).join();
+    }
+    if (message.atRestore !== undefined) {
+      Extent.encode(message.atRestore, writer.uint32(202).fork()).join();
     }
     return writer;
   },
@@ -8409,6 +8474,163 @@ export const StoredLedger: MessageFns<StoredLedger> = {
             message.carried.push(CarriedCounter.decode(reader, reader.uint32()));
             continue;
           }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.resetVersion = longToNumber(reader.uint64());
+            continue;
+          }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.lastUse = LastUse.decode(reader, reader.uint32());
+            continue;
+          }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.unskipped = Extent.decode(reader, reader.uint32());
+            continue;
+          }
+          case 25: {
+            if (tag !== 202) {
+              break;
+            }
+
+            message.atRestore = Extent.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLastUse(): LastUse {
+  return { version: 0, floor: undefined, carried: [] };
+}
+
+export const LastUse: MessageFns<LastUse> = {
+  encode(message: LastUse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== 0) {
+      writer.uint32(8).uint64(message.version);
+    }
+    if (message.floor !== undefined) {
+      Floor.encode(message.floor, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.carried) {
+      CarriedCounter.encode(v!, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LastUse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLastUse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.version = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.floor = Floor.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.carried.push(CarriedCounter.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseExtent(): Extent {
+  return { highest: 0, latestDay: 0 };
+}
+
+export const Extent: MessageFns<Extent> = {
+  encode(message: Extent, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.highest !== 0) {
+      writer.uint32(8).sint64(message.highest);
+    }
+    if (message.latestDay !== 0) {
+      writer.uint32(16).sint32(message.latestDay);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Extent {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExtent();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.highest = longToNumber(reader.sint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.latestDay = reader.sint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8423,7 +8645,7 @@ export const StoredLedger: MessageFns<StoredLedger> = {
 };
 
 function createBaseCarriedCounter(): CarriedCounter {
-  return { counter: 0, firstDay: 0, lastDay: 0, identity: "", version: 0, isDormant: false };
+  return { counter: 0, firstDay: 0, lastDay: 0, identity: "", version: 0, isDormant: false, tiedTo: undefined };
 }
 
 export const CarriedCounter: MessageFns<CarriedCounter> = {
@@ -8445,6 +8667,9 @@ export const CarriedCounter: MessageFns<CarriedCounter> = {
     }
     if (message.isDormant !== false) {
       writer.uint32(48).bool(message.isDormant);
+    }
+    if (message.tiedTo !== undefined) {
+      TiedFormats.encode(message.tiedTo, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -8509,6 +8734,74 @@ export const CarriedCounter: MessageFns<CarriedCounter> = {
 
             message.isDormant = reader.bool();
             continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.tiedTo = TiedFormats.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTiedFormats(): TiedFormats {
+  return { versions: [] };
+}
+
+export const TiedFormats: MessageFns<TiedFormats> = {
+  encode(message: TiedFormats, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.versions.length !== 0) {
+      writer.uint32(10).fork();
+      for (const v of message.versions) {
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TiedFormats {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTiedFormats();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag === 8) {
+              message.versions.push(longToNumber(reader.uint64()));
+
+              continue;
+            }
+
+            if (tag === 10) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.versions.push(longToNumber(reader.uint64()));
+              }
+
+              continue;
+            }
+
+            break;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {
@@ -8739,7 +9032,7 @@ export const FormUse: MessageFns<FormUse> = {
 };
 
 function createBaseFloor(): Floor {
-  return { counter: 0, latestDay: 0, generation: 0 };
+  return { counter: 0, latestDay: 0, generation: 0, skipGeneration: 0 };
 }
 
 export const Floor: MessageFns<Floor> = {
@@ -8752,6 +9045,9 @@ export const Floor: MessageFns<Floor> = {
     }
     if (message.generation !== 0) {
       writer.uint32(24).uint64(message.generation);
+    }
+    if (message.skipGeneration !== 0) {
+      writer.uint32(32).uint64(message.skipGeneration);
     }
     return writer;
   },
@@ -8791,6 +9087,14 @@ export const Floor: MessageFns<Floor> = {
             }
 
             message.generation = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.skipGeneration = longToNumber(reader.uint64());
             continue;
           }
         }
@@ -8834,6 +9138,7 @@ function createBaseStoredSeries(): StoredSeries {
     restoredIndex: 0,
     listEnd: undefined,
     loweredVersion: 0,
+    resetBeforeSkip: undefined,
   };
 }
 
@@ -8916,6 +9221,9 @@ export const StoredSeries: MessageFns<StoredSeries> = {
     }
     if (message.loweredVersion !== 0) {
       writer.uint32(1200).uint64(message.loweredVersion);
+    }
+    if (message.resetBeforeSkip !== undefined) {
+      writer.uint32(1208).sint64(message.resetBeforeSkip);
     }
     return writer;
   },
@@ -9139,6 +9447,14 @@ export const StoredSeries: MessageFns<StoredSeries> = {
             }
 
             message.loweredVersion = longToNumber(reader.uint64());
+            continue;
+          }
+          case 151: {
+            if (tag !== 1208) {
+              break;
+            }
+
+            message.resetBeforeSkip = longToNumber(reader.sint64());
             continue;
           }
         }
