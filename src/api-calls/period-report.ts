@@ -189,16 +189,21 @@ function rowsBetween({ other_periods: others, jumps }: PeriodReport): readonly R
 
 /**
  * The report's section for the auditor. Its fingerprint lets them check that the printed page belongs to the JSON file.
+ * It doesn't show the key, because a forger who replaces the file can replace the page too.
  */
 function auditorSection({ checkpoints: [checkpoint] }: PeriodReport, name: string): ReportSection {
   const heading = "For the auditor";
   if (checkpoint === undefined) return { heading, rows: [], notes: ["This sequence has no signed checkpoint yet."] };
   const rows = [
     ["File", `${name}.json`],
-    ["Check it with", `folio verify ${name}.json`],
+    ["Check it with", `folio verify ${name}.json --key KEY`],
     ["Fingerprint", fingerprint(checkpoint.link)],
   ];
-  return { heading, rows, notes: ["The command recomputes the figures and should print the same fingerprint."] };
+  const notes = [
+    "The command recomputes the figures and should print the same fingerprint.",
+    "Get KEY, the public signing key, from Folio's operator, never from this page or the file.",
+  ];
+  return { heading, rows, notes };
 }
 
 /** Shortens a checkpoint's hash to 128 bits, in groups that are easy to compare. */

@@ -180,7 +180,7 @@ export const EXIT_CODES: Readonly<Record<string, Meanings>> = {
   verify: {
     0: "every file is intact",
     1: "a file could not be read, or the output could not be saved",
-    2: "invalid command or value, a missing or unsupported file, a damaged backup or ZIP file, or a --checkpoint file that is invalid, has an untrusted key or is for another sequence",
+    2: "invalid command or value, no public key in --key, a missing or unsupported file, a damaged backup or ZIP file, or a --checkpoint file that is invalid, has an untrusted key or is for another sequence",
     4: "a file was altered, is incomplete, or doesn't match its signature or checkpoint",
   },
   "stock add": { ...STOCK_CHANGE, 4: "the key was used for a different change" },

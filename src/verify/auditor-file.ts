@@ -1,5 +1,11 @@
 import { propertiesOf } from "../lib/properties.js";
-import { CheckpointFault, parseCheckpoints, type SignedCheckpoint, type TrustedKeys } from "./checkpoint.js";
+import {
+  CheckpointFault,
+  parseCheckpoints,
+  type SignedCheckpoint,
+  signingKeysOf,
+  type TrustedKeys,
+} from "./checkpoint.js";
 import { ExportCheck, type ExportReport, type Fault } from "./export.js";
 import { ReportCheck, type SavedReport } from "./report.js";
 import { type Bytes, parseReportFile } from "./report-file.js";
@@ -86,7 +92,9 @@ class FileCheck {
     for (const detail of this.#figures.end()) this.#add("figure", detail);
     // The chain check's line numbers don't correspond to lines in this file.
     const inChain = found.faults.map((fault) => ({ ...fault, line: undefined }));
-    return { ...found, prefix: String(prefix), faults: [...this.#faults, ...inChain] };
+    // Other checkpoints cover only the records, so they can't stand in for a signature of the report that was rejected.
+    const keys = this.#signed === undefined ? [] : [...signingKeysOf([this.#signed]), ...found.signingKeys];
+    return { ...found, prefix: String(prefix), signingKeys: [...new Set(keys)], faults: [...this.#faults, ...inChain] };
   }
 
   #startChain(own?: SignedCheckpoint): ExportCheck {

@@ -1,11 +1,13 @@
 import { isJournalKey, linksOfBlock } from "../raft/offline.js";
-import type { SignedCheckpoint } from "./checkpoint.js";
+import { type SignedCheckpoint, signingKeysOf } from "./checkpoint.js";
 
 export interface JournalReport {
   readonly entries: number;
   readonly last: number | undefined;
   /** The newest entry that a checkpoint proves. */
   readonly provenTo: number | undefined;
+  /** The keys of the checkpoints that the entries were compared with. */
+  readonly signingKeys: readonly string[];
   /** One sentence for each fault. */
   readonly faults: readonly string[];
 }
@@ -59,7 +61,8 @@ export class BackupCheck {
       if (this.#compared.has(checkpoint)) continue;
       this.#fault(`the checkpoint of ${checkpoint.time} refers to entry ${checkpoint.record}, which is missing`);
     }
-    return { entries: this.#entries, last: this.#last, provenTo: this.#provenTo, faults: this.#faults };
+    const signingKeys = signingKeysOf(this.#checkpoints);
+    return { entries: this.#entries, last: this.#last, provenTo: this.#provenTo, signingKeys, faults: this.#faults };
   }
 
   #fault(sentence: string): void {

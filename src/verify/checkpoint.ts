@@ -8,7 +8,7 @@ export interface SignedCheckpoint extends Checkpoint {
    * The count and hash of the records that were written before Folio had hash chains; undefined if an older version
    * signed the checkpoint.
    */
-  readonly earlier?: Pick<Checkpoint, "record" | "link"> | undefined;
+  readonly earlier?: Pick<SignedCheckpoint, "record" | "link" | "publicKey"> | undefined;
 }
 
 /** A file holds no checkpoints, or their signatures are invalid. */
@@ -18,6 +18,16 @@ export class CheckpointFault extends Error {
 
 /** The only public keys to accept; undefined: the key that each checkpoint names. */
 export type TrustedKeys = readonly string[] | undefined;
+
+/** An Ed25519 key as SubjectPublicKeyInfo in base64: a fixed header, and 32 bytes. */
+export function isPublicKey(text: string): boolean {
+  return /^MCowBQYDK2VwAyEA[A-Za-z0-9+/]{43}=$/.test(text);
+}
+
+/** The keys that signed these checkpoints, each once. */
+export function signingKeysOf(checkpoints: readonly SignedCheckpoint[]): readonly string[] {
+  return [...new Set(checkpoints.flatMap(({ publicKey, earlier }) => [publicKey, earlier?.publicKey ?? publicKey]))];
+}
 
 const TEXTS = ["cluster_id", "prefix", "link", "time", "public_key", "signature"] as const;
 
@@ -55,7 +65,7 @@ function verifyCheckpoint(fields: Readonly<Record<string, unknown>>, trustedKeys
   };
   const label = `the checkpoint of ${checkpoint.prefix || "the journal"} at ${record}`;
   if (trustedKeys?.includes(checkpoint.publicKey) === false) {
-    const advice = "Each node has its own key: pass all that `folio checkpoints --keys` lists";
+    const advice = "Each node may have its own key: ask Folio's operator for all current and earlier keys";
     throw new CheckpointFault(`${label} was signed with a different key: ${checkpoint.publicKey}. ${advice}`);
   }
   if (!isSigned(checkpointText(checkpoint), checkpoint.publicKey, text("signature"))) {

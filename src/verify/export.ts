@@ -1,6 +1,6 @@
 import { EarlierRecords, type Links, nextLink, withoutLinks } from "../sequence/machine/audit/hash-link.js";
 import type { ExportedRecord } from "../sequence/report/records.js";
-import type { SignedCheckpoint } from "./checkpoint.js";
+import { type SignedCheckpoint, signingKeysOf } from "./checkpoint.js";
 import { type Account, CompletenessCheck } from "./completeness.js";
 
 export interface Fault {
@@ -24,6 +24,8 @@ export interface ExportReport {
   readonly isBeginningProven: boolean;
   /** The newest record that a checkpoint proves. */
   readonly provenTo: number | undefined;
+  /** The keys of the checkpoints that the records were compared with. */
+  readonly signingKeys: readonly string[];
   readonly faults: readonly Fault[];
   readonly accounts: readonly Account[];
 }
@@ -72,6 +74,8 @@ export class ExportCheck {
   /** @returns the line's record; undefined if it isn't a record of this sequence */
   read(line: string): ExportedRecord | undefined {
     this.#line++;
+    // Editors and shells add blank lines, which can neither hide nor add a record.
+    if (line.trim() === "") return undefined;
     // Separates the record from its hash fields: its own hash (`link`) and that of the records before it (`previous`).
     const { record: text, links } = withoutLinks(line);
     const record = parseRecord(text);
@@ -119,6 +123,7 @@ export class ExportCheck {
       earlier: isEarlierProven ? earlier : 0,
       isBeginningProven: isEarlierProven,
       provenTo: this.#provenTo,
+      signingKeys: signingKeysOf(this.#checkpoints.filter(({ prefix }) => prefix === this.#prefix)),
       faults: this.#faults,
       accounts: this.#accounts.report(),
     };

@@ -29,8 +29,13 @@ function namesIn(value: unknown, path = ""): ReadonlySet<string> {
   );
 }
 
+/** Every node generates its own signing key. */
+export function withoutSigningKeys(text: string): string {
+  return text.replace(/MCow\S{55}=/g, "KEY");
+}
+
 function normalized(line: string): string {
-  return line
+  return withoutSigningKeys(line)
     .replace(/[0-9a-f]{32}/g, "id")
     .replace(/\d+/g, "0")
     .replace(/─+/g, "─")

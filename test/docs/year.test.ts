@@ -3,6 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { withoutUnixProgram } from "../support/probes.js";
 import { READING_TIME, singleNodeEnvironment, typed, typist } from "./desk.js";
+import { withoutSigningKeys } from "./likeness.js";
 import { blocksOf, commandBlocksOf } from "./page.js";
 
 /** The commands for the sequence SHOP on these pages build on each other, so they run in this order. */
@@ -29,7 +30,8 @@ t.test(
     for (const [place, { line, shown }] of steps.entries()) {
       const { code, output = "" } = outcomes[place] ?? {};
       t.equal(code, 0, line, { output });
-      if (shown !== "") t.equal(output.trim(), shown.replaceAll(SHOWN_TIME, READING_TIME), line);
+      const expected = withoutSigningKeys(shown.replaceAll(SHOWN_TIME, READING_TIME));
+      if (shown !== "") t.equal(withoutSigningKeys(output.trim()), expected, line);
     }
   },
 );

@@ -3,8 +3,10 @@
 import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
+import { unicodeEncoding } from "../../imports/spreadsheet/encoding.js";
 import { asCommandFailure, explainFileError } from "../base/file-errors.js";
 
 /** A file to check. */
@@ -16,10 +18,13 @@ export interface Source {
   readonly stream?: Readable;
 }
 
+/** JSON starts with ASCII characters, so this many bytes reveal its encoding. */
+const ENCODING_BYTES = 4;
+const START_BYTES = 400;
 const HEAD_BYTES = 1024 * 1024;
 const PIPED_BYTES_MAX = 256 * 1024 * 1024;
 /** One line ends with an object, and the next one starts with another. That never happens within one JSON value. */
-const NDJSON = /\}\r?\n\{/;
+const NDJSON = /\}[\r\n]+\{/;
 
 /** A long export is checked as it arrives. Anything else in a pipe is kept in memory, because it is read several times. */
 export async function toSource(path: string): Promise<Source> {
@@ -53,7 +58,13 @@ export async function toSource(path: string): Promise<Source> {
 
 /** A backup or a ZIP file may contain such lines too, but also has zero bytes. */
 function isExport(head: Buffer): boolean {
-  return !head.includes(0) && NDJSON.test(head.toString("latin1"));
+  const text = decodeStart(head);
+  return !text.includes("\0") && NDJSON.test(text);
+}
+
+function decodeStart(start: Buffer): string {
+  const encoding = unicodeEncoding(start.subarray(0, ENCODING_BYTES));
+  return encoding === undefined ? start.toString("latin1") : new TextDecoder(encoding).decode(start);
 }
 
 async function* joined(head: readonly Buffer[], rest: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
@@ -93,14 +104,44 @@ export function openSource({ path, content, stream }: Source): Readable {
   return stream ?? createReadStream(path);
 }
 
-/** The first bytes of a file, which show its kind. */
+/** Opens a file that is text, as opposed to a backup. */
+export function openText(source: Source): Readable {
+  return Readable.from(asUtf8(openSource(source)));
+}
+
+/**
+ * Converts text to UTF-8 without a byte order mark. Notepad adds that mark, and `>` in Windows PowerShell writes UTF-16.
+ * Neither changes the records.
+ */
+export async function* asUtf8(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let isFirst = true;
+  for await (const chunk of withLongStart(input)) {
+    const encoding = isFirst ? unicodeEncoding(chunk.subarray(0, ENCODING_BYTES)) : undefined;
+    if (encoding !== undefined) decoder = new TextDecoder(encoding);
+    isFirst = false;
+    yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
+  }
+  if (decoder !== undefined) yield Buffer.from(decoder.decode());
+}
+
+/** Joins the first chunks, because a pipe may deliver too few bytes to reveal the encoding. */
+async function* withLongStart(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let start: Buffer | undefined = Buffer.alloc(0);
+  for await (const chunk of input) {
+    const bytes: Buffer = start?.length ? Buffer.concat([start, chunk]) : chunk;
+    start = start !== undefined && bytes.length < ENCODING_BYTES ? bytes : undefined;
+    if (start === undefined) yield bytes;
+  }
+  if (start !== undefined) yield start;
+}
+
+/** The first characters of a file, which show its kind. */
 export async function readStart({ path, content, stream }: Source): Promise<string> {
-  if (content !== undefined) return content.toString("latin1", 0, 200);
+  if (content !== undefined) return decodeStart(content.subarray(0, START_BYTES));
   if (stream !== undefined) return "";
   try {
-    let text = "";
-    for await (const piece of createReadStream(path, { end: 200, encoding: "latin1" })) text += piece;
-    return text;
+    return decodeStart(await buffer(createReadStream(path, { end: START_BYTES - 1 })));
   } catch (error) {
     throw asCommandFailure(explainFileError(path, error));
   }

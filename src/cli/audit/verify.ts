@@ -1,4 +1,3 @@
-import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import { Command } from "commander";
 import { expandZone } from "../../api/sequences/zone-transitions.js";
@@ -11,7 +10,13 @@ import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/offline.js";
 import { CLUSTER } from "../../sequence/text.js";
 import { verifyAuditorFile } from "../../verify/auditor-file.js";
 import { BackupCheck } from "../../verify/backup.js";
-import { CheckpointFault, parseCheckpoints, type SignedCheckpoint, type TrustedKeys } from "../../verify/checkpoint.js";
+import {
+  CheckpointFault,
+  isPublicKey,
+  parseCheckpoints,
+  type SignedCheckpoint,
+  type TrustedKeys,
+} from "../../verify/checkpoint.js";
 import { ExportCheck, type ExportReport, type Fault } from "../../verify/export.js";
 import { isReport, ReportCheck, type SavedReport } from "../../verify/report.js";
 import { parseReportFile } from "../../verify/report-file.js";
@@ -20,7 +25,25 @@ import { shellPath } from "../base/program-name.js";
 import { counted, withActivity } from "../output/activity.js";
 import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";
-import { type Listed, listSources, openSource, readStart, readZip, type Source, toSource } from "./verify-sources.js";
+import {
+  type Listed,
+  listSources,
+  openSource,
+  openText,
+  readStart,
+  readZip,
+  type Source,
+  toSource,
+} from "./verify-sources.js";
+import {
+  collectKeys,
+  requireSomeKey,
+  type Trust,
+  trustIn,
+  trustInAll,
+  writeTrust,
+  writeTrustInAll,
+} from "./verify-trust.js";
 
 interface VerifyOptions {
   readonly checkpoint: readonly string[];
@@ -47,17 +70,18 @@ export function verifyCommand(): Command {
     .option(
       "--key <public-key>",
       "only accept checkpoints signed with this key, from `folio checkpoints --keys`; may be repeated, or a comma-separated list",
-      (keys: string, before: readonly string[] = []) => [...before, ...keys.split(",")],
+      collectKeys,
     );
   return addOutputOption(command)
     .addHelpText(
       "after",
-      `\nExamples:\n  $ folio verify INV-2026-11.json\n  $ folio verify *.json --key KEY1,KEY2,KEY3\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json`,
+      `\nExamples:\n  $ folio verify INV-2026-11.json --key KEY\n  $ folio verify *.json --key KEY1,KEY2,KEY3\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json`,
     )
     .action(verify);
 }
 
 async function verify(first: string, more: readonly string[], options: VerifyOptions): Promise<void> {
+  requireSomeKey(options.key);
   const saved: SavedCheckpoints[] = [];
   for (const file of options.checkpoint) saved.push(await loadCheckpoints(file, options.key));
   if (more.length > 0) return verifyMany(listSources([first, ...more]), saved, options);
@@ -103,7 +127,7 @@ async function verifyAmongMany(
     // A file that was altered matters more than one that couldn't be read.
     if (process.exitCode !== exitCode.conflict) process.exitCode = error.exitCode;
     if (options.output === "table") writeLine(formatCell(error.message));
-    return { valid: false, error: error.message };
+    return { valid: false, error: error.message, ...trustIn([], options.key) };
   }
 }
 
@@ -124,19 +148,20 @@ async function verifyMany(
   const passed = files.length === 1 ? "The file is valid." : `All ${files.length} files are valid.`;
   if (isTable)
     writeLine(failed.length === 0 ? passed : `${failed.length} of ${files.length} files failed: ${failed.join(", ")}`);
-  writeSummary({ valid: failed.length === 0, files }, files, saved, options);
+  if (isTable && failed.length === 0) writeTrustInAll(files, options.key);
+  writeSummary({ valid: failed.length === 0, files, ...trustInAll(files, options.key) }, files, saved, options);
 }
 
 /** A file's result as JSON. */
-type Outcome = { readonly valid: boolean } & Readonly<Record<string, unknown>>;
+type Outcome = { readonly valid: boolean } & Trust & Readonly<Record<string, unknown>>;
 
 /** Checks a file, and prints the result if the output is a table. */
 async function verifyOne(source: Source, saved: readonly SavedCheckpoints[], options: VerifyOptions): Promise<Outcome> {
   const checkpoints = saved.flatMap((file) => file.checkpoints);
   const start = await readStart(source);
-  if (start.startsWith(SNAPSHOT_TITLE)) return verifyBackup(source, checkpoints, options.output);
+  if (start.startsWith(SNAPSHOT_TITLE)) return verifyBackup(source, checkpoints, options);
   // JSON that doesn't start like an NDJSON export may be a period's report. Anything else is checked as an export.
-  const mayBeReport = !EXPORT_START.test(start) && start.replace(BYTE_ORDER_MARK, "").trimStart().startsWith("{");
+  const mayBeReport = !EXPORT_START.test(start) && start.trimStart().startsWith("{");
   const { report, checked, notes } = await withActivity("Verifying", async (show) => {
     const verdict = mayBeReport ? await verifyFile(source, checkpoints, options, show) : undefined;
     return verdict ?? verifyExport(source, saved, options);
@@ -145,14 +170,17 @@ async function verifyOne(source: Source, saved: readonly SavedCheckpoints[], opt
     throw new CommandFailure(exitCode.usage, `none of the checkpoints belongs to ${report.prefix}`);
   }
   const isValid = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
+  const trust = trustIn(report.signingKeys, options.key);
   if (options.output === "table") {
     writeReport(report);
     for (const note of isValid ? notes : []) writeLine(formatCell(note));
+    writeTrust(trust, isValid);
   }
   return {
     ...toJson(report, isValid),
     checked_reports: checked.length,
     fingerprints: isValid ? checked.map(fingerprintOf) : [],
+    ...trust,
   };
 }
 
@@ -171,8 +199,6 @@ interface Verdict {
 }
 
 const EXPORT_START = /^\{"record":\d+,"message_id"/;
-/** The mark that some editors put before UTF-8, as `readStart` returns it. */
-const BYTE_ORDER_MARK = /^\xef\xbb\xbf/;
 
 /**
  * Checks an auditor's file from `folio close`: a period's report together with its records.
@@ -185,7 +211,7 @@ async function verifyFile(
   show: (count: string) => void,
 ): Promise<Verdict | undefined> {
   const { path } = source;
-  const open = () => counted(openSource(source), show);
+  const open = () => counted(openText(source), show);
   const file = await verifyAuditorFile(open, { others, trustedKeys: options.key }).catch((error: unknown) => {
     throw asCommandFailure(explainFileError(path, error));
   });
@@ -195,7 +221,8 @@ async function verifyFile(
   if (file === undefined || !isReport(file.body)) return undefined;
   const { body, report } = file;
   if (!("records" in body)) {
-    const advice = `${folioCommand("export", [String(body["prefix"])])} | folio verify - --checkpoint ${shellPath(path)}`;
+    const keys = options.key === undefined ? "" : ` --key ${options.key.filter(isPublicKey).join(",")}`;
+    const advice = `${folioCommand("export", [String(body["prefix"])])} | folio verify - --checkpoint ${shellPath(path)}${keys}`;
     throw new CommandFailure(
       exitCode.usage,
       `${path} is a report that doesn't include its records. To verify it against an export, run: ${advice}`,
@@ -223,7 +250,7 @@ async function verifyExport(
     report && own ? [{ report, own, check: new ReportCheck(report, own, zone) }] : [],
   );
   try {
-    const input = openSource(source);
+    const input = openText(source);
     for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
       const record = chain.read(line);
       if (record !== undefined) for (const { check } of reports) check.read(record);
@@ -258,11 +285,9 @@ async function verifyExport(
 /** Repeats the figures of a report that passed, to compare with the printed page. */
 function confirmation(saved: SavedReport): readonly string[] {
   const report = saved as PeriodReport;
-  const [checkpoint] = report.checkpoints;
   return [
     `The figures for ${periodName(report.period)} match the records. Count: ${countCells(report).join(" (")}).`,
     `Fingerprint: ${fingerprintOf(saved)}`,
-    `Signed with the key ${checkpoint?.public_key}`,
   ];
 }
 
@@ -272,7 +297,7 @@ function fingerprintOf(saved: SavedReport): string {
 
 async function contains(source: Source, word: string): Promise<boolean> {
   let text = "";
-  for await (const chunk of openSource(source)) {
+  for await (const chunk of openText(source)) {
     text = text.slice(-word.length) + chunk.toString("latin1");
     if (text.includes(word)) return true;
   }
@@ -283,7 +308,7 @@ async function contains(source: Source, word: string): Promise<boolean> {
  * Checks a backup. It holds the records of all sequences, including old ones that were written before Folio kept a hash
  * chain for each sequence.
  */
-async function verifyBackup(source: Source, checkpoints: readonly SignedCheckpoint[], output: OutputFormat) {
+async function verifyBackup(source: Source, checkpoints: readonly SignedCheckpoint[], { output, key }: VerifyOptions) {
   const found = new BackupCheck(checkpoints);
   try {
     for await (const part of readSnapshotFile(openSource(source))) {
@@ -292,14 +317,16 @@ async function verifyBackup(source: Source, checkpoints: readonly SignedCheckpoi
   } catch (error) {
     throw asCommandFailure(explainFileError(source.path, error));
   }
-  const { entries, last, provenTo, faults } = found.end();
+  const { entries, last, provenTo, signingKeys, faults } = found.end();
+  const trust = trustIn(signingKeys, key);
   const isValid = faults.length === 0;
   if (output === "table") {
     for (const fault of faults) writeLine(fault);
     if (!isValid) writeLine(`${entries} entries up to ${last ?? 0}, ${faults.length} faults.`);
     else writeVerdict({ what: `${entries} entries`, unit: "entry", provenTo, last: last ?? 0 });
+    writeTrust(trust, isValid);
   }
-  return { valid: isValid, entries, last_entry: last ?? null, proven_to_entry: provenTo ?? null, faults };
+  return { valid: isValid, entries, last_entry: last ?? null, proven_to_entry: provenTo ?? null, faults, ...trust };
 }
 
 /** Prints the verdict, including what the file alone can't prove. */
@@ -324,7 +351,7 @@ function collect(file: string, before: readonly string[]): readonly string[] {
 
 async function loadCheckpoints(path: string, keys: TrustedKeys): Promise<SavedCheckpoints> {
   try {
-    const { body, hasRepeatedField } = (await parseReportFile(createReadStream(path))) ?? {};
+    const { body, hasRepeatedField } = (await parseReportFile(openText({ path }))) ?? {};
     if (body === undefined) throw new CheckpointFault("invalid JSON: expected a response from GET /checkpoints");
     if (hasRepeatedField) throw new CheckpointFault("a field appears twice, so the file was edited");
     const checkpoints = parseCheckpoints(body, keys);
@@ -335,7 +362,7 @@ async function loadCheckpoints(path: string, keys: TrustedKeys): Promise<SavedCh
   }
 }
 
-function toJson({ accounts, faults, ...report }: ExportReport, isValid: boolean): Outcome {
+function toJson({ accounts, faults, ...report }: ExportReport, isValid: boolean) {
   return {
     valid: isValid,
     prefix: report.prefix,

@@ -26,8 +26,7 @@ const REPLACEMENT = "\ufffd";
  */
 export function decodeText(file: Buffer, given?: string): ListText {
   if (given !== undefined) return { bytes: toUtf8(file, given), encoding: given, isAssumed: false };
-  const marked = MARKS.find(({ mark }) => mark.every((byte, index) => file[index] === byte));
-  const encoding = marked?.encoding ?? unmarkedUtf16(file);
+  const encoding = unicodeEncoding(file);
   if (encoding === "utf-8" && isUtf8(file)) return { bytes: file.subarray(3), encoding, isAssumed: false };
   if (encoding !== undefined && encoding !== "utf-8") {
     return { bytes: toUtf8(file, encoding), encoding, isAssumed: false };
@@ -37,6 +36,12 @@ export function decodeText(file: Buffer, given?: string): ListText {
   if (isUtf8(file)) return { bytes: file, encoding: "utf-8", isAssumed: false };
   rejectBrokenUtf8(file);
   return { bytes: toUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
+}
+
+/** The encoding that a file's first bytes reveal; undefined if it has no byte-order mark and isn't UTF-16. */
+export function unicodeEncoding(start: Buffer): string | undefined {
+  const marked = MARKS.find(({ mark }) => mark.every((byte, index) => start[index] === byte));
+  return marked?.encoding ?? unmarkedUtf16(start);
 }
 
 export function encodingHint(assumed: string): string {

@@ -41,7 +41,8 @@ t.test("a bookkeeper can review and close a month, then save a report for verify
     /As of .*by maria \(unnamed login \w{8}\): period-end closing.*since it was closed\n {2}None.*signature/s,
   );
 
-  t.notMatch(first, /\b(key|record|link|anonymous)/i, "the report avoids technical terms");
+  const withoutKeyAdvice = first.replace(" --key KEY", "").replace(/^.*Get KEY, .*$/m, "");
+  t.notMatch(withoutKeyAdvice, /\b(key|record|link|anonymous)/i, "the report avoids other technical terms");
 
   world.apply(voided("INV", 3, { period: "2026" }));
   const exported = join(folder, "INV.ndjson");

@@ -1,6 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
+import { ownSigner } from "../../api/harness/signer.js";
 import { isPrivateFile } from "../../support/private-file.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { folio } from "../harness/command-line.js";
@@ -29,9 +30,21 @@ t.test("a node's backups and exports can be verified against its signed checkpoi
   t.equal(verified.code, 0, verified.stderr);
   t.match(JSON.parse(verified.stdout), { valid: true, proven_to_entry: journal.record, faults: [] });
   const key = listed[0].public_key;
+  t.has(JSON.parse(verified.stdout), { signing_keys: [key], key_given: false, key_vouched: false });
+  const withKey = async (...more: string[]) => (await folio(["verify", backup, "--key", key, ...more])).stdout;
+  t.has(JSON.parse(await withKey("--checkpoint", checkpointFile)), { signing_keys: [key], key_vouched: true });
+  t.match(await withKey("--checkpoint", checkpointFile, "-o", "table"), `${key}\n--key vouched for this key`);
+  t.has(JSON.parse(await withKey()), { valid: true, signing_keys: [], key_given: true, key_vouched: false });
   const part = await folio(["verify", exported, "--checkpoint", checkpointFile, "--key", key, "-o", "json"]);
   t.match(JSON.parse(part.stdout), { valid: true, last_record: 4, proven_to_record: 3 });
-  const other = await folio(["verify", exported, "--checkpoint", checkpointFile, "--key", "another"]);
+  const other = await folio([
+    "verify",
+    exported,
+    "--checkpoint",
+    checkpointFile,
+    "--key",
+    (await ownSigner().sign("")).publicKey,
+  ]);
   t.match(other, { code: 2, stderr: /signed with a different key/ });
 
   const file = join(dataDir, "checkpoint-key.pem");

@@ -50,7 +50,7 @@ t.test("an export is verified offline, and every kind of tampering is detected",
   const table = await folio(["verify", file, "--checkpoint", checkpointFile, "-o", "table"]);
   t.match(
     table.stdout,
-    /INV: records 1 to 5, complete up to record 5; only a newer checkpoint can show .*\nThe checkpoint covers all of them\.\n$/,
+    /INV: records 1 to 5, complete up to record 5; only a newer checkpoint can show .*\nThe checkpoint covers all of them\.\nSigned with/,
   );
 
   const lines = (await readFile(file, "utf8")).trimEnd().split("\n");

@@ -6,7 +6,7 @@ import { commandEnvironment, type Outcome, wordsOf } from "./in-process.js";
 interface ProcessOptions {
   readonly cwd?: string;
   /** The whole standard input. */
-  readonly input?: string;
+  readonly input?: string | Uint8Array;
   /** Shell commands that set the process up, such as `ulimit`. They need `sh`, which Windows lacks. */
   readonly before?: string;
   /** The pipes whose reader leaves before the command writes anything. */

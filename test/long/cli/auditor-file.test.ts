@@ -4,6 +4,7 @@ import t from "tap";
 import { verifyAuditorFile } from "../../../src/verify/auditor-file.js";
 import { parseCheckpoints } from "../../../src/verify/checkpoint.js";
 import { ReportCheck } from "../../../src/verify/report.js";
+import { ownSigner } from "../../api/harness/signer.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
 import { person } from "../../cli/harness/terminal-user.js";
 import { batch, DAY_MS, draw, NOBODY, release, reserve, voided } from "../../sequence/world.js";
@@ -73,7 +74,8 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
       stdout: /The figures for November 2026 match the records. Count: 5 /,
     });
     t.notMatch(text, "SECRET");
-    t.match(await verifyEdited(text, "--key", "other"), { code: 4, stdout: /a different key/ });
+    const { publicKey: otherKey } = await ownSigner().sign("");
+    t.match(await verifyEdited(text, "--key", otherKey), { code: 4, stdout: /a different key/ });
   });
 
   await t.test("any edit to the auditor's file fails verification", async (t) => {
@@ -133,6 +135,8 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
     writeFileSync(path("long.ndjson"), long);
     const piped = await folioProcess("verify -", {}, { input: long });
     t.equal(piped.stdout, (await script(["verify", path("long.ndjson")])).stdout);
+    const utf16 = Buffer.from(`\ufeff${long}`, "utf16le");
+    t.equal((await folioProcess("verify -", {}, { input: utf16 })).stdout, piped.stdout, "also in UTF-16");
     t.match(await folioProcess("verify -", {}, { input: JSON.stringify({ ...file, total: 2 }) }), { code: 4 });
   });
 

@@ -2,6 +2,7 @@ import { deepStrictEqual as deepEqual, notDeepStrictEqual as notDeepEqual } from
 import fc from "fast-check";
 import t from "tap";
 import { nextLink, withLinks, withoutLinks } from "../../../src/sequence/machine/audit/hash-link.js";
+import type { ChainHead } from "../../../src/sequence/queries/audit.js";
 import type { QueryAnswer } from "../../../src/sequence/query.js";
 import type { SignedCheckpoint } from "../../../src/verify/checkpoint.js";
 import { ExportCheck, type ExportReport } from "../../../src/verify/export.js";
@@ -46,7 +47,8 @@ async function checkpointOf(world: NumberingWorld, prefix: string): Promise<Sign
   const answer = await world.query({ kind: "checkpoints", prefix, after: "", limit: 1 });
   if (answer.kind === "absent") return [];
   const { heads, earlier } = answer;
-  return heads.map((head, place) => ({ ...head, clusterId: "c", time: "", publicKey: "", earlier: earlier[place] }));
+  const signed = (head: ChainHead) => ({ ...head, clusterId: "c", time: "", publicKey: "" });
+  return heads.map((head, place) => ({ ...signed(head), earlier: earlier.map(signed)[place] }));
 }
 
 function check(lines: readonly string[], checkpoints: readonly SignedCheckpoint[] = [], isPart = false): ExportReport {

@@ -165,7 +165,7 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
       await writeFile(join(folder, name), content);
       const { stdout } = await folio(["verify", join(folder, name), "-o", "json"]);
       t.has(JSON.parse(stdout), { valid: true, checked_reports: 1 }, name);
-      const [, fingerprint] = printed.match(new RegExp(`verify ${name}\\s+Fingerprint\\s+(.+)`)) ?? [];
+      const [, fingerprint] = printed.match(new RegExp(`verify ${name} --key KEY\\s+Fingerprint\\s+(.+)`)) ?? [];
       t.match((await folio(["verify", join(folder, name), "-o", "table"])).stdout, fingerprint ?? "none", "as printed");
       const report = { mode: "hard", unconfirmed: 0, closed: { generated_by: "Maria Lopez" } };
       t.has(JSON.parse(Buffer.from(content).toString()), report, name);
