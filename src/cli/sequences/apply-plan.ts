@@ -46,7 +46,10 @@ export async function planFile(entries: readonly FileEntry[], options: ChangeOpt
     (a, b) => (places.get(a.prefix) ?? 0) - (places.get(b.prefix) ?? 0),
   );
   const { listed: planned, orderWarnings } = await planListed(client, sequences, [...followers.keys()]);
-  const listed = planned.map((step) => forEntry(step, entries[places.get(step.prefix) ?? 0] as FileEntry));
+  const hasOpenOverlap = await openOverlapTest(client, planned);
+  const listed = planned.map((step) => {
+    return forEntry(step, entries[places.get(step.prefix) ?? 0] as FileEntry, hasOpenOverlap(step));
+  });
   const others = [...followers].flatMap(([prefix, settings]) => (places.has(prefix) ? [] : [{ prefix, settings }]));
   const changing = new Set(listed.filter(({ planned }) => planned.outcome !== "unchanged").map(({ prefix }) => prefix));
   return {
@@ -62,14 +65,27 @@ export async function planFile(entries: readonly FileEntry[], options: ChangeOpt
   };
 }
 
+/** Whether a step changes no setting, but has `allow_overlap`. */
+function onlyAllowsOverlap({ planned, settings }: Step): boolean {
+  return planned.outcome === "changed" && planned.changes.length === 0 && property(settings, "allow_overlap") === true;
+}
+
+/** Returns a test for the steps that change no setting, but allow an overlap that `folio doctor` warns of. */
+async function openOverlapTest(client: Api, steps: readonly Step[]): Promise<(step: Step) => boolean> {
+  if (!steps.some(onlyAllowsOverlap)) return () => false;
+  const found = await unless(UNREADABLE, client.call("listOverlaps", {}));
+  const open = new Set(found?.overlaps.flatMap(({ prefixes }) => prefixes));
+  return (step) => onlyAllowsOverlap(step) && (!found?.complete || open.has(step.prefix));
+}
+
 /** Adjusts the cluster's plan to what only the file shows. */
-function forEntry(step: Step, { leftOut, settings }: FileEntry): Step {
+function forEntry(step: Step, { leftOut, settings }: FileEntry, hasOpenOverlap: boolean): Step {
   const { prefix, version, outcome, changes } = step.planned;
   if (leftOut !== undefined && version === 0) {
     const rejection = { outcome: "refused", code: "CONFLICT", detail: leftOutProblem(leftOut) } as const;
     return { ...step, planned: { prefix, version, changes: [], next_full_numbers: [], ...rejection } };
   }
-  if (outcome !== "changed" || changes.length > 0) return step;
+  if (outcome !== "changed" || changes.length > 0 || hasOpenOverlap) return step;
   // Such a change only records that the defaults were chosen, which ends the warnings about a mistyped prefix or a
   // missing time zone. An export lists the defaults without anyone having chosen them.
   if (isExported(settings)) return { ...step, planned: { ...step.planned, outcome: "unchanged" } };

@@ -112,6 +112,20 @@ t.test("a cluster's own export changes nothing, also from standard input", async
   t.match(await apply(edited, "--update-copies"), { code: 0, stderr: /a:A keeps its separator, because its own/ });
 });
 
+t.test("applying an export allows an overlap that a draw created, unless it is allowed already", async (t) => {
+  const { apply, run, next, definition } = await fileKeeper(t);
+  await apply(['OLD: { format_template: "AB{SEQ:6}" }', 'OLDER: { format_template: "CD{SEQ:6}" }']);
+  await next("AB");
+  await next("CD");
+  await run("config set OLDER --allow-overlap");
+  t.match((await run("doctor -o table")).stdout, /AB and OLD: both could issue/);
+  const { stdout: file } = await run("config export");
+  t.has(await apply(file), { code: 0 });
+  t.notMatch((await run("doctor -o table")).stdout, /both could issue/);
+  t.has(await definition("CD"), { version: 1, explicit: false });
+  t.has(await apply(file, "--check"), { code: 0 });
+});
+
 t.test("a dry run of many entries takes few calls, and still reads their formats", async (t) => {
   const { apply, app, world, make } = await fileKeeper(t);
   world.configured("H", { template: "H-{SEQ:0000..FFFF}", perTenant: true });
