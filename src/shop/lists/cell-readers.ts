@@ -31,16 +31,24 @@ export interface NumberStyle {
   readonly markOption: string;
 }
 
+/** A column's first count whose separator could be either mark, such as 5.000, and how it was read. */
+export interface AmbiguousCell {
+  readonly text: string;
+  /** The decimal mark that its value implies: a comma if 5.000 is 5000. */
+  readonly mark: DecimalMark;
+  /** false if the column may be misread. */
+  readonly isCertain: boolean;
+}
+
 /**
  * Builds the parser for a column.
  * @param texts the column's cells, except numbers that only look ambiguous
- * @returns with `doubtful`, a cell that may be misread
  */
 export function readerOf(
   field: ListField,
   texts: readonly string[],
   style: NumberStyle,
-): { readonly read: Reader; readonly doubtful?: string | undefined } {
+): { readonly read: Reader; readonly ambiguous?: AmbiguousCell | undefined } {
   if (field.kind === "count") return countReader(field, texts.map(bareNumber), style);
   if (field.kind === "text") return { read: textReader(field) };
   return { read: (text, isDecimal) => (style.isExact || isDecimal ? exactAmount(text) : writtenAmount(text, style)) };
@@ -65,8 +73,11 @@ function countReader({ name }: ListField, texts: readonly string[], { decimalMar
     if (!/^\d{1,15}$/.test(digits) || !/^0*$/.test(fraction.join("."))) return { expected: EXPECTED.count };
     return name === "version" && Number(digits) === 0 ? { expected: "a positive integer" } : Number(digits);
   };
-  const isGuessed = (text: string) => AMBIGUOUS.test(text) && typeof read(text) === "number";
-  return { read, doubtful: isCertain ? undefined : texts.find(isGuessed) };
+  const text = texts.find((one) => AMBIGUOUS.test(one) && typeof read(one) === "number");
+  if (text === undefined) return { read };
+  const isDecimal = Number(read(text)) < 1000;
+  const implied: DecimalMark = text.includes(".") === isDecimal ? "point" : "comma";
+  return { read, ambiguous: { text, mark: implied, isCertain } };
 }
 
 function textReader({ name, lengthMax = TEXT_LENGTH_MAX }: ListField): Reader {

@@ -191,17 +191,22 @@ function readersOf({ names, rows, columns, isJson }: ProductTable, options: List
   const { named = {}, decimalMark, markOption = "--decimal-mark" } = options;
   const prices = textsIn(rows, columns.find(({ field }) => field.name === "price")?.index ?? -1);
   const style = { isExact: isJson, prices, decimalMark, markOption };
-  return columns.map((column) => {
+  const readers = columns.map((column) => {
     const { field, index } = column;
     const telling = rows.filter(({ cells, decimals }) => !(decimals?.[index] && AMBIGUOUS.test(cells[index] ?? "")));
-    const { read, doubtful } = readerOf(field, textsIn(telling, index), style);
-    if (doubtful !== undefined) {
-      warn(
-        `Warning: ${doubtful} in "${names[index]}" is read as ${read(doubtful)}. If it has decimals, set ${markOption}.`,
-      );
-    }
-    return { ...column, read, isNamed: Boolean(named[field.name]), unread: [] };
+    const reader = readerOf(field, textsIn(telling, index), style);
+    return { ...column, ...reader, isNamed: Boolean(named[field.name]), unread: [] };
   });
+  // Each column settles its own mark, so 5.000 may be 5000 in one while 1.000 is 1 in the next.
+  const areMixed = new Set(readers.flatMap(({ ambiguous }) => ambiguous?.mark ?? [])).size > 1;
+  for (const { ambiguous, read, index } of readers) {
+    if (ambiguous === undefined || (ambiguous.isCertain && !areMixed)) continue;
+    const advice = areMixed
+      ? `, but another column is read with the other decimal mark. If they have the same, set ${markOption}`
+      : `. If it has decimals, set ${markOption}`;
+    warn(`Warning: ${ambiguous.text} in "${names[index]}" is read as ${read(ambiguous.text)}${advice}.`);
+  }
+  return readers;
 }
 
 const PRICE_NAME = /price|preis|precio|prix|prezzo|prijs/;

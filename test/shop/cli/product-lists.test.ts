@@ -165,6 +165,22 @@ t.test("a quantity column settles its own decimal mark, and otherwise the prices
   }
 });
 
+t.test("columns of quantities that get different decimal marks each get a warning", async (t) => {
+  const read = async (first: string, decimalMark?: "point") => {
+    const file = `sku;stock;reorder level;price\nA;${first};1.50\nB;20;;1.50`;
+    const { rows, warnings } = await readProductList(Buffer.from(file), { decimalMark });
+    return [rows[0]?.product.available, rows[0]?.product.reorder_level, ...warnings];
+  };
+  t.match(await read("5.000;1.000"), [
+    5000,
+    1,
+    /5.000 in "stock" is read as 5000.*--decimal-mark/,
+    /1.000 in "reorder level" is read as 1,.*--decimal-mark/,
+  ]);
+  t.same(await read("5.000;1.000", "point"), [5, 1]);
+  t.same(await read("5,000;1.000"), [5000, 1], "both have a decimal point");
+});
+
 t.test("quantities are read as they were written, in any locale and with any number of decimals", async (t) => {
   const counts = fc.array(fc.oneof(fc.nat(999), fc.nat(99_999), fc.nat(9_999_999)), { minLength: 1 });
   const locales = fc.constantFrom("en", "de", "fr", "de-CH");
