@@ -4,16 +4,16 @@
 import { orShared } from "../api-calls/audit-reader.js";
 import type { Api } from "../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../api-calls/errors.js";
-import { parseDefinition, readFormats } from "../api-calls/format-history.js";
-import { collect, items } from "../api-calls/pages.js";
+import { items } from "../api-calls/pages.js";
 import type { Definition } from "../sequence/definition/definition.js";
 import { numberHead } from "../sequence/definition/definition-template.js";
 import { givenScope } from "../sequence/definition/template/template.js";
 import { type NumberPlace, placeReader } from "../sequence/draws/locate-number.js";
-import { ANY, localName, tenantOf, withTenant } from "../sequence/tenants.js";
 import { createPlacer, hasNumber } from "./match-numbers.js";
 import { dashRepairer, lookAlikeReader, type MeantNumber } from "./number-lists/look-alikes.js";
 import type { NumberList } from "./number-lists/number-list.js";
+import { foldedScope } from "./number-lists/other-texts.js";
+import { readOtherFormats } from "./other-formats.js";
 import { abridge, type Line } from "./spreadsheet/rows.js";
 
 export interface NearMiss {
@@ -29,9 +29,8 @@ export type NearMisses = ReadonlyMap<Line, NearMiss>;
 
 type Candidate = MeantNumber & Pick<NearMiss, "line" | "text">;
 
-/** Beyond these limits, a row counts as a near miss that would repeat. */
+/** Beyond this limit, a row counts as a near miss that would repeat. */
 const SERIES_READ_MAX = 100;
-const SEQUENCES_READ_MAX = 10_000;
 
 /**
  * @param formats the formats that the list is read in, the current one first
@@ -48,10 +47,13 @@ export async function findNearMisses(
   const candidates = list.hasCounters ? [] : findCandidates(formats, list);
   if (candidates.length === 0) return found;
   const isForeign = await foreignNumberTest(client, definition);
+  const own = candidates.filter(({ text }) => !isForeign(text));
+  const others = new Set(own.filter(({ text }) => list.isOtherText(text)));
+  for (const known of await withKnownScope(client, definition, others)) others.delete(known);
   const seriesOf = ({ period, scopeKey }: NumberPlace) => `${period}/${scopeKey}`;
   const ends = new Map(imported.map(({ place, counter }) => [seriesOf(place), counter]));
   const passed = new Map<string, number>();
-  for (const { line, text, fullNumber, counter, place } of candidates.filter(({ text }) => !isForeign(text))) {
+  for (const { line, text, fullNumber, counter, place } of own.filter((one) => !others.has(one))) {
     const series = seriesOf(place);
     const isAhead = counter > (ends.get(series) ?? -1);
     if (isAhead && !passed.has(series) && passed.size < SERIES_READ_MAX) {
@@ -77,21 +79,31 @@ function findCandidates(formats: readonly [Definition, ...Definition[]], list: N
 }
 
 /** Returns a test for the numbers of other sequences, and of this one's earlier formats once it is in use. */
-async function foreignNumberTest(client: Api, { prefix, version }: Definition): Promise<(text: string) => boolean> {
-  const formats: Definition[] = [];
-  for (const tenant of new Set(["", tenantOf(prefix)])) {
-    const listed = collect(items(client, "listSequences", { prefix: withTenant(tenant, ANY) }), SEQUENCES_READ_MAX);
-    for (const other of (await unless(FORBIDDEN, listed))?.entries ?? []) {
-      if (localName(other.prefix) !== localName(prefix)) formats.push(parseDefinition(other.prefix, other));
-    }
-  }
-  if (version > 1 && (await client.call("getStatus", { prefix })).total_generated > 0) {
-    formats.push(...((await unless(FORBIDDEN, readFormats(client, prefix)))?.formats.slice(1) ?? []));
-  }
+async function foreignNumberTest(client: Api, definition: Definition): Promise<(text: string) => boolean> {
+  const formats = await readOtherFormats(client, definition);
   const readers = formats.map((format) => ({ head: numberHead(format), read: placeReader(format) }));
   const fits = (text: string) => readers.some(({ head, read }) => text.startsWith(head) && read(text) !== undefined);
-  const withDashes = dashRepairer(fits, formats);
+  const withDashes = dashRepairer(fits, { formats });
   return (text) => fits(withDashes(text));
+}
+
+/**
+ * The rows whose site, partition or type the sequence has used. A list knows only its own sites, so it takes "MUC 7" for
+ * a remark if it has no other number of MUC.
+ */
+async function withKnownScope(client: Api, definition: Definition, rows: ReadonlySet<Candidate>) {
+  const scoped = [...rows].filter(({ place }) => foldedScope(place.scope).length > 0);
+  if (scoped.length === 0) return [];
+  const known = new Set<string>();
+  const read = placeReader(definition);
+  const readAll = async () => {
+    for await (const record of items(client, "listRecords", { prefix: definition.prefix })) {
+      const scope = read(record.first_full_number ?? "")?.place.scope;
+      for (const value of scope === undefined ? [] : foldedScope(scope)) known.add(value);
+    }
+  };
+  await unless([...FORBIDDEN, "NOT_FOUND"], readAll());
+  return scoped.filter(({ place }) => foldedScope(place.scope).some((value) => known.has(value)));
 }
 
 /** The counter up to which a series issues no new numbers; -1 if the cluster can't tell. */

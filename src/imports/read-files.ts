@@ -51,7 +51,7 @@ export interface DocumentUse extends Pick<ListOptions, "usesDocuments"> {
 export interface ListedSequence
   extends SequenceFormats,
     DocumentUse,
-    Pick<ListOptions, "isComparison" | "tenantZones"> {}
+    Pick<ListOptions, "isComparison" | "tenantZones" | "dashTwins"> {}
 
 /** @throws ListError that names the file */
 export async function readListFiles(
@@ -150,6 +150,7 @@ function joinFiles(files: JoinedList["files"]): JoinedList {
   return {
     ...first,
     files,
+    isOtherText: (text) => files.every(({ isOtherText }) => isOtherText(text)),
     notes: files.flatMap(({ name, notes }) => notes.map((note) => `${name}: ${note}`)),
     each: (visit, exclude) => {
       for (const { name, each } of files) {

@@ -1,13 +1,14 @@
 import type { Api } from "../api-calls/calls.js";
 import { CommandFailure } from "../api-calls/errors.js";
 import { exitCode } from "../api-calls/exit-code.js";
-import { parseDefinition, readConfig } from "../api-calls/format-history.js";
+import { parseDefinition, readConfig, readFormats } from "../api-calls/format-history.js";
 import { collect, items } from "../api-calls/pages.js";
 import type { Body } from "../api-calls/responses.js";
 import { readToday } from "../api-calls/today.js";
 import { describeDifference, isPlaceholder, plainId } from "../sequence/tenant-typos.js";
 import { tenantOf } from "../sequence/tenants.js";
 import { deletedWarning } from "./deleted.js";
+import { readDashTwins } from "./other-formats.js";
 import type { ListedSequence } from "./read-files.js";
 import { readDocumentUse } from "./reconciling/issued-numbers.js";
 
@@ -31,7 +32,14 @@ export async function readSingleTarget(client: Api, prefix: string) {
   const warnings = [...(await checkNewSequence(client, config)), ...(await checkShared(client, config))];
   const notes = [...creationLines(config), ...warnings];
   const documentUse = config.document_required ? { usesDocuments: true } : await readDocumentUse(client, prefix);
-  return { ...target, ...documentUse, notes, warnings };
+  const dashTwins = await readDashTwins(client, target.formats, { withEarlier: true });
+  return { ...target, ...documentUse, dashTwins, notes, warnings };
+}
+
+/** Reads the sequence that a list is compared with. */
+export async function readComparedSequence(client: Api, prefix: string): Promise<ListedSequence> {
+  const sequence = await readFormats(client, prefix);
+  return { ...sequence, dashTwins: await readDashTwins(client, sequence.formats), isComparison: true };
 }
 
 export function creationLines({ prefix, version }: Target["config"]): readonly string[] {

@@ -13,6 +13,7 @@ import type { Finding } from "../../imports/reconciling/findings.js";
 import type { Reconciliation } from "../../imports/reconciling/reconcile.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { withLeftOut } from "../../imports/tally.js";
+import { readComparedSequence } from "../../imports/target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { dayOrTime, noteZone, period, withDates } from "../base/dates.js";
 import { forEach } from "../base/many-sequences.js";
@@ -58,7 +59,7 @@ async function reconcile(
   noteZone(given.asOf);
   if (isForTenants(prefix, given)) return reconcileTenants(prefix, [path, ...more], given);
   const client = connect(given);
-  const sequence = { ...(await readFormats(client, prefix)), isComparison: true };
+  const sequence = await readComparedSequence(client, prefix);
   const { list, options } = await readList([path, ...more], sequence, given);
   const { findings, nearMisses, omissions, recognised, counts, tally, verdict, isPartial, advice, warnings } =
     await compare(client, sequence, list, await resolveTimes(prefix, options));

@@ -7,6 +7,7 @@ import type { Definition } from "../../api-calls/responses.js";
 import { hasNumber } from "../../imports/match-numbers.js";
 import type { ListedNumber } from "../../imports/number-lists/number-list.js";
 import { answerFlags } from "../../imports/number-lists/question.js";
+import { readDashTwins } from "../../imports/other-formats.js";
 import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } from "../../imports/read-files.js";
 import { abridge, type Line } from "../../imports/spreadsheet/rows.js";
 import { Tally } from "../../imports/tally.js";
@@ -51,7 +52,8 @@ export async function readTenantLists<Options extends ReadOptions>(
   // `earlierEnds` lets the rerun of an unfinished import ignore a column that may hold document ids, as its first run
   // did. If the shared definition requires document ids, we clear it, so that the user is asked about that column.
   const sequence = { ...shared, ...purpose, ...(shared.usesDocuments && { earlierEnds: [] }) };
-  const { list, options } = await readList(paths, sequence, given);
+  const dashTwins = await readDashTwins(client, shared.formats, { tenant: ANY });
+  const { list, options } = await readList(paths, { ...sequence, dashTwins }, given);
   const tally = new Tally();
   const { byTenant, emptyLines } = splitRows(list, tally);
   const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));

@@ -1,5 +1,5 @@
 import { counterLabel, withCounterLabels } from "../../api-calls/counter-labels.js";
-import { parseDefinition, readFormats } from "../../api-calls/format-history.js";
+import { parseDefinition } from "../../api-calls/format-history.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { resolveSettings } from "../../api-calls/typed-counters.js";
@@ -31,7 +31,7 @@ import { compareList, describeFinding, tabulated } from "../../imports/reconcili
 import type { Finding } from "../../imports/reconciling/findings.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { withLeftOut } from "../../imports/tally.js";
-import { checkNewSequence, readSingleTarget } from "../../imports/target.js";
+import { checkNewSequence, readComparedSequence, readSingleTarget } from "../../imports/target.js";
 import { unfinishedLines } from "../../imports/unfinished.js";
 import { type CivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
 import { periodOf } from "../../sequence/definition/period.js";
@@ -183,7 +183,7 @@ export interface Comparison {
 
 /** Compares a list with the sequence's issued numbers. @throws Error as prepareImport does */
 export async function compare(request: ListRequest): Promise<Comparison> {
-  const sequence = { ...(await readFormats(request.connection, request.prefix)), isComparison: true };
+  const sequence = await readComparedSequence(request.connection, request.prefix);
   const list = await readFiles(request, sequence);
   const { reconciliation, findings, verdict, advice, notes, warnings } = await compareList(
     request.connection,

@@ -6,15 +6,27 @@ import { writeCounter } from "../../sequence/definition/template/counter.js";
 import { fixedWidth, type TemplateItem } from "../../sequence/definition/template/template.js";
 import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
 
-const DASHES = /[\p{Dash}\u2043]/gu;
+export const DASHES = /[\p{Dash}\u2043]/gu;
+
+/** What decides whether a text is a misspelt number. */
+export interface Spelling {
+  /** The formats that the numbers are in. */
+  readonly formats?: readonly Definition[] | undefined;
+  /** Whether a text only happens to look like a misspelt number (other-texts.ts). */
+  readonly isOtherText?: ((text: string) => boolean) | undefined;
+}
+
+export function dashesOf(formats: readonly Definition[]): readonly string[] {
+  const items = formats.flatMap((format) => templateOf(format).items);
+  return [...new Set(items.flatMap((item) => (item.kind === "literal" && item.text.match(DASHES)) || []))];
+}
 
 /** Returns a function that gives a text the format's dash, if that makes it fit. */
-export function dashRepairer(fits: (text: string) => boolean, formats: readonly Definition[] = []) {
-  const items = formats.flatMap((format) => templateOf(format).items);
-  const dashes = [...new Set(items.flatMap((item) => (item.kind === "literal" && item.text.match(DASHES)) || []))];
+export function dashRepairer(fits: (text: string) => boolean, { formats = [], isOtherText }: Spelling) {
+  const dashes = dashesOf(formats);
   return (text: string): string => {
     const repaired = dashes.map((dash) => text.replace(DASHES, dash)).find((one) => one !== text && fits(one));
-    return repaired === undefined || fits(text) ? text : repaired;
+    return repaired === undefined || fits(text) || isOtherText?.(text) ? text : repaired;
   };
 }
 

@@ -81,9 +81,10 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
     name === undefined ? !main.hasNumbers && roleOfName(main.name) === "counter" : named.number === undefined;
   const fits = hasCounters ? () => false : criteria.fits;
   const restoresDigits = hasCounters || !criteria.formats?.some(mayLookScientific);
-  const repair = numberRepairer(fits, main.sample, restoresDigits, hasCounters ? [] : criteria.formats);
+  const repair = numberRepairer(fits, main.sample, restoresDigits, hasCounters ? {} : criteria);
   const parts = [main.index, ...numberParts.map((part) => findColumn(table, part))] as const;
-  const withDashes = dashRepairer(fits, criteria.formats);
+  // The dashes between joined cells are our own, so they don't show that a text is something else.
+  const withDashes = dashRepairer(fits, { formats: criteria.formats });
   const join = numberJoiner((text) => fits(withDashes(text)), parts.length, restoresDigits);
   return {
     ...table,
@@ -114,7 +115,7 @@ function scanColumns(table: Table, criteria: ColumnCriteria, rangeStart: number 
   const mayBeNumber = numberTest(criteria.formats);
   // The repair only reads 1.000 as a thousand if the column also has a short whole number. Pretend that it has "1",
   // because it is better to keep a column as a candidate than to overlook it.
-  const repair = numberRepairer(fits, ["1"], true, criteria.formats);
+  const repair = numberRepairer(fits, ["1"], true, criteria);
   const mayBeFigure = isDigitsOnly(criteria);
   const mayHaveLetters = criteria.formats?.some(lettersOf);
   // Tenants and dates repeat in many rows, and rejecting a text is slow.

@@ -1,3 +1,4 @@
+import type { Definition } from "../../sequence/definition/definition.js";
 import { withoutNull } from "../../sequence/format/database-null.js";
 import { isUnreadable } from "../spreadsheet/cell-check.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
@@ -17,6 +18,7 @@ import {
 import { type ExportedRow, exportedRowReader, findCountColumn } from "./folio-export.js";
 import { dashRepairer } from "./look-alikes.js";
 import type { NumberTable } from "./number-column.js";
+import { findOtherTexts, type OtherTexts } from "./other-texts.js";
 import { DATE_ORDERS, type DateOrder, readWrittenTime } from "./parse-date.js";
 import { firstExamples, ListQuestion } from "./question.js";
 import { filterRows, type RowFilter, type RowOptions } from "./row-filter.js";
@@ -37,6 +39,8 @@ export interface ListOptions
     TenantCriteria {
   /** The sequence's time zone. Defaults to UTC. */
   readonly timeZone?: string;
+  /** Other formats with another dash, such as N–{SEQ:4} beside N-{SEQ:4}. Their numbers aren't read as this sequence's. */
+  readonly dashTwins?: readonly Definition[];
   /** The tenants that have another time zone. */
   readonly tenantZones?: ReadonlyMap<string, string>;
   /** Whether a bare counter needs a date to tell which number it is. */
@@ -110,7 +114,7 @@ export type OnExcluded = (
 ) => void;
 
 /** A parsed file. The fields that it inherits from TableSource describe its first table. */
-export interface NumberList extends TableSource {
+export interface NumberList extends TableSource, Pick<OtherTexts, "isOtherText"> {
   /** Streams the rows in file order, and can be called again. @throws ListError */
   each(visit: (number: ListedNumber) => void, exclude?: OnExcluded): void;
   readonly mayBeNumber: NumberTest;
@@ -134,8 +138,9 @@ interface MappedTable extends NumberTable, RowFilter, Details {
  * Reads another system's list of numbers from CSV, xlsx or NDJSON.
  * @throws ListError for the first problem, with its line and what to do; ListQuestion for the first ambiguity
  */
-export async function readNumberList(file: Buffer, options: ListOptions, earlier?: PagesRead): Promise<NumberList> {
-  const { sheets: opened, assumedEncoding } = await openSheets(file, options);
+export async function readNumberList(file: Buffer, given: ListOptions, earlier?: PagesRead): Promise<NumberList> {
+  const { sheets: opened, assumedEncoding } = await openSheets(file, given);
+  const options = { ...given, ...findOtherTexts(opened, given.formats, given.dashTwins) };
   const wrapped = opened[0]?.jsonObject && new WrappedList(opened[0], options, earlier);
   // An empty page is skipped, which must not hide the numbers in its other arrays.
   if (wrapped?.isEmpty) wrapped.accountForRest([]);
@@ -170,6 +175,7 @@ export async function readNumberList(file: Buffer, options: ListOptions, earlier
     },
     ...(sources[0] as TableSource),
     mayBeNumber: numberTest(options.formats),
+    isOtherText: options.isOtherText,
     tables: sources,
     sheets: sheets.length === 1 ? [] : sheets.map(({ name, isHidden }) => ({ name, isHidden, isRead: isRead(name) })),
     assumedEncoding,
@@ -252,8 +258,9 @@ function renamings(table: MappedTable): readonly string[] {
   });
 }
 
-function numbersAboveHeader({ rowsAboveHeader, hasCounters, parts }: MappedTable, { fits, formats }: ListOptions) {
-  const withDashes = dashRepairer(fits, formats);
+function numbersAboveHeader({ rowsAboveHeader, hasCounters, parts }: MappedTable, options: ListOptions) {
+  const { fits } = options;
+  const withDashes = dashRepairer(fits, options);
   return rowsAboveHeader
     .filter(({ cells }) => !hasCounters && fits(withDashes(cells[parts[0]] ?? "")))
     .map(({ line }) => line);

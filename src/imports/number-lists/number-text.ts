@@ -1,7 +1,6 @@
-import type { Definition } from "../../sequence/definition/definition.js";
 import { lettersOf, type NumberFormat } from "../../sequence/definition/definition-template.js";
 import { isNumberLabel } from "./column-names.js";
-import { dashRepairer, lookAlikeReader } from "./look-alikes.js";
+import { dashRepairer, lookAlikeReader, type Spelling } from "./look-alikes.js";
 import { readWrittenDate } from "./parse-date.js";
 
 /** Invisible characters that spreadsheets, emails and web pages leave in text. */
@@ -28,16 +27,16 @@ export function mayLookScientific(format: NumberFormat): boolean {
  * @param fits whether a text is a full number of the sequence; always false for a column of counters
  * @param sample other cells of the column, which show whether 1.000 means a thousand
  * @param restoresDigits whether to remove thousands separators and restore leading zeros
- * @param formats those behind `fits`, whose dashes replace any others
+ * @param spelling has the formats behind `fits`, whose dashes replace any others
  */
 export function numberRepairer(
   fits: (text: string) => boolean,
   sample: readonly string[],
   restoresDigits = true,
-  formats: readonly Definition[] = [],
+  spelling: Spelling = {},
 ): (text: string) => string {
-  const withDashes = dashRepairer(fits, formats);
-  const lookAlikes = formats.map(lookAlikeReader);
+  const withDashes = dashRepairer(fits, spelling);
+  const lookAlikes = spelling.formats?.map(lookAlikeReader) ?? [];
   const hasGroups = sample.some((text) => /^\d{1,3}$/.test(text) || (GROUPED.test(text) && !isAmbiguous(text)));
   return (text) => {
     if (fits(text)) return text;

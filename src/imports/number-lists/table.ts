@@ -4,6 +4,7 @@ import { isDecoration, statedRowCount } from "../spreadsheet/printed-table.js";
 import { COLUMNS_MAX, type Row, type Sheet, type VisitRow } from "../spreadsheet/rows.js";
 import { type ColumnRole, namesOtherFigure, namesPaperNumber, plainName, roleOfName } from "./column-names.js";
 import { dashRepairer, lookAlikeReader } from "./look-alikes.js";
+import type { OtherTexts } from "./other-texts.js";
 
 /** How many rows are searched for the header. A title, an address or a period may precede it. */
 const TITLE_ROWS_MAX = 30;
@@ -12,7 +13,7 @@ const SAMPLE_ROWS = 200;
 const CACHED_CELLS_MAX = 2_000_000;
 
 /** The criteria for choosing a list's columns. */
-export interface ColumnCriteria {
+export interface ColumnCriteria extends Partial<OtherTexts> {
   /** Whether a text is a full number of the sequence. */
   readonly fits: (text: string) => boolean;
   /** The formats behind `fits`. */
@@ -114,20 +115,26 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
   };
 }
 
-/** A title such as "RE 2025" or "2024–2025" only happens to look like a number. */
-const TITLE_WITH_YEAR = /(?:\s|^(?:19|20)\d\d\D)(?:19|20)\d\d$/;
-
 /** Returns a function that corrects the misspelt numbers in a row, so that the row isn't dropped as a header. */
-function rowRespeller(sample: readonly Row[], { fits, formats = [] }: ColumnCriteria) {
-  const [withDashes, readers] = [dashRepairer(fits, formats), formats.map(lookAlikeReader)];
+function rowRespeller(sample: readonly Row[], criteria: ColumnCriteria) {
+  const { fits, formats = [], mayBeTitle } = criteria;
+  const [withDashes, readers] = [dashRepairer(fits, criteria), formats.map(lookAlikeReader)];
+  const isColumnName = columnNameTest(criteria);
   const columns = new Set(sample.map(({ cells }) => cells.findIndex((text) => fits(withDashes(text)))));
   return (cells: readonly string[]) =>
     cells.map((text, index) => {
       // If the counter has letters, a header such as "Code" looks like one.
       if (!columns.has(index) || !/\p{N}/u.test(text)) return withDashes(text);
-      if (fits(text) || TITLE_WITH_YEAR.test(text)) return text;
+      if (fits(text) || mayBeTitle?.(text)) return text;
+      if (isColumnName(text)) return withDashes(text);
       return readers.map((read) => read(text)?.fullNumber).find(Boolean) ?? text;
     });
+}
+
+/** Returns a test for the names of columns that the user chose, or that have a known meaning. */
+function columnNameTest({ named }: ColumnCriteria): (text: string) => boolean {
+  const wanted = new Set(Object.values(named).map(plainName));
+  return (text) => wanted.has(plainName(text)) || roleOfName(text) !== undefined;
 }
 
 /**
@@ -145,10 +152,10 @@ function findRowCount(last: Row | undefined, { fits }: ColumnCriteria): number |
  * Finds the header: the row without numbers that has the most recognised column names, or else the last row above the
  * numbers.
  */
-function findHeader(sample: readonly Row[], { fits, named }: ColumnCriteria): Row | undefined {
-  const wanted = new Set(Object.values(named).map(plainName));
-  const isKnown = (text: string) =>
-    wanted.has(plainName(text)) || roleOfName(text) !== undefined || namesOtherFigure(text);
+function findHeader(sample: readonly Row[], criteria: ColumnCriteria): Row | undefined {
+  const { fits } = criteria;
+  const isColumnName = columnNameTest(criteria);
+  const isKnown = (text: string) => isColumnName(text) || namesOtherFigure(text);
   const isNumber = (text: string) => fits(text) || /^[\d.,'’]+$/.test(text);
   const first = sample.findIndex(({ cells }) => cells.some(isNumber));
   let best: { readonly row: Row; readonly known: number } | undefined;

@@ -26,9 +26,11 @@ export interface PagesRead {
   /** The lowest and the highest counter. They are only kept for plain digits. */
   readonly least: number;
   readonly most: number;
+  /** Whether the list has its numbers as JSON strings. */
+  readonly hasStrings: boolean;
 }
 
-const NO_PAGES: PagesRead = { arrays: [], least: Infinity, most: -Infinity };
+const NO_PAGES: PagesRead = { arrays: [], least: Infinity, most: -Infinity, hasStrings: false };
 
 interface Field extends JsonField {
   /** Such as data.invoices. */
@@ -94,8 +96,8 @@ export class WrappedList {
       .filter(({ numbers }) => numbers.length > 0);
     const describe = (some: typeof lacking) =>
       abridge(some.map(({ field, numbers }) => `${shorten(field.name)} (${abridge(numbers)})`));
-    const pages = this.#withPage(listed);
     const columns = tables.map(({ names, parts }) => names[parts[0]] ?? "");
+    const pages = this.#withPage(listed, columns);
     const needsEvidence = isDigitsOnly(this.#criteria) && !isOneRow;
     const others = lacking
       .filter(({ field }) => Array.isArray(field.value) && !this.#read.includes(field))
@@ -111,14 +113,16 @@ export class WrappedList {
     return { notes, pages };
   }
 
-  #withPage(listed: ReadonlySet<string>): PagesRead {
+  #withPage(listed: ReadonlySet<string>, columns: readonly string[]): PagesRead {
     let { least, most } = this.#earlier;
     const counters = isDigitsOnly(this.#criteria) ? [...listed].map(this.#counterReader()) : [];
     for (const counter of counters) {
       if (counter < least) least = counter;
       if (counter > most) most = counter;
     }
-    return { arrays: this.#read.map(({ name }) => name), least, most };
+    const hasStrings =
+      this.#earlier.hasStrings || (counters.length > 0 && this.#read.some((array) => hasStringsIn(array, columns)));
+    return { arrays: this.#read.map(({ name }) => name), least, most, hasStrings };
   }
 
   /** Reads a full number or a bare counter. Any other text gives NaN. */
@@ -129,19 +133,21 @@ export class WrappedList {
 
   /**
    * With plain digits, page links and years fit too. So an array's values only count if their field is named as a
-   * number, or if they are bare values or ids near the list's numbers.
+   * number, or if they are bare values or ids near the list's numbers. Further above the list, where a draw would issue
+   * them again, it is enough that they are strings like the list's numbers: years and page sizes seldom are.
    * @param columns the fields that the list's own numbers are in
    */
   #continuesList(array: Field, lacking: ReadonlySet<string>, columns: readonly string[], pages: PagesRead): boolean {
     const { fits, formats } = this.#criteria;
     const [repair, counterOf] = [numberRepairer(fits, [], false), this.#counterReader()];
     const reach = NEAR_STEPS * (formats?.[0]?.step ?? 1);
-    return [...textsOf(array)].some(({ name, text }) => {
+    return [...textsOf(array)].some(({ name, text, isString }) => {
       if (!lacking.has(repair(text))) return false;
       if (plainness(name) > 0 || this.#isKnown(name) || columns.includes(name)) return true;
       const counter = counterOf(repair(text));
       const isBare = name === "" || name === array.path.at(-1) || roleOfName(name) === "number";
-      return isBare && counter >= pages.least - reach && counter <= pages.most + reach;
+      const highest = isString && pages.hasStrings ? Infinity : pages.most + reach;
+      return isBare && counter >= pages.least - reach && counter <= highest;
     });
   }
 
@@ -154,8 +160,8 @@ export class WrappedList {
   }
 
   #choose(): Field {
-    const { fits, formats } = this.#criteria;
-    const withDashes = dashRepairer(fits, formats);
+    const { fits } = this.#criteria;
+    const withDashes = dashRepairer(fits, this.#criteria);
     const hasOwn = this.#own.length > 0;
     const isWanted = (name: string, text: string) => this.#isKnown(name) || fits(withDashes(text));
     const lists = this.#arrays.filter((array) =>
@@ -192,8 +198,8 @@ export class WrappedList {
    * says more plainly that it is a number than the name of the object's own number does.
    */
   #numbersIn(field: Field, mayBeLineItems: boolean): readonly string[] {
-    const { fits, formats } = this.#criteria;
-    const repair = numberRepairer(fits, [], false, formats);
+    const { fits } = this.#criteria;
+    const repair = numberRepairer(fits, [], false, this.#criteria);
     const needsName = mayBeLineItems && isDigitsOnly(this.#criteria);
     const needed = this.#own.some(({ name }) => plainness(name) > 0) ? 2 : 1;
     const texts = new Set<string>();
@@ -203,14 +209,14 @@ export class WrappedList {
 
   /** The texts in an unread array that look like numbers which the list lacks. Without a letter, a date could too. */
   #nearMissesIn(field: Field, listed: ReadonlySet<string>): readonly string[] {
-    const { fits, formats = [] } = this.#criteria;
+    const { fits, formats = [], isOtherText } = this.#criteria;
     const [format] = formats;
     if (format === undefined || !Array.isArray(field.value) || this.#read.includes(field)) return [];
-    const [read, repair] = [lookAlikeReader(format), numberRepairer(fits, [], false, formats)];
+    const [read, repair] = [lookAlikeReader(format), numberRepairer(fits, [], false, this.#criteria)];
     const texts = new Set([...textsOf(field)].map(({ text }) => text));
     return [...texts].filter((text) => {
       const meant = /\p{L}/u.test(text) ? read(text) : undefined;
-      return meant !== undefined && !listed.has(meant.fullNumber) && !fits(repair(text));
+      return meant !== undefined && !listed.has(meant.fullNumber) && !fits(repair(text)) && !isOtherText?.(text);
     });
   }
 
@@ -226,6 +232,14 @@ export class WrappedList {
     const rows = value.map((item: unknown) => (isObject(item) ? item : { [column]: item }));
     return { ...arrayRows(rows), name: "", isHidden: false };
   }
+}
+
+/** Whether an array has strings of digits in one of these fields, or as its bare items. */
+function hasStringsIn(array: Field, columns: readonly string[]): boolean {
+  for (const { name, text, isString } of textsOf(array)) {
+    if (isString && /\d/.test(text) && (columns.includes(name) || name === array.path.at(-1))) return true;
+  }
+  return false;
 }
 
 function isEmptyArray({ value }: Field): boolean {

@@ -21,15 +21,25 @@ export function flatten(value: unknown, path: readonly string[] = []): readonly 
   return entries.length === 0 ? [{ path, value }] : entries.flatMap(([name, inner]) => flatten(inner, [...path, name]));
 }
 
+interface JsonText {
+  readonly name: string;
+  readonly text: string;
+  /** Whether it is a string value, unlike a JSON number or a field's name. */
+  readonly isString: boolean;
+}
+
 /** Yields every text and number at any depth, with its field's name. Names count too, since a map may be keyed by number. */
-export function* textsOf({ path, value }: JsonField): Iterable<{ readonly name: string; readonly text: string }> {
-  for (const text of path) yield { name: "", text };
-  const pending: (readonly [string, unknown])[] = [[path.at(-1) ?? "", value]];
+export function* textsOf({ path, value }: JsonField): Iterable<JsonText> {
+  for (const text of path) yield { name: "", text, isString: false };
+  const pending: (readonly [name: string, value: unknown, isName?: boolean])[] = [[path.at(-1) ?? "", value]];
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
-    const [name, inner] = next;
+    const [name, inner, isName] = next;
     if (Array.isArray(inner)) for (const item of inner.toReversed()) pending.push([name, item]);
-    else if (isObject(inner)) for (const entry of Object.entries(inner).reverse()) pending.push(entry, ["", entry[0]]);
-    else if (typeof inner === "string" || typeof inner === "number") yield { name, text: String(inner).trim() };
+    else if (isObject(inner))
+      for (const entry of Object.entries(inner).reverse()) pending.push(entry, ["", entry[0], true]);
+    else if (typeof inner === "string" || typeof inner === "number") {
+      yield { name, text: String(inner).trim(), isString: typeof inner === "string" && !isName };
+    }
   }
 }
 

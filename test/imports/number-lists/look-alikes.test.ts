@@ -55,3 +55,40 @@ t.test("a number is recognised without its month's zero, and with the dash of a 
     t.equal(lookAlikeReader(format(template))(text)?.fullNumber, meant, text);
   }
 });
+
+t.test("a header is never respelt, even if any word with a number looks like the format", async (t) => {
+  for (const template of ["{SITE}-{SEQ:4}", "{SITE}-{SEQ}"]) {
+    for (const name of ["Belegfeld 1", "Column 1"]) {
+      for (const named of [{}, { number: name }]) {
+        const list = await placed(format(template), `${name};Text\nMUC-1001;a\nSIN-1002;b`, { named });
+        t.same([list.columns.number, summary(list), list.misfits], [name, ["MUC-1001", "SIN-1002"], []], template);
+      }
+    }
+  }
+  const chosen = await placed(format("Q{SEQ:4}"), "Q1\nQ0007", { named: { number: "Q1" } });
+  t.same(summary(chosen), ["Q0007"]);
+  for (const first of ["MUC 0001", "sin 7"]) {
+    t.has((await placed(format("{SITE}-{SEQ:4}"), `${first}\nSIN-0002`)).misfits, [{ text: first }], "it is a row");
+  }
+});
+
+t.test("a span of years is only a number if another has its dash, or the one before it is listed", async (t) => {
+  for (const [template, file, numbers] of [
+    ["{YYYY}-{SEQ:4}", "2027–2028\n2027-0001", ["2027-0001"]],
+    ["{YYYY}-{SEQ:4}", "2027–2028\nNumber\n2027-0001\n2027–2028", ["2027-0001"]],
+    ["{YYYY}-{SEQ:4}", "Number,2027–2028\n2027-0001,paid – thanks", ["2027-0001"]],
+    ["{YYYY}-{SEQ:4}", "Number\n2026–2027\n2026-0001\n2027–2028\n2027-0001", ["2026-0001", "2027-0001"]],
+    ["{YYYY}-{SEQ:4}", '{"data":["2027-0001"],"years":["2027–2028"]}', ["2027-0001"]],
+    ["{YYYY}-{SEQ}", "2027–28\n2027-1\n2027–28", ["2027-1"]],
+    ["{YY}-{SEQ}", "Number\n27-1\n27–28", ["27-1"]],
+    ["{SITE}-{SEQ:4}", "Number\nMUC-0001\nInvoices 2027–2028", ["MUC-0001"]],
+    ["{YYYY}-{SEQ:4}", "Number\n'2027–0001\n2027–2028", ["2027-0001", "2027-2028"]],
+    ["{YYYY}-{SEQ:4}", "2027–2028\n2027-2027", ["2027-2028", "2027-2027"]],
+    ["{YYYY}-{SEQ}", "Number\n2027–28\n2027–29", ["2027-28", "2027-29"]],
+    ["{YYYY}-{SEQ}", "Number\n2027-1\n2027–45\n2027–3", ["2027-1", "2027-45", "2027-3"]],
+  ] as const) {
+    t.same(summary(await placed(format(template), file)), numbers, file);
+  }
+  const split = { named: { number: "Year" }, numberParts: ["No"] };
+  t.same(summary(await placed(format("{YYYY}–{SEQ}"), "Year,No\n2027,28", split)), ["2027–28"]);
+});

@@ -53,6 +53,20 @@ t.test("with plain digits, another array needs a number's name or nearby values 
   await t.rejects(read({ data, cancelled: [2001] }, { ...DIGITS, step: 10 }), /--sheet cancelled/);
 });
 
+t.test("with plain digits, a value far above the list stops the reading if both are strings", async (t) => {
+  const strings = [{ number: "1001" }];
+  await t.rejects(read({ invoices: strings, cancelled: ["1500"] }, DIGITS), /--sheet cancelled/);
+  for (const list of [strings, [{ invoice_no: "1001" }]]) {
+    for (const cancelled of [["1500"], [{ id: "1500" }]]) {
+      await t.rejects(read({ invoices: list, more: { cancelled } }, DIGITS), /more numbers in more.cancelled \(1500\)/);
+    }
+  }
+  for (const other of [[1500], ["20"], [{ label: "1500" }], [{ 2026: true }]]) {
+    t.same(await read({ invoices: strings, more: { other } }, DIGITS), ["1001"]);
+  }
+  t.same(await read({ invoices: [{ number: 1001 }], years: ["2026"] }, DIGITS), ["1001"]);
+});
+
 t.test("nested rows and joined pages get an error that names the cause", async (t) => {
   const page = { data: invoices, next: "N-0003" };
   for (const [file, message] of [

@@ -56,6 +56,62 @@ t.test("a near miss in another array of a JSON object isn't ignored", async (t) 
   for (const harmless of ["n-1", "CN-0005"]) t.has(await run("import", "N", list(harmless)), { code: 0 }, harmless);
 });
 
+t.test("under a format that begins with a site, a near miss needs a known site or the padding", async (t) => {
+  const { define, file, run } = await importFixture(t);
+  await define("S", "{SITE}-{SEQ:4}", { scope: "site" });
+  const remarks = file("Belegfeld 1\nSIN-0001\nPage 1\nTotal: 2\n");
+  for (const words of [["import", ...WRITE], ["reconcile"]]) {
+    const { code, stdout } = await run(...words, "S", remarks, SKIP);
+    t.match({ code, stdout }, { code: 0, stdout: /2 rows \(not numbers of this sequence/ }, words[0]);
+  }
+  t.has(await run("import", "S", file("BER-0001"), ...WRITE), { code: 0 });
+  for (const miss of ["MUC 0001", "SIN 2", "sin-2", "BER 2", "ber 2"]) {
+    const list = file(`Number\nSIN-0001\n${miss}`);
+    t.match(await run("import", "S", list, SKIP, ...WRITE), { code: 2, stderr: /would issue numbers again/ }, miss);
+    t.has(await run("reconcile", "S", list, SKIP), { code: 4 }, miss);
+  }
+  const wrapped = (other: string) => file(JSON.stringify({ data: ["SIN-0001"], links: [other] }));
+  t.has(await run("import", "S", wrapped("Page 2")), { code: 0 });
+  for (const miss of ["MUC 0001", "sin 2"]) t.match(await run("import", "S", wrapped(miss)), { stderr: /in links/ });
+});
+
+t.test("a span of years is neither imported nor a near miss", async (t) => {
+  const { define, file, run, imported } = await importFixture(t);
+  await define("Y", "{YYYY}-{SEQ:4}", { reset_rule: "yearly" });
+  const list = file("Number\n2025-0001\n2025–2026\n2025–26\n2025/2026\n");
+  t.match(await run("import", "Y", list, ...WRITE), { code: 2, stderr: /3 numbers don't belong/ });
+  t.has(await run("import", "Y", list, SKIP, ...WRITE), { code: 0 });
+  t.match(await imported("Y"), [/^2025-0001( |$)/]);
+  t.has(await run("reconcile", "Y", list, SKIP), { code: 0 });
+  for (const text of ["2025-2025\n2025/2026", "2025–0002\n2025–26"]) {
+    t.match(await run("import", "Y", file(`Number\n${text}`), SKIP, ...WRITE), { code: 2, stderr: /numbers again/ });
+  }
+});
+
+t.test("a number with another format's dash is left to that format", async (t) => {
+  const { define, file, run, imported, world } = await importFixture(t);
+  await define("N", "N-{SEQ:4}", { per_tenant: true });
+  await define("TWIN", "N–{SEQ:4}");
+  const list = file("Number\nN-0001\nN\u20100002\nN–0007\n");
+  t.match(await run("import", "N", list, ...WRITE), { code: 2, stderr: /1 number doesn't belong/ });
+  t.has(await run("import", "N", list, SKIP, ...WRITE), { code: 0 });
+  t.has(await run("reconcile", "N", list, SKIP), { code: 0 });
+  t.same(await imported("N"), ["N-0001..N-0002"]);
+  t.has(await run("import", "TWIN", file("Number\nN-0001\nN–0007\n"), SKIP, ...WRITE), { code: 0 });
+  t.same(await imported("TWIN"), ["N–0007"]);
+
+  await define("acme:OWN", "N—{SEQ:4}");
+  const ofTenants = file("Co,No\nacme,N-0001\nacme,N–0007\nacme,N—0008");
+  t.has(await run("import", "*:N", ofTenants, "--tenant-column", "Co", SKIP, ...WRITE), { code: 0 });
+  t.same(await imported("acme:N"), ["N-0001"]);
+
+  await define("E", "E–{SEQ:4}");
+  await run("import", "E", file("E–0001"), ...WRITE);
+  world.configured("E", { template: "E-{SEQ:4}" });
+  t.has(await run("import", "E", file("Number\nE-0002\nE–0003"), SKIP, ...WRITE), { code: 0 });
+  t.same(await imported("E"), ["E–0001", "E-0002"], "an earlier format keeps its numbers too");
+});
+
 t.test("an empty page among several files only gets a note", async (t) => {
   const { define, file, run } = await importFixture(t);
   await define("D", "{SEQ}");
@@ -66,7 +122,7 @@ t.test("an empty page among several files only gets a note", async (t) => {
     const last = file(empty, "last");
     t.match(await run("import", "D", first, last), { code: 0, stdout: /last: its list is empty.*imports 1 numbers/s });
   }
-  for (const broken of ["", '{"error":"expired"}', page([], { cancelled: ["1002"] })]) {
+  for (const broken of ["", '{"error":"expired"}', page([], { cancelled: ["1002"] }), page([], { old: ["1500"] })]) {
     t.has(await run("import", "D", first, file(broken, "last")), { code: 2 });
   }
   t.match(await run("import", "D", file("[]"), file("[]")), { code: 2, stderr: /no rows found/ });
