@@ -62,7 +62,7 @@ t.test("under a format that begins with a site, a near miss needs a known site o
   const remarks = file("Belegfeld 1\nSIN-0001\nPage 1\nTotal: 2\n");
   for (const words of [["import", ...WRITE], ["reconcile"]]) {
     const { code, stdout } = await run(...words, "S", remarks, SKIP);
-    t.match({ code, stdout }, { code: 0, stdout: /2 rows \(not numbers of this sequence/ }, words[0]);
+    t.match({ code, stdout }, { code: 0, stdout: /2 rows \(not numbers of this sequence/ }, words.join(" "));
   }
   t.has(await run("import", "S", file("BER-0001"), ...WRITE), { code: 0 });
   for (const miss of ["MUC 0001", "SIN 2", "sin-2", "BER 2", "ber 2"]) {
