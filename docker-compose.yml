@@ -64,6 +64,10 @@ x-archive: &archive
 # FOLIO_ARCHIVE_DIR replaces the volume with a folder of this machine.
 x-archive-volume: &archive-volume "${FOLIO_ARCHIVE_DIR:-archive}:/archive"
 
+# SIGNING_KEY_FILE, with or without the prefix FOLIO_, names a file of this machine. The result is FILE:/signing-key.pem,
+# or without the setting an empty volume that nothing reads. Unlike with `configs`, a missing file doesn't stop the nodes.
+x-signing-key: &signing-key "${FOLIO_SIGNING_KEY_FILE:-${SIGNING_KEY_FILE:+${SIGNING_KEY_FILE:-}:}}${FOLIO_SIGNING_KEY_FILE:+:}/signing-key.pem"
+
 # HOST and the ports are fixed, because .env may also be used for a node outside of a container.
 x-settings: &settings
   <<: [*common, *archive]
@@ -73,6 +77,8 @@ x-settings: &settings
   PEER_PORT: "7070"
   DATA_DIR: /data
   SEQUENCES_FILE: /etc/folio/sequences.yaml
+  SIGNING_KEY_FILE: ${SIGNING_KEY_FILE:+/signing-key.pem}
+  FOLIO_SIGNING_KEY_FILE: ${FOLIO_SIGNING_KEY_FILE:+/signing-key.pem}
   AUTO_REJOIN: ${AUTO_REJOIN:-true}
   # The proxy checks /ready twice a second.
   SHUTDOWN_DRAIN_MS: ${FOLIO_SHUTDOWN_DRAIN_MS:-${SHUTDOWN_DRAIN_MS:-1000}}
@@ -140,7 +146,7 @@ services:
       NODE_ID: "1"
       ADVERTISE_ADDRESS: folio-1
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}0:8080", "127.0.0.1:9090:9090"]
-    volumes: ["folio-1:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-1:}/tls"]
+    volumes: ["folio-1:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-1:}/tls", *signing-key]
 
   folio-2:
     <<: *node
@@ -149,7 +155,7 @@ services:
       NODE_ID: "2"
       ADVERTISE_ADDRESS: folio-2
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}1:8080", "127.0.0.1:9091:9090"]
-    volumes: ["folio-2:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-2:}/tls"]
+    volumes: ["folio-2:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-2:}/tls", *signing-key]
 
   folio-3:
     <<: *node
@@ -158,7 +164,7 @@ services:
       NODE_ID: "3"
       ADVERTISE_ADDRESS: folio-3
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}2:8080", "127.0.0.1:9092:9090"]
-    volumes: ["folio-3:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-3:}/tls"]
+    volumes: ["folio-3:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-3:}/tls", *signing-key]
 
   folio-4:
     <<: *node
@@ -168,7 +174,7 @@ services:
       NODE_ID: "4"
       ADVERTISE_ADDRESS: folio-4
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}3:8080", "127.0.0.1:9093:9090"]
-    volumes: ["folio-4:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-4:}/tls"]
+    volumes: ["folio-4:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-4:}/tls", *signing-key]
 
   folio-5:
     <<: *node
@@ -178,7 +184,7 @@ services:
       NODE_ID: "5"
       ADVERTISE_ADDRESS: folio-5
     ports: ["127.0.0.1:${FOLIO_REST_PORTS:-808}4:8080", "127.0.0.1:9094:9090"]
-    volumes: ["folio-5:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-5:}/tls"]
+    volumes: ["folio-5:/data", *archive-volume, /tmp, "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-5:}/tls", *signing-key]
 
   # None without --scale, and at most ten (the ports below). They serve reads and forward draws, but never vote.
   learner:
@@ -192,7 +198,7 @@ services:
       ADVERTISE_ADDRESS: auto
       LEAVE: "true"
     # Each container keeps its data in its own anonymous volume.
-    volumes: [*archive-volume, /tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls"]
+    volumes: [*archive-volume, /tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls", *signing-key]
     ports: ["127.0.0.1:8090-8099:8080", "127.0.0.1:9100-9109:9090"]
 
   # Stock and four stores, on the ports the old inventory system used. cluster/stores.env moves the nodes above to other ports.
@@ -204,7 +210,7 @@ services:
       INVENTORY_PORT: "8081"
       INVENTORY_METRICS_PORT: "9080"
     ports: ["127.0.0.1:8081:8081", "127.0.0.1:9080:9080"]
-    volumes: ["stock:/data", *archive-volume, /tmp, *learner-certificate]
+    volumes: ["stock:/data", *archive-volume, /tmp, *learner-certificate, *signing-key]
     networks: { default: { aliases: [inventory-management-system] } }
 
   store-s1:
@@ -216,7 +222,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8083:8083", "127.0.0.1:3010:3010"]
-    volumes: ["store-s1:/data", *archive-volume, /tmp, *learner-certificate]
+    volumes: ["store-s1:/data", *archive-volume, /tmp, *learner-certificate, *signing-key]
 
   store-s2:
     <<: *shop
@@ -227,7 +233,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8084:8083", "127.0.0.1:3011:3010"]
-    volumes: ["store-s2:/data", *archive-volume, /tmp, *learner-certificate]
+    volumes: ["store-s2:/data", *archive-volume, /tmp, *learner-certificate, *signing-key]
 
   store-s3:
     <<: *shop
@@ -238,7 +244,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8085:8083", "127.0.0.1:3012:3010"]
-    volumes: ["store-s3:/data", *archive-volume, /tmp, *learner-certificate]
+    volumes: ["store-s3:/data", *archive-volume, /tmp, *learner-certificate, *signing-key]
 
   store-s4:
     <<: *shop
@@ -249,7 +255,7 @@ services:
       STORE_PORT: "8083"
       STORE_PAGE_PORT: "3010"
     ports: ["127.0.0.1:8086:8083", "127.0.0.1:3013:3010"]
-    volumes: ["store-s4:/data", *archive-volume, /tmp, *learner-certificate]
+    volumes: ["store-s4:/data", *archive-volume, /tmp, *learner-certificate, *signing-key]
 
   # Keeps seven daily backups; docs/operations/containers.md#back-up-and-restore
   backup:

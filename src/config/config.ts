@@ -146,6 +146,8 @@ export interface Config extends ShopConfig {
   readonly tlsDir: string;
   /** Ports with TLS also accept plain connections, while nodes and clients switch over. */
   readonly tlsOptional: boolean;
+  /** The key that signs checkpoints and reports; "": the node creates its own. */
+  readonly signingKeyFile: string;
   /** The sequences of a new cluster; "": none. Only read while the cluster is created. */
   readonly sequencesFile: string;
   readonly logLevel: string;
@@ -247,6 +249,7 @@ const environmentSchema = Type.Object({
   PEER_TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
   TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt and tls.key"),
   TLS_OPTIONAL: flag(false),
+  SIGNING_KEY_FILE: described(Type.String({ default: "" }), "a file with a PEM-encoded Ed25519 private key"),
   SEQUENCES_FILE: described(Type.String({ default: "" }), "a YAML or JSON file of sequence definitions"),
   LOG_LEVEL: described(Type.Enum(logLevels, { default: "info" }), `one of ${logLevels.join(", ")}`),
   LOG_REQUESTS: flag(false),
@@ -479,6 +482,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     peerTlsDir: variables.PEER_TLS_DIR,
     tlsDir: variables.TLS_DIR,
     tlsOptional: variables.TLS_OPTIONAL,
+    signingKeyFile: variables.SIGNING_KEY_FILE,
     sequencesFile: variables.SEQUENCES_FILE,
     logLevel: variables.LOG_LEVEL,
     logRequests: variables.LOG_REQUESTS,

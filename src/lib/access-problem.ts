@@ -7,6 +7,7 @@ export interface AccessProblem {
     | "key_placeholder"
     | "no_keys"
     | "key_file_unreadable"
+    | "signing_key"
     | "provider_keys"
     | "tenant_administrator"
     | "certificate_reload"

@@ -2,7 +2,7 @@ import { getHeapStatistics } from "node:v8";
 import type { Logger } from "pino";
 import type { ClusterKeys } from "../api/auth/api-keys.js";
 import { describeKeyRequirements } from "../api/auth/startup-summary.js";
-import type { Backend } from "../api/backend.js";
+import type { Backend, CheckpointSigner } from "../api/backend.js";
 import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
 import type { Administration } from "../lib/administration.js";
@@ -51,6 +51,7 @@ const RESTORED_WITHOUT_ARCHIVE =
 export interface RunningNode {
   readonly backend: Backend;
   readonly administration: Administration;
+  readonly signer: CheckpointSigner;
   /** Whether a plugin listens on its own port. */
   readonly hasPluginPorts: boolean;
   /** Reads the key files now, as the node does every minute. */
@@ -157,6 +158,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   return {
     backend,
     administration,
+    signer: servers.signer,
     hasPluginPorts: servers.plugins.ports.length > 0,
     rereadKeys: () => servers.configuredKeys.reread(),
     stop: async (graceMs) => {

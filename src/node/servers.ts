@@ -45,13 +45,14 @@ export interface Servers {
   readonly workers: WorkerPool | undefined;
   readonly plugins: OpenPlugins;
   readonly configuredKeys: ConfiguredKeys;
+  readonly signer: CheckpointKey;
   readonly safety: () => readonly SecurityWarning[];
 }
 
 /** Builds the servers without binding any port. */
 export async function buildServers(options: SecuredOptions, parts: ServerParts): Promise<Servers> {
   const { config, version, logger, security, workers, plugins = PLUGINS, fatal } = options;
-  const { access, configuredKeys, keyTokens } = await buildAccess(options, parts.keys);
+  const { access, configuredKeys, keyTokens, signer } = await buildAccess(options, parts.keys);
   const { monitors } = configuredKeys;
   const accessProblems = () => security.problems.list();
   const window = { limit: config.rateLimitMax, windowMs: config.rateLimitWindowMs, now: systemClock.monotonic };
@@ -63,7 +64,6 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const trusted = isBehindWorkers ? [...config.trustedProxies, UNIX_SOCKET] : config.trustedProxies;
   const proxies = trusted.length === 0 ? undefined : new TrustedProxies(trusted);
   const measured = { logger, logRequests: config.logRequests, requestMetrics: metrics.requests, tracing };
-  const signer = new CheckpointKey(config.dataDir);
   // The options that the REST and gRPC servers share.
   const edge = { ...measured, backend, signer, access, limiter, proxies, version, tls: security.callers, crash: fatal };
   const safety = () =>
@@ -119,6 +119,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
     rest,
     grpc,
     configuredKeys,
+    signer,
     safety,
     plugins: new OpenPlugins(opened, config),
     workers: workers?.({
@@ -131,7 +132,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   };
 }
 
-/** Sets up the checks of keys and tokens. None of this waits for the identity provider. */
+/** Sets up the checks of keys and tokens, and the signing key. None of this waits for the identity provider. */
 async function buildAccess({ config, logger, security }: SecuredOptions, clusterKeys: ClusterKeys) {
   const {
     problems: { report },
@@ -146,7 +147,9 @@ async function buildAccess({ config, logger, security }: SecuredOptions, cluster
   const access = new ApiKeys(configuredKeys.current, clusterKeys, keyTokens ?? providerTokens);
   configuredKeys.onChange((keys) => access.replace(keys));
   configuredKeys.watch(closed);
-  return { access, configuredKeys, keyTokens };
+  const signer = new CheckpointKey(config, report);
+  signer.watch(closed);
+  return { access, configuredKeys, keyTokens, signer };
 }
 
 /** As many connections may wait for a worker as their port allows. */

@@ -1,13 +1,21 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
-import { readFile, rm } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { CheckpointSigner } from "../api/backend.js";
+import type { Config } from "../config/config.js";
+import type { ReportProblems } from "../lib/access-problem.js";
 import { createFile, publishFile, syncDirectory } from "../lib/atomic-file.js";
 import { OperatingFailure } from "../lib/errors.js";
 import { systemRandomness } from "../lib/system-clock.js";
+import { errorText } from "../lib/thrown.js";
+import { readTextFile } from "./bootstrap/read-text.js";
 
 const FILE = "checkpoint-key.pem";
+const SOURCE = "signing key";
+/** `folio doctor` sees within this time that a file was repaired. */
+const RECHECK_MS = 10_000;
 
 function parseKey(pem: string): KeyObject | undefined {
   try {
@@ -25,45 +33,88 @@ export async function signedWith(key: KeyObject, text: string): ReturnType<Check
   return { publicKey, signature: signature.toString("base64") };
 }
 
+/** @returns the key, or why the file is unusable. The reason never shows the file's contents. */
+async function readKey(path: string): Promise<KeyObject | string> {
+  try {
+    const found = await stat(path);
+    // Reading a pipe or a device might never end.
+    if (!found.isFile()) return found.isDirectory() ? "is a folder, not a file" : "is not a regular file";
+    const pem = await readTextFile(path);
+    const key = parseKey(pem);
+    if (key?.asymmetricKeyType === "ed25519") return key;
+    if (pem.includes("ENCRYPTED")) return "is protected by a passphrase";
+    return "does not contain a PEM-encoded Ed25519 private key";
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ENOENT" ? "does not exist" : `is unusable (${errorText(error)})`;
+  }
+}
+
 /**
- * The Ed25519 key that this node signs checkpoints with. It is a file in the data directory, created on first use. An
- * operator may put the same key on all nodes.
+ * The Ed25519 key that this node signs checkpoints and reports with: the one in SIGNING_KEY_FILE, or without that
+ * setting a file in the data directory, which is created on first use. A bad file only makes signing fail. No other key
+ * takes its place, because an auditor would reject what that key signs.
  */
 export class CheckpointKey implements CheckpointSigner {
   readonly #dataDir: string;
+  readonly #path: string;
+  readonly #isConfigured: boolean;
+  readonly #report: ReportProblems;
+  /** Kept until the node stops, so that a report and its checkpoint are always signed with the same key. */
   #key: Promise<KeyObject> | undefined;
 
-  constructor(dataDir: string) {
+  constructor({ dataDir, signingKeyFile }: Pick<Config, "dataDir" | "signingKeyFile">, report: ReportProblems) {
     this.#dataDir = dataDir;
+    this.#isConfigured = signingKeyFile !== "";
+    this.#path = signingKeyFile || join(dataDir, FILE);
+    this.#report = report;
   }
 
   async sign(text: string): Promise<{ readonly publicKey: string; readonly signature: string }> {
-    const reading = this.#key ?? this.#readOrCreate();
-    this.#key = reading;
-    // A failure isn't cached, so a repaired file is picked up.
-    const key = await reading.catch((error: unknown) => {
+    return signedWith(await this.#load(), text);
+  }
+
+  /** Reads the file now, and again until it is usable, so that the log and `folio doctor` know before a month's close. */
+  watch(stopping: AbortSignal): void {
+    this.check();
+    const timer = setInterval(() => this.check(), RECHECK_MS).unref();
+    stopping.addEventListener("abort", () => clearInterval(timer));
+  }
+
+  /** Doesn't wait for the file, which may be on a mount that hangs. A problem is reported instead of thrown. */
+  check(): void {
+    if (this.#isToBeCreated()) this.#report(SOURCE, []);
+    else this.#load().catch(() => undefined);
+  }
+
+  #isToBeCreated(): boolean {
+    return !this.#isConfigured && !existsSync(this.#path);
+  }
+
+  #load(): Promise<KeyObject> {
+    this.#key ??= this.#readOrCreate().catch((error: unknown) => {
+      // A failure isn't cached, so a repaired file is picked up.
       this.#key = undefined;
       throw error;
     });
-    return signedWith(key, text);
+    return this.#key;
   }
 
   async #readOrCreate(): Promise<KeyObject> {
-    const path = join(this.#dataDir, FILE);
-    const pem = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
-      if (error.code === "ENOENT") return undefined;
-      throw error;
-    });
-    if (pem === undefined) {
-      await this.#create(path);
-      return this.#readOrCreate();
+    if (this.#isToBeCreated()) await this.#create(this.#path);
+    const key = await readKey(this.#path);
+    if (typeof key !== "string") {
+      this.#report(SOURCE, []);
+      return key;
     }
-    const key = parseKey(pem);
-    if (key?.asymmetricKeyType === "ed25519") return key;
-    throw new OperatingFailure(
-      "NOT_EXECUTED",
-      `This node cannot sign checkpoints: ${FILE} does not contain a PEM-encoded Ed25519 key.`,
-    );
+    const name = this.#isConfigured ? "SIGNING_KEY_FILE" : FILE;
+    const problem = `checkpoints and reports can't be signed: ${name} (${this.#path}) ${key}`;
+    const remedy = this.#isConfigured
+      ? "put the cluster's signing key there, unencrypted and readable by the node's user"
+      : "restore the file, or delete it to get a new key";
+    this.#report(SOURCE, [{ cause: "signing_key", problem, remedy }]);
+    // Any reader can get this message, so it leaves out the path, which a system error in the reason would repeat.
+    const reason = key.replaceAll(this.#path, name);
+    throw new OperatingFailure("NOT_EXECUTED", `This node cannot sign checkpoints: ${name} ${reason}.`);
   }
 
   /** The file gets its name only once it is complete. In a race, the first key wins. */

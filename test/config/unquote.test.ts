@@ -89,6 +89,7 @@ t.test("quotes, spaces and carriage returns around any variable's value are stri
     IDEMPOTENCY_RETENTION_HOURS: "48",
     IDEMPOTENCY_KEYS_MAX: "1000",
     JOIN: "",
+    SIGNING_KEY_FILE: "/signing-key.pem",
     SEQUENCES_FILE: "",
     INVENTORY_PORT: "8081",
     RATE_LIMIT_TYPE: "global",

@@ -100,7 +100,7 @@ for (const { title, nodes, size } of clusters) {
 
   t.test(`${title}: each node has its own volume, a stop grace period and a readiness check`, (t) => {
     for (const [name, node] of nodes) {
-      t.strictSame(node.volumes, [`${name}:/data`, "archive:/archive", "/tmp", "/tls"]);
+      t.strictSame(node.volumes, [`${name}:/data`, "archive:/archive", "/tmp", "/tls", "/signing-key.pem"]);
       t.equal(node.read_only, true, "the root file system is read-only");
       t.ok(name in three.volumes);
       t.match(node.stop_grace_period, /^[1-9]\d+s$/);
@@ -138,7 +138,7 @@ t.test(
       );
       t.strictSame(
         node.volumes,
-        [`${name}:/data`, "archive:/archive", "/tmp", "/tls"],
+        [`${name}:/data`, "archive:/archive", "/tmp", "/tls", "/signing-key.pem"],
         "a store keeps its data in a named volume",
       );
     }
@@ -211,7 +211,7 @@ t.test("--scale learner=N starts learners that join through any initial member a
   t.strictSame(learner.depends_on, founders, "learners stop before the members that remove them");
   t.strictSame(
     learner.volumes,
-    ["archive:/archive", "/tmp", "/tls"],
+    ["archive:/archive", "/tmp", "/tls", "/signing-key.pem"],
     "learners have no named data volume, which they would all share",
   );
   t.match(learner.stop_grace_period, /^[1-9]\d+s$/);
@@ -270,6 +270,25 @@ t.test("changing a Compose-only variable in .env doesn't reconfigure or restart 
   for (const [name, node] of Object.entries(compose(dotEnv).services)) {
     const before = three.services[name];
     if (before?.environment?.["NODE_ID"]) t.same(environmentOf(node, dotEnv), environmentOf(before), name);
+  }
+});
+
+t.test("the signing key in .env is mounted into every node and nothing else, and is optional", async (t) => {
+  for (const [dotEnv, source] of [
+    [{}, undefined],
+    [{ SIGNING_KEY_FILE: "./a.pem" }, "./a.pem"],
+    [{ FOLIO_SIGNING_KEY_FILE: "./b.pem" }, "./b.pem"],
+    [{ SIGNING_KEY_FILE: "./a.pem", FOLIO_SIGNING_KEY_FILE: "./b.pem" }, "./b.pem"],
+  ] as const) {
+    for (const [name, service] of Object.entries(compose(dotEnv).services)) {
+      const mounts = service.volumes.filter((volume) => volume.endsWith(".pem"));
+      if (!service.environment?.["NODE_ID"]) t.same(mounts, [], name);
+      else {
+        const { signingKeyFile } = loadConfig(environmentOf(service, dotEnv), container);
+        if (source === undefined) t.equal(signingKeyFile, "", name);
+        else t.same(mounts, [`${source}:${signingKeyFile}`], name);
+      }
+    }
   }
 });
 

@@ -27,6 +27,8 @@ sequences: ""
 # true: nodes use TLS with each other, with certificates in the secrets RELEASE-node-1, -2, ... and -auto.
 # With TLS_DIR: /tls in the settings, clients use TLS too.
 tls: false
+# A secret whose signing-key.pem all nodes sign checkpoints and reports with; "": each node creates its own key.
+signingKeySecret: ""
 # The maximum number of learners that the autoscaler may start; 0: none.
 learners: 0
 backups:

@@ -81,7 +81,7 @@ const response = Type.Object({
         remedy: Type.String(),
         peer_id: Type.Optional(Type.Integer({ description: "The other node of a failed TLS handshake" })),
       }),
-      { description: "Current problems with this node's API keys, identity provider and certificates" },
+      { description: "Current problems with this node's API keys, signing key, identity provider and certificates" },
     ),
   ),
   last_backup: Type.Union([Type.Object({ time: instant, index: Type.Integer(), bytes: Type.Integer() }), Type.Null()], {

@@ -228,6 +228,21 @@ t.test("pull secrets, the storage class and the user id reach every pod and volu
   t.throws(() => render({ userId: 0 }), /userId/);
 });
 
+t.test("the signing key is optional, and only the nodes' containers get it", { skip }, async (t) => {
+  const everything = { tls: true, learners: 2, backups: { schedule: "17 2 * * *" }, restore: { safetyDistance: 1 } };
+  t.notMatch(JSON.stringify(render(everything)), /signing/i);
+  const resources = render({ ...everything, signingKeySecret: "audit" });
+  const withKey = resources.filter((resource) => /signing/i.test(JSON.stringify(resource)));
+  t.same(withKey.map(({ kind }) => kind).sort(), ["Deployment", "StatefulSet"]);
+  for (const { pod } of podsOf(withKey)) {
+    const [node, ...others] = pod.spec.containers;
+    t.notMatch(JSON.stringify([others, pod.spec.initContainers]), /signing/i);
+    t.equal(node?.env.find(({ name }) => name === "SIGNING_KEY_FILE")?.value, "/signing/signing-key.pem");
+    const mount = node?.volumeMounts.find(({ mountPath }) => mountPath === "/signing");
+    t.same(pod.spec.volumes?.find(({ name }) => name === mount?.name)?.secret, { secretName: "audit", optional: true });
+  }
+});
+
 t.test("health probes use the same protocol as the port they check", { skip }, (t) => {
   const schemes = (settings: object) =>
     podsOf(render({ tls: true, learners: 5, settings })).flatMap(({ pod }) => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
+import { newSigningKey } from "../../api/harness/signer.js";
 import { loneProcess } from "../../cluster/harness/lone-process.js";
 import { fetch, serves, until } from "../../cluster/harness/wait.js";
 
@@ -45,7 +46,9 @@ async function sendRaw(origin: string, request: string): Promise<string> {
 t.test(
   "a node with worker processes returns the same responses as a node without them, and shuts down cleanly",
   async (t) => {
-    const { node, origin, grpcAddress, callRest, lines } = await nodeWithWorkers(t);
+    const { pem, publicKey } = newSigningKey();
+    const signing = { SIGNING_KEY_FILE: join(t.testdir({ "key.pem": pem }), "key.pem") };
+    const { node, origin, grpcAddress, callRest, lines } = await nodeWithWorkers(t, signing);
     await t.test("REST requests get the same responses through workers", async (t) => {
       t.match(await callRest("/api/v1/next/SG"), { status: 200, body: { full_number: "SG000001" } });
       const keyed = { headers: { "idempotency-key": "order-1" } };
@@ -58,6 +61,7 @@ t.test(
         { body: { full_number: "SG000003" } },
         "idempotency keys are scoped to the caller",
       );
+      t.has((await callRest("/api/v1/checkpoints?prefix=SG")).body, { checkpoints: [{ public_key: publicKey }] });
       const batch = {
         method: "POST",
         headers: { "content-type": "application/json" },

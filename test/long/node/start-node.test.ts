@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/node/embedded/start-node.js";
+import { newSigningKey } from "../../api/harness/signer.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { fetch, once, WAIT_MS } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
@@ -54,6 +55,18 @@ t.test(
     await again.close();
   },
 );
+
+t.test("an embedded node signs with SIGNING_KEY_FILE, and draws even while that file is missing", async (t) => {
+  const folder = t.testdir();
+  const keyFile = join(folder, "signing-key.pem");
+  const folio = await startNode({ dataDir: join(folder, "numbers"), settings: { SIGNING_KEY_FILE: keyFile } });
+  t.teardown(() => folio.close());
+  t.match(await folio.next("INV"), { counter: 1 });
+  await t.rejects(folio.checkpoints({ deadlineMs: 2000 }), { code: "NOT_EXECUTED" });
+  const { pem, publicKey } = newSigningKey();
+  await writeFile(keyFile, pem);
+  t.match((await folio.checkpoints()).checkpoints, [{ prefix: "INV", publicKey }]);
+});
 
 t.test("an embedded node that is killed at any point never loses or duplicates a number", async (t) => {
   const { path } = await program(

@@ -111,6 +111,9 @@ volumeMounts:
 {{- if .Values.tls }}
   - { name: tls, mountPath: /tls, readOnly: true }
 {{- end }}
+{{- if .Values.signingKeySecret }}
+  - { name: signing-key, mountPath: /signing, readOnly: true }
+{{- end }}
 {{ include "folio.envFrom" . }}
 {{- with .Values.backups.secret }}
   - secretRef: { name: {{ quote . }} }
@@ -130,12 +133,19 @@ env:
 {{- if .Values.tls }}
   - { name: PEER_TLS_DIR, value: /tls }
 {{- end }}
+{{- if .Values.signingKeySecret }}
+  - { name: SIGNING_KEY_FILE, value: /signing/signing-key.pem }
+{{- end }}
 {{- end }}
 
 {{- define "folio.volumes" -}}
 - { name: tmp, emptyDir: { sizeLimit: 64Mi } }
 {{- if .Values.sequences }}
 - { name: sequences, configMap: { name: {{ .Release.Name }}-sequences } }
+{{- end }}
+{{- /* Optional, so that a missing secret makes signing fail, but doesn't keep the nodes from starting. */}}
+{{- with .Values.signingKeySecret }}
+- { name: signing-key, secret: { secretName: {{ quote . }}, optional: true } }
 {{- end }}
 {{- end }}
 
