@@ -27,9 +27,9 @@ records:
     of: GetNextBatchResponse
     fields: >-
       full_numbers prefix count first_counter last_counter ranges period generated_at batch_id replayed remaining created
-      document_date
-    later: created document_date
-    absent: document_date
+      document_date state imported
+    later: created document_date state imported
+    absent: document_date state
   GrantedRange: { of: GrantedRange, later: valid_from valid_until }
   SequenceConfig:
     of: ConfigInfo

@@ -77,6 +77,11 @@ type DrawnBatch struct {
 	Created bool
 	// Only set if a retry names a different date than one of its numbers has: the first such date.
 	DocumentDate string
+	// Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is
+	// unconfirmed, and then "confirmed".
+	State string
+	// Only set together with `state`: another system issued the numbers, so they are in use whatever their state.
+	Imported bool
 }
 
 func drawnBatchOf(message *sequentialid.GetNextBatchResponse) DrawnBatch {
@@ -94,6 +99,8 @@ func drawnBatchOf(message *sequentialid.GetNextBatchResponse) DrawnBatch {
 		Remaining:    message.Remaining,
 		Created:      message.GetCreated(),
 		DocumentDate: message.GetDocumentDate(),
+		State:        message.GetState(),
+		Imported:     message.GetImported(),
 	}
 }
 

@@ -24,3 +24,16 @@ export function respelling(one: string, other: string): Respelling | undefined {
   const digits = uuidDigits(one);
   return digits !== undefined && digits === uuidDigits(other) ? "uuid" : undefined;
 }
+
+/**
+ * Whether the id stands for one attempt of a transaction, as the clients' `Draws` send it for a number without a
+ * document. The application doesn't store it, so it says nothing about which document has the number.
+ */
+export function isAttemptId(documentRef: string): boolean {
+  return documentRef.startsWith("attempt:") && isUuid(documentRef.slice("attempt:".length));
+}
+
+/** Whether the application may know a document by this id. */
+export function isStoredId(documentRef: string): boolean {
+  return documentRef !== "" && !isAttemptId(documentRef);
+}

@@ -234,5 +234,7 @@ export function batchMessage(drawn: DatedDraw, formatter: NumberFormatter, atLea
     remaining: remainingInt64(drawn),
     created: hasCreated(drawn),
     documentDate: drawn.otherDate ?? "",
+    state: "",
+    imported: false,
   };
 }

@@ -1,7 +1,8 @@
 import { type Static, Type } from "typebox";
+import { invariant } from "../../lib/assert.js";
 import { instantText } from "../../lib/time.js";
 import { documentOf, FOUND_MAX, type FoundNumber } from "../../sequence/queries/numbers.js";
-import type { Query } from "../../sequence/query.js";
+import type { Found, Query } from "../../sequence/query.js";
 import { isUuid } from "../../sequence/state/normalize.js";
 import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
@@ -67,8 +68,14 @@ const numberResponse = Type.Object({
   ),
 });
 
+const documentResponse = Type.Object({
+  ...batchResponse.properties,
+  state: Type.String({ description: "issued while any of the numbers is unconfirmed, and then confirmed" }),
+  imported: Type.Boolean({ description: "Another system issued the numbers, so they are in use whatever their state" }),
+});
+
 const documentsResponse = Type.Object({
-  sequences: Type.Array(batchResponse, {
+  sequences: Type.Array(documentResponse, {
     description: "The document's numbers in each sequence, if `prefix` is a pattern",
   }),
 });
@@ -88,7 +95,7 @@ export const FIND_NUMBERS = defineEndpoint({
     document_ref: optional(textField, "A document id to look up instead of full_number; requires prefix"),
     prefix: optional(patternField, "Only search this sequence or pattern"),
   },
-  response: Type.Union([numberResponse, batchResponse, documentsResponse]),
+  response: Type.Union([numberResponse, documentResponse, documentsResponse]),
   example: { response: foundNumberExample },
   handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, context) => {
     if (fullNumber !== undefined && documentRef !== undefined) {
@@ -115,13 +122,13 @@ async function findInPattern(
   const page = { after: "", limit: PAGE_LIMIT_MAX, pattern };
   const { definitions, next } = await visibleDefinitions(caller, backend, page, "linearizable");
   if (next !== undefined) throw invalidField("prefix", `a pattern that selects at most ${PAGE_LIMIT_MAX} sequences`);
-  const sequences: Static<typeof batchResponse>[] = [];
+  const sequences: Static<typeof documentResponse>[] = [];
   let listed = 0;
   for (const { prefix } of definitions) {
-    const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "local");
+    const { answer } = await backend.query(documentQuery(prefix, documentRef), "local");
     if (answer.kind !== "document" || answer.drawn === undefined) continue;
     listed += answer.drawn.count;
-    sequences.push(batchBody(formatter, answer.drawn, listed <= FULL_NUMBERS_MAX));
+    sequences.push({ ...batchBody(formatter, answer.drawn, listed <= FULL_NUMBERS_MAX), ...stateFields(answer) });
   }
   if (sequences.length > 0) return { sequences };
   throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${pattern}`);
@@ -131,10 +138,20 @@ async function findByDocument(
   { backend, formatter }: EndpointContext,
   documentRef: string,
   prefix: string,
-): Promise<Static<typeof batchResponse>> {
-  const { drawn } = await queryExisting(backend, { kind: "document", prefix, documentRef }, "linearizable");
+): Promise<Static<typeof documentResponse>> {
+  const found = await queryExisting(backend, documentQuery(prefix, documentRef), "linearizable");
+  const { drawn } = found;
   if (drawn === undefined) throw new Problem("NOT_FOUND", `the document ${documentRef} has no number from ${prefix}`);
-  return batchBody(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX);
+  return { ...batchBody(formatter, drawn, drawn.count <= FULL_NUMBERS_MAX), ...stateFields(found) };
+}
+
+function documentQuery(prefix: string, documentRef: string): Query<"document"> {
+  return { kind: "document", prefix, documentRef, withState: true };
+}
+
+function stateFields({ use }: Found<"document">) {
+  invariant(use !== undefined, "a lookup that found a document's numbers must have their state");
+  return { state: use.state, imported: use.isImported };
 }
 
 async function findByNumber(
@@ -202,8 +219,8 @@ export const FIND_DOCUMENT_RPC = defineEndpoint({
   access: "reader",
   request: { prefix: prefixField, document_ref: Type.String({ ...textField, minLength: 1 }) },
   handler: async ({ prefix, document_ref: documentRef }, { backend, formatter }) => {
-    const { answer } = await backend.query({ kind: "document", prefix, documentRef }, "linearizable");
-    const drawn = answer.kind === "absent" ? undefined : answer.drawn;
-    return { found: drawn !== undefined, numbers: drawn && batchMessage(drawn, formatter) };
+    const { answer } = await backend.query(documentQuery(prefix, documentRef), "linearizable");
+    if (answer.kind === "absent" || answer.drawn === undefined) return { found: false, numbers: undefined };
+    return { found: true, numbers: { ...batchMessage(answer.drawn, formatter), ...stateFields(answer) } };
   },
 });

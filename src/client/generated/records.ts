@@ -56,6 +56,13 @@ export interface DrawnBatch {
   readonly created: boolean;
   /** Only set if a retry names a different date than one of its numbers has: the first such date. */
   readonly documentDate: string | undefined;
+  /**
+   * Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is unconfirmed, and
+   * then "confirmed".
+   */
+  readonly state: string | undefined;
+  /** Only set together with `state`: another system issued the numbers, so they are in use whatever their state. */
+  readonly imported: boolean;
 }
 
 export function drawnBatchOf(message: wire.GetNextBatchResponse): DrawnBatch {
@@ -65,6 +72,7 @@ export function drawnBatchOf(message: wire.GetNextBatchResponse): DrawnBatch {
     firstCounter: startCounter,
     lastCounter: endCounter,
     documentDate: fields.documentDate || undefined,
+    state: fields.state || undefined,
   };
 }
 

@@ -301,7 +301,7 @@ function camelCase(name: string): string {
 }
 
 function toBatch({ first_counter: startCounter, last_counter: endCounter, contiguous: _, ...batch }: Json): Json {
-  return { ...DRAWN, fullNumbers: [], startCounter, endCounter, ...toMessage(batch) };
+  return { ...DRAWN, imported: false, fullNumbers: [], startCounter, endCounter, ...toMessage(batch) };
 }
 
 function toConfig(definition: Json): Json {

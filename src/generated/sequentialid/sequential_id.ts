@@ -156,6 +156,13 @@ export interface GetNextBatchResponse {
     | undefined;
   /** Only set if a retry names a different date than one of its numbers has: the first such date. */
   documentDate: string;
+  /**
+   * Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is
+   * unconfirmed, and then "confirmed".
+   */
+  state: string;
+  /** Only set together with `state`: another system issued the numbers, so they are in use whatever their state. */
+  imported: boolean;
 }
 
 /** The fields of a single draw. An empty client_id, correlation_id or generated_by means the request's. */
@@ -2231,6 +2238,8 @@ function createBaseGetNextBatchResponse(): GetNextBatchResponse {
     created: false,
     remaining: undefined,
     documentDate: "",
+    state: "",
+    imported: false,
   };
 }
 
@@ -2286,6 +2295,12 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
     }
     if (message.documentDate !== "") {
       writer.uint32(258).string(message.documentDate);
+    }
+    if (message.state !== "") {
+      writer.uint32(266).string(message.state);
+    }
+    if (message.imported !== false) {
+      writer.uint32(272).bool(message.imported);
     }
     return writer;
   },
@@ -2415,6 +2430,22 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
             message.documentDate = reader.string();
             continue;
           }
+          case 33: {
+            if (tag !== 266) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 34: {
+            if (tag !== 272) {
+              break;
+            }
+
+            message.imported = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2452,6 +2483,8 @@ export const GetNextBatchResponse: MessageFns<GetNextBatchResponse> = {
       ? BigInt(object.remaining)
       : undefined;
     message.documentDate = object.documentDate ?? "";
+    message.state = object.state ?? "";
+    message.imported = object.imported ?? false;
     return message;
   },
 };

@@ -10,6 +10,7 @@ import { staysInPeriod } from "../../sequence/definition/period.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../../sequence/definition/template/template.js";
 import { farDateRefusal, validityRefusal } from "../../sequence/draws/select-series.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { isStoredId } from "../id-spellings.js";
 import type { ListedSequence } from "../read-files.js";
 import { abridge } from "../spreadsheet/rows.js";
 import { AN_EXPLANATION, type Finding } from "./findings.js";
@@ -171,7 +172,7 @@ function leavesSeries(formats: ListedSequence["formats"], { issue, date }: Findi
 }
 
 /**
- * The commands that void a number and draw its replacement. If the number has no document id, or was part of a batch,
+ * The commands that void a number and draw its replacement. If the number has no stored id, or was part of a batch,
  * only the command that voids it is returned.
  */
 function redrawCommands(
@@ -181,7 +182,7 @@ function redrawCommands(
   scope: ScopeValues,
 ): string[] {
   const voiding = `${command("void", prefix, firstFullNumber)} --reason TEXT`;
-  if (issue === undefined || issue.documentRef === "" || issue.count > 1) return [voiding];
+  if (issue === undefined || !isStoredId(issue.documentRef) || issue.count > 1) return [voiding];
   const { site, partition, documentType } = scope;
   const options = {
     "document-ref": issue.documentRef,

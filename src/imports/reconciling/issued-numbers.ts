@@ -5,6 +5,7 @@ import { localDayReader } from "../../api-calls/local-day.js";
 import { first, items, pages } from "../../api-calls/pages.js";
 import type { AuditEntry, Gap } from "../../api-calls/responses.js";
 import { compareMessageIds } from "../../sequence/report/records.js";
+import { isStoredId } from "../id-spellings.js";
 import type { ImportPlan } from "../importing/plan.js";
 import type { DocumentUse, JoinedList, ListedSequence } from "../read-files.js";
 import { readUnfinished } from "../unfinished.js";
@@ -35,7 +36,7 @@ async function usesDocuments(client: Api, prefix: string, before?: string): Prom
     pages(client, trailOf(prefix), { prefix, kind: "drawn", order: "desc", after: before, limit: 100 }),
   );
   const page = await unless([...FORBIDDEN, "NOT_FOUND"], read);
-  return page?.records.some((record) => record.document_ref) ?? false;
+  return page?.records.some(({ document_ref: id = "" }) => isStoredId(id)) ?? false;
 }
 
 /**
@@ -236,7 +237,7 @@ export async function findConfirmed(client: Api, prefix: string, findings: reado
     const confirmation = parseIssue(record);
     for (const { first, last } of confirmation.ranges) {
       for (const finding of findingsIn(open, confirmation, first, last)) {
-        if (finding.issue?.documentRef || confirmation.documentRef) confirmed.add(finding);
+        if (isStoredId(finding.issue?.documentRef || confirmation.documentRef)) confirmed.add(finding);
       }
     }
   }

@@ -1,5 +1,6 @@
 import type { Days } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
+import { isAttemptId } from "../id-spellings.js";
 import type { NumberList, SpareColumn, TableSource } from "../number-lists/number-list.js";
 import type { Reason, Tally } from "../tally.js";
 import { AbsentNumbers, listedFindings, toFinding } from "./collect-findings.js";
@@ -195,7 +196,10 @@ export class Reconciliation {
   /** Notes that a listed number was issued. */
   #match(listed: Listed, issue: Issue, counter: number): void {
     this.#issued += 1;
-    const { documentRef, time, date, isConfirmation, isImported } = issue;
+    const { time, date, isConfirmation, isImported } = issue;
+    // An attempt's id is only compared with another one, which a list has if it was made from Folio's export.
+    const isUnstored = isAttemptId(issue.documentRef) && ![...listed.documents.keys()].some(isAttemptId);
+    const documentRef = isUnstored ? "" : issue.documentRef;
     if (date !== undefined && !isConfirmation && time >= (listed.dating?.time ?? "")) {
       // Keep the issue only if the dates differ, so that a finding needs it. Keeping all would take too much memory.
       listed.dating =

@@ -9,8 +9,15 @@ import type { Gap } from "./gaps.js";
 
 /** Lookups of single numbers. */
 export interface NumberQueries {
-  /** The numbers that a document has; `drawn` is undefined if it has none from this sequence. */
-  document: Kind<{ prefix: string; documentRef: string }, { drawn: Drawn | undefined }, Absent>;
+  /**
+   * The numbers that a document has; `drawn` is undefined if it has none from this sequence. `use` is only looked up
+   * with `withState`.
+   */
+  document: Kind<
+    { prefix: string; documentRef: string; withState?: true },
+    { drawn: Drawn | undefined; use?: DocumentState },
+    Absent
+  >;
 
   /** The first date among a draw's numbers that isn't `documentDate`, counting corrections; undefined if there is none. */
   otherDate: Kind<{ drawn: Drawn; documentDate: string }, { date: string | undefined }>;
@@ -45,6 +52,12 @@ export interface NumberQueries {
     Numbers,
     Absent
   >;
+}
+
+export interface DocumentState {
+  /** "issued" while any of the document's numbers waits for its confirmation. */
+  readonly state: "issued" | "confirmed";
+  readonly isImported: boolean;
 }
 
 interface NumberSearch {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { draw, reset } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
-import { call, startTestServer } from "../harness/rest.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 // `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
@@ -71,4 +71,23 @@ t.test("the 404 for a skipped number says why it was skipped", async (t) => {
   t.match(await find("full_number=I-11"), { status: 404, detail: /never drawn$/ });
   const key = await make("portal", "reader", { prefixes: ["b:*"] });
   t.match(await find("full_number=I-2&prefix=b:*", key), { detail: "the number I-2 was never drawn from b:*" });
+});
+
+t.test("looking up a document says whether its numbers are confirmed or imported", async (t) => {
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
+  const post = (route: string, payload: object) =>
+    call(app, { method: "POST", url: `/api/v1/${route}`, payload, headers: ADMIN });
+  const find = async (id: string, prefix = "INV") =>
+    (await call(app, { url: `/api/v1/numbers?prefix=${prefix}&document_ref=${id}` })).body;
+  await post("config/INV", { gap_policy: "reuse" });
+  await post("import/INV", { reason: "old", numbers: [{ full_number: "INV000001", document_ref: "old" }] });
+  await post("batch", { prefix: "INV", count: 3, document_ref: "three" });
+  t.has(await find("old"), { state: "issued", imported: true });
+  await post("confirm", { prefix: "INV", counter: 2 });
+  await post("confirm", { prefix: "INV", counter: 3 });
+  t.has(await find("three"), { state: "issued", imported: false });
+  await post("release", { prefix: "INV", counter: 4, reason: "not needed" });
+  t.has((await post("next", { prefix: "INV", document_ref: "other" })).body, { counter: 4 });
+  t.has(await find("three"), { state: "confirmed" }, "a number that went to another document doesn't count");
+  t.has(await find("other", "*"), { sequences: [{ state: "issued", imported: false }] });
 });

@@ -174,3 +174,32 @@ t.test("the command that reconcile suggests for a wrong date works", async (t) =
   t.equal((await folio(command, { ...env, FOLIO_API_KEY: "admin-key" })).code, 0, command);
   t.equal((await reconcile(list)).code, 0);
 });
+
+t.test("reconcile doesn't take an attempt's id for another document", async (t) => {
+  const { app } = await startTestServer(t, { backend: await domainBackend(t) });
+  const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };
+  await folio("config set INV --template {PREFIX}{YYYY}-{SEQ:1} --reset-rule yearly --any-date", {
+    ...env,
+    FOLIO_API_KEY: "admin-key",
+  });
+  const [first, second] = [1, 2].map((last) => `attempt:0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b1${last}`);
+  for (const id of [first, second, "order-3"])
+    await folio(`next INV --document-ref ${id} --document-date 2025-03-02`, env);
+  await folio("confirm INV INV2025-1", env);
+  const file = join(t.testdir(), "erp.csv");
+  const reconcile = async (output: string, ...rows: string[]) => {
+    await writeFile(file, ["full_number,document_ref,document_date", ...rows, ""].join("\n"));
+    return folio(["reconcile", "INV", file, "-o", output], env);
+  };
+  const rest = ["INV2025-2,order-2,2025-03-02", "INV2025-3,order-3,2025-03-02"];
+  const agreeing = await reconcile("json", "INV2025-1,order-1,2025-03-02", ...rest);
+  t.match([agreeing.code, JSON.parse(agreeing.stdout)], [0, { listed: 3, findings: [] }], agreeing.stderr);
+
+  const swapped = await reconcile("json", `INV2025-1,${second},2025-03-02`, ...rest);
+  t.match(JSON.parse(swapped.stdout).findings, [{ kind: "document", document_ref: first }], "two attempts' ids differ");
+
+  const redated = await reconcile("table", "INV2025-1,order-1,2024-12-30", ...rest);
+  const advice = redated.stdout + redated.stderr;
+  t.match(advice, "folio void INV INV2025-1");
+  t.notMatch(advice, /--document-ref|reused an id/, "the application can't draw for that id again, or have reused it");
+});

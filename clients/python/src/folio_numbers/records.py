@@ -81,6 +81,11 @@ class DrawnBatch:
     created: bool = False
     #: Only set if a retry names a different date than one of its numbers has: the first such date.
     document_date: Optional[str] = None
+    #: Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is
+    #: unconfirmed, and then "confirmed".
+    state: Optional[str] = None
+    #: Only set together with `state`: another system issued the numbers, so they are in use whatever their state.
+    imported: bool = False
 
 
 def drawn_batch_of(message: wire.GetNextBatchResponse) -> DrawnBatch:
@@ -98,6 +103,8 @@ def drawn_batch_of(message: wire.GetNextBatchResponse) -> DrawnBatch:
         remaining=message.remaining if message.HasField("remaining") else None,
         created=message.created,
         document_date=message.document_date or None,
+        state=message.state or None,
+        imported=message.imported,
     )
 
 

@@ -34,6 +34,7 @@ import { decodeDefinition } from "../codec/rows.js";
 import { dryRun, dryRunCorrection, dryRunImport } from "../dry-run.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import type { SequenceTables } from "../tables/tables.js";
+import { findDocumentState } from "./document-state.js";
 import { EventPages } from "./events.js";
 import { findFutureDate } from "./future-date.js";
 import { GapPage } from "./gap-page.js";
@@ -140,10 +141,11 @@ export class SequenceQueries {
     unfinishedImports: (query, { pause }) => listUnfinishedImports(this.#state, this.#tables, query, pause),
     pendingSkips: (_query, reading) => listPendingSkips(this.#state, this.#tables, reading),
     keyHolders: ({ kind }) => ({ kind, holders: this.#tables.keyRing().holders }),
-    document: this.#ofSequence((_, query, { rules }) => ({
-      kind: "document",
-      drawn: numbersOfDocument(this.#tables, query, rules),
-    })),
+    document: this.#ofSequence(async (_, query, { rules, pause }) => {
+      const drawn = numbersOfDocument(this.#tables, query, rules);
+      const use = query.withState && drawn && (await findDocumentState(this.#tables, drawn, pause));
+      return { kind: "document", drawn, ...(use && { use }) };
+    }),
     otherDate: (query, { pause }) => findOtherDate(this.#tables, query, pause),
     futureDate: this.#ofSequence(({ definition }, query, reading) =>
       findFutureDate(this.#tables, definition, query, {

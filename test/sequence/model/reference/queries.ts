@@ -287,9 +287,17 @@ async function judgeCorrection(books: Books, folio: Folio, sequence: Sequence): 
 
 async function judgeDocuments(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
   for (const documentRef of documentIds(books)) {
-    const { drawn } = await read(folio, { kind: "document", prefix, documentRef });
-    const expected = books.document(prefix, documentRef)?.holdings ?? [];
+    const { drawn, use } = await read(folio, { kind: "document", prefix, documentRef, withState: true });
+    const grant = books.document(prefix, documentRef);
+    const expected = grant?.holdings ?? [];
     same(`numbers of the document ${documentRef}`, textsOf(drawn ? folio.numbersIn(drawn) : []), textsOf(expected));
+    if (grant === undefined) continue;
+    const state = books.held(grant).some((one) => books.stateOf(one) === "issued") ? "issued" : "confirmed";
+    same(
+      `state of the document ${documentRef}`,
+      [use?.state, use?.isImported],
+      [state, expected[0]?.issuedBy === "takeOver"],
+    );
   }
 }
 

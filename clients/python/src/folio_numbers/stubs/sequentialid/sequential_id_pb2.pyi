@@ -558,7 +558,7 @@ class GetNextBatchRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., count: _Optional[int] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ..., contiguous: bool = ...) -> None: ...
 
 class GetNextBatchResponse(_message.Message):
-    __slots__ = ["at_leader", "batch_id", "count", "created", "document_date", "end_counter", "full_numbers", "generated_at", "period", "prefix", "ranges", "remaining", "replayed", "start_counter"]
+    __slots__ = ["at_leader", "batch_id", "count", "created", "document_date", "end_counter", "full_numbers", "generated_at", "imported", "period", "prefix", "ranges", "remaining", "replayed", "start_counter", "state"]
     AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     BATCH_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -567,12 +567,14 @@ class GetNextBatchResponse(_message.Message):
     END_COUNTER_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBERS_FIELD_NUMBER: _ClassVar[int]
     GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
+    IMPORTED_FIELD_NUMBER: _ClassVar[int]
     PERIOD_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     RANGES_FIELD_NUMBER: _ClassVar[int]
     REMAINING_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     START_COUNTER_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
     at_leader: bool
     batch_id: str
     count: int
@@ -581,13 +583,15 @@ class GetNextBatchResponse(_message.Message):
     end_counter: int
     full_numbers: _containers.RepeatedScalarFieldContainer[str]
     generated_at: str
+    imported: bool
     period: str
     prefix: str
     ranges: _containers.RepeatedCompositeFieldContainer[NumberRange]
     remaining: int
     replayed: bool
     start_counter: int
-    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ..., document_date: _Optional[str] = ...) -> None: ...
+    state: str
+    def __init__(self, full_numbers: _Optional[_Iterable[str]] = ..., prefix: _Optional[str] = ..., start_counter: _Optional[int] = ..., end_counter: _Optional[int] = ..., count: _Optional[int] = ..., generated_at: _Optional[str] = ..., batch_id: _Optional[str] = ..., ranges: _Optional[_Iterable[_Union[NumberRange, _Mapping]]] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ..., document_date: _Optional[str] = ..., state: _Optional[str] = ..., imported: bool = ...) -> None: ...
 
 class GetNextRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "document_date", "document_ref", "document_type", "generated_by", "idempotency_key", "partition", "prefix", "site"]
