@@ -1,10 +1,22 @@
 import { randomUUID } from "node:crypto";
-import { setImmediate } from "node:timers/promises";
-import { type Call, issuing, type Request, type Result } from "./history.js";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
+import { invariant } from "../../src/lib/assert.js";
+import {
+  type Call,
+  type Change,
+  isChange,
+  isSuccessful,
+  issuing,
+  type Request,
+  type Result,
+  type SuccessfulCall,
+} from "./history.js";
+import { type Life, type OptionalCall, possibleLives } from "./lives.js";
 import { STALL_MS } from "./pauses.js";
-import { type CallerStyle, type Connection, type Sequences, type System, withRetries } from "./system.js";
+import { type CallerStyle, type Connection, PADDED_BYTES, type Sequences, type System, withRetries } from "./system.js";
 
 const BATCH_SIZE = 5;
+const LIST_SIZE = 3;
 
 /**
  * All calls on a sequence draw the same count of numbers, so that the history checker can match gaps to calls with an
@@ -17,8 +29,11 @@ export function sequencesNamed(name: string): Sequences {
 export const SEQUENCES = sequencesNamed("CHAOS");
 const DRAWING = ["draw", "batch", "reserve"] as const;
 
-/** "resend" sends the most recently numbered document again, like a program that crashed before it saved the number. */
-type Task = (typeof DRAWING)[number] | "read" | "resend";
+/**
+ * "resend" sends the most recently numbered document again, like a program that crashed before it saved the number. "life"
+ * takes a number of the third sequence through one of the lives in lives.ts.
+ */
+type Task = "draw" | "batch" | "life" | "read" | "resend";
 
 /** Callers get these profiles in turn. */
 const PROFILES: readonly (CallerStyle & { readonly task: Task })[] = [
@@ -27,20 +42,30 @@ const PROFILES: readonly (CallerStyle & { readonly task: Task })[] = [
   { task: "read", protocol: "rest", retries: false },
   { task: "draw", protocol: "grpc", retries: false },
   { task: "batch", protocol: "rest", retries: false },
-  { task: "reserve", protocol: "grpc", retries: false },
+  { task: "life", protocol: "grpc", retries: true },
   { task: "resend", protocol: "rest", retries: true },
   { task: "read", protocol: "grpc", retries: true },
   { task: "draw", protocol: "rest", retries: false },
   { task: "batch", protocol: "grpc", retries: true },
-  { task: "reserve", protocol: "rest", retries: false },
+  { task: "life", protocol: "rest", retries: false },
   { task: "resend", protocol: "grpc", retries: true },
+  { task: "life", protocol: "grpc", retries: false },
+  { task: "life", protocol: "rest", retries: true },
 ];
 
 interface Caller {
   readonly id: number;
-  readonly task: Task;
   readonly retries: boolean;
   readonly connection: Connection;
+}
+
+interface RegularCaller extends Caller {
+  readonly task: Task;
+  /**
+   * Makes the first call of a life, without retries. An attempt that timed out could otherwise arrive after its document's
+   * number was released or voided, and would then rightly draw another.
+   */
+  readonly opener: Caller;
 }
 
 export interface CallersOptions {
@@ -51,9 +76,11 @@ export interface CallersOptions {
   /** Milliseconds on the run's clock. */
   readonly now: () => number;
   readonly leader: () => number | undefined;
+  /** The calls to leave out. */
+  readonly missing: readonly OptionalCall[];
 }
 
-/** How many calls the callers were asked for, and how many they made. Confirmations and bursts come on top. */
+/** How many calls the callers were asked for, and how many they made. Changes and the draws of faults come on top. */
 export interface CallRate {
   readonly requestedPerSecond: number;
   readonly reachedPerSecond: number;
@@ -61,24 +88,32 @@ export interface CallRate {
   readonly skipped: number;
 }
 
-/** How many old documents each node is asked for, and how many at once. */
+/** How many old documents each node is asked for. */
 const OLD_DOCUMENTS = 500;
-const RESENDS_AT_ONCE = 20;
+const PACED_AT_ONCE = 50;
 const IN_FLIGHT_MAX = 4000;
+/** A round of retries takes five to six seconds. */
 const SETTLE_ROUNDS_MAX = 10;
+const CATCH_UP_ROUNDS_MAX = 24;
 /** How long a caller in a burst keeps trying. */
 export const PATIENCE_MS = 60_000;
 /** Longer than Folio's and etcd's own deadlines, so that a burst measures the cluster and not its callers' timeouts. */
 const PATIENT_ATTEMPT_MS = 15_000;
 
 const ATTEMPTS_PER_TURN = 25;
+const ENDED: Result = { outcome: "failed", error: "the run ended" };
 
 /**
  * The connection for bursts, which retries for PATIENCE_MS. It picks the node of each attempt itself instead of
  * following the leader, so that followers have to forward their share of the draws.
  */
 function patientConnection(system: System): Connection {
-  const direct = system.connect({ protocol: "grpc", retries: false, attemptMs: PATIENT_ATTEMPT_MS });
+  const direct = system.connect({
+    protocol: "grpc",
+    retries: false,
+    attemptMs: PATIENT_ATTEMPT_MS,
+    expectsRateLimit: true,
+  });
   let attempts = 0;
   let turn = Promise.resolve();
   const attempt = async (request: Request, node: number) => {
@@ -94,6 +129,13 @@ function rotated(nodes: readonly number[], turn: number): number[] {
   return [...nodes.slice(turn % nodes.length), ...nodes.slice(0, turn % nodes.length)];
 }
 
+async function requireNumbers(size: number, draw: (turn: number) => Promise<Call>): Promise<void> {
+  const calls = await Promise.all(Array.from({ length: size }, (_, turn) => draw(turn)));
+  const errors = calls.flatMap((call) => (call.outcome === "ok" ? [] : call.error));
+  if (errors.length === 0) return;
+  throw new Error(`${errors.length} of ${size} draws had no number after ${PATIENCE_MS / 1000} s (${errors[0]})`);
+}
+
 /** How many numbers each call draws from this sequence. */
 export function callSize(sequence: string): number {
   return sequence === SEQUENCES.batch ? BATCH_SIZE : 1;
@@ -101,6 +143,23 @@ export function callSize(sequence: string): number {
 
 export function readRequest(sequence: string): Request {
   return { op: "read", sequence, document: "", count: 0 };
+}
+
+/** A void names a reserved number like any other. */
+function changeRequest(op: Change, issued: SuccessfulCall): Request {
+  const { sequence, document, count, first: number, reservation, full_number, message_id } = issued;
+  const name = reservation === undefined || op === "void" ? { full_number, message_id } : { reservation };
+  return { op, sequence, document, count, number, ...name };
+}
+
+/** The calls that gave a document its numbers for good. After a release or void, it would draw new ones. */
+function lastingDraws(calls: readonly Call[]): Call[] {
+  const changes = calls.filter(isChange);
+  const ended = new Set(changes.filter(({ op }) => op !== "confirm").map(({ document }) => document));
+  const confirmed = new Set(changes.filter(isSuccessful).map(({ document }) => document));
+  return issuing(calls).filter(
+    ({ op, document }) => !ended.has(document) && (op !== "reserve" || confirmed.has(document)),
+  );
 }
 
 /**
@@ -112,13 +171,18 @@ export class Callers {
   readonly calls: Call[] = [];
   readonly sequences: Sequences;
   readonly #options: CallersOptions;
-  readonly #callers: readonly Caller[];
+  readonly #callers: readonly RegularCaller[];
   readonly #patient: Caller;
+  /** Makes the calls before the first fault and after the last. */
+  readonly #inspector: Caller;
+  readonly #lives: readonly Life[];
+  readonly #idOf: (node: number) => number;
   readonly #inFlight = new Set<Promise<unknown>>();
   /** For each call that hasn't ended, the function that records its result. */
   readonly #pending = new Set<(result: Result) => Call>();
   #timer: NodeJS.Timeout | undefined;
   #turn = 0;
+  #lists = 0;
   #skipped = 0;
   #lastDraw: Request | undefined;
   #servedMs = Number.NEGATIVE_INFINITY;
@@ -129,9 +193,15 @@ export class Callers {
     this.sequences = system.sequences ?? SEQUENCES;
     this.#callers = Array.from({ length: options.clients }, (_, id) => {
       const profile = PROFILES[id % PROFILES.length] as (typeof PROFILES)[number];
-      return { id, ...profile, connection: system.connect(profile) };
+      const caller = { id, ...profile, connection: system.connect(profile) };
+      if (profile.task !== "life" || !profile.retries) return { ...caller, opener: caller };
+      return { ...caller, opener: { id, retries: false, connection: system.connect({ ...profile, retries: false }) } };
     });
-    this.#patient = { id: options.clients, task: "draw", retries: true, connection: patientConnection(system) };
+    this.#patient = { id: options.clients, retries: true, connection: patientConnection(system) };
+    const inspecting = system.connect({ protocol: "rest", retries: true, expectsRateLimit: true });
+    this.#inspector = { id: 0, retries: true, connection: inspecting };
+    this.#lives = possibleLives(options.missing);
+    this.#idOf = (node) => system.members?.idOf(node) ?? node;
   }
 
   get rate(): CallRate {
@@ -146,12 +216,25 @@ export class Callers {
   }
 
   /** Starts this many draws at once, spread over the nodes. @throws Error unless each gets its number */
-  async burst(size: number, nodes = this.#options.nodes): Promise<void> {
-    const draw = (turn: number) => this.#call(this.#patient, this.#newRequest("draw"), rotated(nodes, turn));
-    const calls = await Promise.all(Array.from({ length: size }, (_, turn) => draw(turn)));
-    const errors = calls.flatMap((call) => (call.outcome === "ok" ? [] : call.error));
-    if (errors.length === 0) return;
-    throw new Error(`${errors.length} of ${size} draws had no number after ${PATIENCE_MS / 1000} s (${errors[0]})`);
+  burst(size: number, nodes = this.#options.nodes): Promise<void> {
+    return requireNumbers(size, (turn) => this.#call(this.#patient, this.#newRequest("draw"), rotated(nodes, turn)));
+  }
+
+  /**
+   * Makes the log grow by at least this many bytes, with draws that start at the run's rate, spread over the nodes.
+   * @throws Error unless each gets its number
+   */
+  fillLog(bytes: number, nodes: readonly number[]): Promise<void> {
+    return requireNumbers(Math.ceil(bytes / PADDED_BYTES), async (turn) => {
+      await sleep((1000 * turn) / this.#options.rate);
+      return this.#call(this.#patient, { ...this.#newRequest("draw"), padded: true }, rotated(nodes, turn));
+    });
+  }
+
+  /** Waits until a read at this node succeeds, for which it must have caught up. @throws Error if it never does */
+  async catchUp(node: number): Promise<void> {
+    const call = await this.#insist(readRequest(this.sequences.draw), [node], CATCH_UP_ROUNDS_MAX);
+    if (call.outcome !== "ok") throw new Error(`node ${node} didn't catch up (${call.error})`);
   }
 
   start(): void {
@@ -196,26 +279,21 @@ export class Callers {
   }
 
   /**
-   * Sends documents from all parts of the run again, to every node.
+   * Sends documents from all parts of the run again, to every node at the run's rate.
    * @returns the calls that never succeeded, at most one for each node
    */
   async resendOld(): Promise<Call[]> {
-    const drawn = issuing(this.calls).filter(({ op }) => op === "draw" || op === "batch");
+    const drawn = lastingDraws(this.calls);
     const length = Math.min(drawn.length, OLD_DOCUMENTS);
     const sample = Array.from(
       { length },
       (_, position) => drawn[Math.floor((position * drawn.length) / length)] as Call,
     );
-    const resendTo = async (node: number): Promise<Call[]> => {
-      const resend = ({ op, sequence, document, count }: Call) =>
-        this.#insist({ op, sequence, document, count, resent_to: node }, [node]);
-      for (let first = 0; first < length; first += RESENDS_AT_ONCE) {
-        const calls = await Promise.all(sample.slice(first, first + RESENDS_AT_ONCE).map(resend));
-        const unserved = calls.find(({ outcome }) => outcome !== "ok");
-        if (unserved !== undefined) return [unserved];
-      }
-      return [];
-    };
+    const resendTo = (node: number) =>
+      this.#paced(sample, ({ op, sequence, document, count }) => {
+        const request = { op: op === "reserve" ? "draw" : op, sequence, document, count } as const;
+        return this.#insist({ ...request, resent_to: this.#idOf(node) }, [node]);
+      });
     return (await Promise.all(this.#options.nodes.map(resendTo))).flat();
   }
 
@@ -224,33 +302,71 @@ export class Callers {
     for (const end of this.#pending) end({ outcome: "unknown", error: "the run ended" });
     this.#isClosed = true;
     clearInterval(this.#timer);
-    for (const { connection } of [...this.#callers, this.#patient]) connection.close();
+    const all = [...this.#callers.flatMap((caller) => [caller, caller.opener]), this.#patient, this.#inspector];
+    for (const connection of new Set(all.map((caller) => caller.connection))) connection.close();
   }
 
-  async #insist(request: Request, nodes: readonly number[]): Promise<Call> {
+  /** Makes a call for each item, no faster than the run's rate. @returns the first call that didn't succeed, if any */
+  async #paced<Item>(items: readonly Item[], send: (item: Item) => Promise<Call>): Promise<Call[]> {
+    const { rate } = this.#options;
+    const size = Math.min(PACED_AT_ONCE, rate);
+    for (let first = 0; first < items.length; first += size) {
+      const sent = Promise.all(items.slice(first, first + size).map(send));
+      const [calls] = await Promise.all([sent, sleep((1000 * size) / rate)]);
+      const unserved = calls.find(({ outcome }) => outcome !== "ok");
+      if (unserved !== undefined) return [unserved];
+    }
+    return [];
+  }
+
+  async #insist(request: Request, nodes: readonly number[], roundsMax = SETTLE_ROUNDS_MAX): Promise<Call> {
     for (let round = 1; ; round++) {
-      const call = await this.#call(this.#callers[0] as Caller, request, nodes);
-      if (call.outcome === "ok" || call.outcome === "unexpected" || round === SETTLE_ROUNDS_MAX) return call;
+      const call = await this.#call(this.#inspector, request, nodes);
+      if (call.outcome === "ok" || call.outcome === "unexpected" || round === roundsMax) return call;
     }
   }
 
   async #takeTurn(): Promise<void> {
     const turn = this.#turn++;
-    const caller = this.#callers[turn % this.#callers.length] as Caller;
+    const caller = this.#callers[turn % this.#callers.length] as RegularCaller;
     const { task } = caller;
     const { nodes: all, leader } = this.#options;
     const eligible = task === "read" && all.length > 1 ? all.filter((node) => node !== leader()) : all;
-    const nodes = rotated(eligible, Math.floor(turn / this.#callers.length) + caller.id);
+    const round = Math.floor(turn / this.#callers.length) + caller.id;
+    const nodes = rotated(eligible, round);
+    if (task === "life") return this.#live(caller, this.#lives[round % this.#lives.length] as Life, nodes);
     const request = this.#nextRequest(task);
     const call = await this.#call(caller, request, nodes);
     if (call.outcome !== "ok") return;
     if (task !== "read" && task !== "resend") this.#servedMs = Math.max(this.#servedMs, call.start_us / 1000);
     if (task === "draw") this.#lastDraw = request;
-    if (task === "reserve")
-      await this.#call(caller, { ...request, op: "confirm", reservation: call.reservation }, nodes);
   }
 
-  #nextRequest(task: Task): Request {
+  /** Each call starts at the next node, which must know what the call before it did. */
+  async #live(
+    caller: RegularCaller,
+    { start, changes, expires, isList }: Life,
+    nodes: readonly number[],
+  ): Promise<void> {
+    const send = (sender: Caller, requests: readonly Request[], asList: boolean, step: number) =>
+      asList
+        ? this.#callList(sender, requests, rotated(nodes, step))
+        : Promise.all(requests.map((request) => this.#call(sender, request, rotated(nodes, step))));
+    const opening = Array.from({ length: isList ? LIST_SIZE : 1 }, () => ({
+      ...this.#newRequest("reserve"),
+      op: start,
+      ...(expires && { ttl_seconds: 1 }),
+    }));
+    const drawsList = isList === true && !this.#options.missing.includes("draw list");
+    const issued = await send(caller.opener, opening, drawsList, 0);
+    if (!issued.every(isSuccessful)) return;
+    for (const [position, op] of changes.entries()) {
+      const requests = issued.map((call) => changeRequest(op, call));
+      if (!(await send(caller, requests, isList === true, position + 1)).every(isSuccessful)) return;
+    }
+  }
+
+  #nextRequest(task: Exclude<Task, "life">): Request {
     if (task === "read") return readRequest(this.sequences.draw);
     return task === "resend" ? (this.#lastDraw ?? this.#newRequest("draw")) : this.#newRequest(task);
   }
@@ -259,19 +375,34 @@ export class Callers {
     return { op, sequence: this.sequences[op], document: randomUUID(), count: callSize(SEQUENCES[op]) };
   }
 
-  async #call({ id: caller, retries, connection }: Caller, request: Request, nodes: readonly number[]): Promise<Call> {
+  async #call(caller: Caller, request: Request, nodes: readonly number[]): Promise<Call> {
+    const end = this.#begin(caller, request);
+    return end(this.#isClosed ? ENDED : await caller.connection.call(request, nodes));
+  }
+
+  async #callList(caller: Caller, requests: readonly Request[], nodes: readonly number[]): Promise<Call[]> {
+    const { connection } = caller;
+    invariant(connection.callList !== undefined, "a system without lists must name them as missing");
+    const list = ++this.#lists;
+    const ends = requests.map((request) => this.#begin(caller, { ...request, list }));
+    const results = this.#isClosed ? requests.map(() => ENDED) : await connection.callList(requests, nodes);
+    return ends.map((end, position) => end(results[position] as Result));
+  }
+
+  /** @returns the function that records the call's result */
+  #begin({ id: caller, retries, connection }: Caller, request: Request): (result: Result) => Call {
     const { now } = this.#options;
     // Round the start down and the end up, so that two overlapping calls never appear to be sequential.
     const start = Math.floor(now() * 1000);
     const end = (result: Result): Call => {
       const times = { start_us: start, end_us: Math.ceil(now() * 1000) };
       const { protocol } = connection;
-      const call = { id: this.calls.length + 1, caller, protocol, retries, ...request, ...times, ...result };
+      const node = result.node === undefined ? {} : { node: this.#idOf(result.node) };
+      const call = { id: this.calls.length + 1, caller, protocol, retries, ...request, ...times, ...result, ...node };
       if (this.#pending.delete(end)) this.calls.push(call);
       return call;
     };
-    if (this.#isClosed) return end({ outcome: "failed", error: "the run ended" });
-    this.#pending.add(end);
-    return end(await connection.call(request, nodes));
+    if (!this.#isClosed) this.#pending.add(end);
+    return end;
   }
 }

@@ -14,7 +14,7 @@ export interface CheckResult {
 /** What `checkHistory` and the end of a run check, by the rule that a violation names. */
 const RULES = [
   { rule: "no number twice", kind: "safety", text: "No number went to two documents." },
-  { rule: "one key, one answer", kind: "safety", text: "A retry or a confirmation returned its document's number." },
+  { rule: "one key, one answer", kind: "safety", text: "A retry or a change returned its document's number." },
   { rule: "no unexplained gap", kind: "safety", text: "Every gap matches a call whose outcome is unknown." },
   {
     rule: "real time",
@@ -26,7 +26,16 @@ const RULES = [
     kind: "safety",
     text: "After all faults, every node gave old documents their numbers again.",
   },
-  { rule: "events", kind: "safety", text: "A reader of events got every acknowledged draw once, in order." },
+  {
+    rule: "changes hold",
+    kind: "safety",
+    text: "After all faults, every node had each acknowledged confirm, release and void, and each expired reservation.",
+  },
+  {
+    rule: "events",
+    kind: "safety",
+    text: "A reader of events got every acknowledged draw and change once, in order.",
+  },
   { rule: "power cut", kind: "safety", text: "A power cut lost no acknowledged number." },
   { rule: "same state", kind: "safety", text: "No node reported that its state differs from another's." },
   { rule: "no broken invariant", kind: "safety", text: "No node reported a broken invariant or damaged data." },

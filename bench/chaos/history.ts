@@ -1,26 +1,55 @@
-import type { Operation } from "../history/history.js";
+import type { Operation, Verdict } from "../history/history.js";
 import { judge } from "../history/judge.js";
 
+export const CHANGES = ["confirm", "release", "void"] as const;
+export type Change = (typeof CHANGES)[number];
+export const OPS = ["draw", "batch", "reserve", ...CHANGES, "read"] as const;
+
 export interface Request {
-  readonly op: "draw" | "batch" | "reserve" | "confirm" | "read";
+  readonly op: (typeof OPS)[number];
   readonly sequence: string;
   /** Calls with the same document must return the same numbers. Empty for a read. */
   readonly document: string;
   /** How many numbers the call asks for; 0 for a read. */
   readonly count: number;
-  /** The id of the reservation to confirm. */
+  /** The number that a confirm, release or void changes. Histories of 0.17.0 lack it. */
+  readonly number?: number;
+  /** A change names its number by these two, or else by the id of its reservation. */
+  readonly full_number?: string | undefined;
+  readonly message_id?: string | undefined;
   readonly reservation?: string | undefined;
+  /** Only for a reservation that is left to expire. */
+  readonly ttl_seconds?: number;
+  /** The draw has long texts, to fill the log. */
+  readonly padded?: true;
+  /** The entries of a list are recorded as separate calls, which share this id. */
+  readonly list?: number;
   /** The node that is asked for an old document's numbers after the last fault. */
   readonly resent_to?: number;
 }
 
+/** What a successful call returned. A read returns the sequence's counter as both `first` and `last`. */
+export interface Numbers extends Pick<Request, "full_number" | "message_id" | "reservation"> {
+  readonly first: number;
+  readonly last: number;
+  /** The cluster's time of a draw, and the time at which a reservation expires (RFC 3339). */
+  readonly generated_at?: string | undefined;
+  readonly expires_at?: string | undefined;
+}
+
 /**
- * A read returns the sequence's counter as both `first` and `last`. A failed call was certainly not executed, and an unknown
- * one may have been. An unexpected response is one that no fault explains, such as a 400 or a 500.
+ * A failed call was certainly not executed, and an unknown one may have been. An unexpected response is one that no fault
+ * explains, such as a 400 or a 500.
  */
-export type Result =
-  | { readonly outcome: "ok"; readonly first: number; readonly last: number; readonly reservation?: string | undefined }
-  | { readonly outcome: "failed" | "unknown" | "unexpected"; readonly error: string };
+export interface Failure {
+  readonly outcome: "failed" | "unknown" | "unexpected";
+  readonly error: string;
+}
+
+export type Result = (({ readonly outcome: "ok" } & Numbers) | Failure) & {
+  /** The node whose attempt had this outcome. Absent if Folio's client failed, since it picks the nodes itself. */
+  readonly node?: number | undefined;
+};
 
 /** A call with all its retries, as a line of `--history` holds it (docs/chaos.md). */
 export type Call = Request &
@@ -41,6 +70,12 @@ export interface Violation {
   readonly message: string;
   /** The calls that contradict each other. */
   readonly calls: readonly Call[];
+  /** When a node reported it, in milliseconds on the run's clock. */
+  readonly atMs?: number;
+}
+
+export function isChange(call: Call): call is Call & { readonly op: Change; readonly number: number } {
+  return call.number !== undefined && CHANGES.some((change) => change === call.op);
 }
 
 export function isSuccessful(call: Call): call is SuccessfulCall {
@@ -64,7 +99,7 @@ function toOperations(call: Call): Operation[] {
     if (op === "read") return [{ ...timed, kind: "read", epoch: 0, current: last }];
     return [{ ...timed, kind: "draw", count, outcome: { kind: "drawn", epoch: 0, first, last } }];
   }
-  if (call.outcome === "failed" || call.op === "read" || call.op === "confirm") return [];
+  if (call.outcome === "failed" || call.op === "read" || CHANGES.some((change) => change === call.op)) return [];
   const returned = Number.POSITIVE_INFINITY;
   return [{ ...timed, returned, kind: "draw", count: call.count, outcome: { kind: "unknown" } }];
 }
@@ -88,13 +123,47 @@ function findDuplicate(sequence: string, calls: readonly Call[]): Violation | un
   return undefined;
 }
 
+/**
+ * The calls that decide when a document or read took effect: the first that may have been executed, and the first that
+ * succeeded. A document may have been resent any number of times.
+ */
+function decidingCalls(calls: readonly Call[], id: string): Call[] {
+  const own = calls.filter((call) => operationId(call) === id && call.outcome !== "failed");
+  const [earliest] = own.toSorted((one, other) => one.start_us - other.start_us);
+  return [...new Set([earliest, own.find(isSuccessful)])].filter((call) => call !== undefined);
+}
+
+function describeNumbers({ first, last }: Pick<Numbers, "first" | "last">): string {
+  return first === last ? `number ${first}` : `numbers ${first} to ${last}`;
+}
+
+/** Puts the checker's verdict in the benchmark's terms, which have no epochs, and picks the calls that show it. */
+function explain({ rule, message, ids }: Extract<Verdict, { kind: "broken" }>, calls: readonly Call[]): Violation {
+  const successful = calls.filter(isSuccessful);
+  const [one, other] = ids.map((id) => successful.find((call) => operationId(call) === id));
+  if (rule === "one key, one answer" && one !== undefined) {
+    const differing = successful.find(
+      ({ document, first, last }) => document === one.document && (first !== one.first || last !== one.last),
+    ) as SuccessfulCall;
+    const text = `a document got ${describeNumbers(one)}, and then ${describeNumbers(differing)}`;
+    return { rule, message: text, calls: [one, differing] };
+  }
+  const involved = ids.flatMap((id) => (id === "" ? [] : decidingCalls(calls, id))).sort((a, b) => a.id - b.id);
+  if (rule === "no unexplained gap" && other !== undefined) {
+    const gap = { first: (one?.last ?? 0) + 1, last: other.op === "read" ? other.last : other.first - 1 };
+    return { rule, message: `no call can have drawn ${describeNumbers(gap)}`, calls: involved };
+  }
+  if (rule !== "no number twice") return { rule, message, calls: involved };
+  return { rule, message: "a response overlaps another, or has numbers that can't exist", calls: involved };
+}
+
 function checkSequence(sequence: string, calls: readonly Call[]): Violation | undefined {
   const duplicate = findDuplicate(sequence, calls);
   if (duplicate !== undefined) return duplicate;
   const verdict = judge({ start: 1, step: 1, operations: calls.flatMap(toOperations) });
   if (verdict.kind === "linearizable") return undefined;
-  const involved = calls.filter((call) => verdict.ids.includes(operationId(call)));
-  return { rule: verdict.rule, message: `${sequence}: ${verdict.message}`, calls: involved };
+  const violation = explain(verdict, calls);
+  return { ...violation, message: `${sequence}: ${violation.message}` };
 }
 
 const UNEXPECTED_SHOWN_MAX = 5;
@@ -148,8 +217,8 @@ export function plant(calls: readonly Call[], kind: Plant): Call[] {
   const victim = successful
     .slice(successful.length >> 1)
     .find(({ op }) => op === (kind === "duplicate" ? "draw" : "read"));
-  const earlier = successful.findLast(
-    ({ op, document, end_us }) => op === "draw" && document !== victim?.document && end_us < (victim?.start_us ?? 0),
+  const earlier = issuing(successful.filter(({ sequence }) => sequence === victim?.sequence)).findLast(
+    ({ document, end_us }) => document !== victim?.document && end_us < (victim?.start_us ?? 0),
   );
   if (victim === undefined || earlier === undefined) throw new Error(`too few calls succeeded to plant a ${kind}`);
   const number = kind === "duplicate" ? earlier.last : earlier.last - 1;

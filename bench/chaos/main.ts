@@ -23,7 +23,7 @@ import { describeSettings, ignoredVariables, listSettings } from "./settings.js"
 import type { System } from "./system.js";
 import { composeFolio } from "./systems/compose-folio.js";
 import { builtProgram } from "./systems/local-folio.js";
-import { localSystems } from "./systems/local-systems.js";
+import { localSystems, missingInComparison } from "./systems/local-systems.js";
 import { runningFolio } from "./systems/running-folio.js";
 import { describeLink } from "./wire.js";
 
@@ -72,7 +72,14 @@ async function runSystem(system: System, options: ChaosOptions, pace: Run | unde
   try {
     if (!interruption.aborted) await Promise.race([system.start(), once(interruption, "abort")]);
     if (interruption.aborted) return undefined;
-    return await runSchedule(system, { ...options, pace, interruption, progress: new Progress(process.stdout) });
+    const progress = new Progress(process.stdout);
+    return await runSchedule(system, {
+      ...options,
+      pace,
+      interruption,
+      progress,
+      missingCalls: missingInComparison(options),
+    });
   } finally {
     // After an interruption, a node may be paused or restarting. The exit kills them all instead.
     if (!interruption.aborted) await system.stop();

@@ -11,10 +11,12 @@ import { Callers } from "./callers.js";
 import { FIGURES, type FigureName } from "./figures.js";
 import { checkHistory } from "./history.js";
 import { electionsBetween, LeaderWatch } from "./leaders.js";
+import { OPTIONAL_CALLS } from "./lives.js";
 import type { ChaosOptions } from "./options.js";
-import { median, violationLines } from "./report.js";
+import { median } from "./report.js";
 import type { LocalSystem } from "./system.js";
 import { localSystems } from "./systems/local-systems.js";
+import { violationLines } from "./violation-text.js";
 import type { LinkShape } from "./wire.js";
 
 /** One figure of one system in one run. */
@@ -43,7 +45,14 @@ async function measure(figure: FigureName, system: LocalSystem, generator: Gener
   const nodes = initialMemberIds(options.nodes);
   const now = () => performance.now();
   const leaders = new LeaderWatch(system, nodes, now);
-  const callers = new Callers(system, { ...options, nodes, now, leader: () => leaders.latest });
+  // The figures compare systems, so their callers only make the calls that all systems have.
+  const callers = new Callers(system, {
+    ...options,
+    nodes,
+    now,
+    leader: () => leaders.latest,
+    missing: OPTIONAL_CALLS,
+  });
   const probe = async (when: string) => {
     const [unserved] = await callers.probe();
     if (unserved !== undefined) throw new Error(`the cluster doesn't serve ${when}: ${JSON.stringify(unserved)}`);
@@ -65,7 +74,7 @@ async function measure(figure: FigureName, system: LocalSystem, generator: Gener
   await leaders.current().then(() => record(ELECTIONS, electionsBetween(leaders.terms, fromMs, now())), fail);
   await leaders.stop();
   const violations = [...checkHistory(callers.calls), ...(await system.alarms())];
-  result.failures.push(...violations.flatMap(violationLines), ...(await system.crashes()));
+  result.failures.push(...violations.flatMap((violation) => violationLines(violation)), ...(await system.crashes()));
   return result;
 }
 

@@ -16,6 +16,7 @@ import {
   planGiven,
   planSchedule,
   type ScheduleOptions,
+  SHORT_LOG_BYTES,
   TARGETS,
   type Target,
 } from "./schedule.js";
@@ -64,7 +65,7 @@ checks every response. Writes a page with the verdict and plots. See docs/chaos.
 Exits with 1 if a check fails, with 2 if the run can't start, and with 130 if it is interrupted.
 
 Options:
-  --seconds N        how long the schedule is (default 66); slow restarts make it longer.
+  --seconds N        how long the schedule is (default 74); slow restarts make it longer.
                      Also how long overload, varying-delay and longer-route last (default 12)
   --nodes 3|5        (default 3)
   --clients N        callers, each with its own connections (default 24); 12 cover every kind of call
@@ -75,7 +76,7 @@ ${FAULT_KINDS.map((kind) => `                       ${kind.padEnd(10)} ${FAULTS[
                        overload   ${FIGURES.overload.about}
   --schedule LIST    exactly these faults in this order, each as KIND[:ROLE][:SECONDS],
                      such as kill:leader:5,partition:follower,power-cut
-  --max-pause MS     fail if no number is issued for longer (default ${PAUSE_MAX_MS}), except in kill-all and power-cut
+  --max-pause MS     fail if no number is issued for longer (default ${PAUSE_MAX_MS}), except while a fault stops a majority
   --set NAME=VALUE   a setting for every node, such as HEARTBEAT_MS=100; can be repeated
   --server LIST      call a running cluster for --seconds instead, while you inject the faults: each node's REST
                      address, such as https://10.0.0.1:8080. Only writes to three new sequences. FOLIO_API_KEY holds a key
@@ -252,7 +253,7 @@ function readLoad(values: ReturnType<typeof readArguments>, figures: readonly Fi
   return {
     seconds: isGenerated
       ? wholeNumber("seconds", values.seconds ?? "12", GENERATED_SECONDS_MAX)
-      : wholeNumber("seconds", values.seconds ?? "66", SECONDS_MAX),
+      : wholeNumber("seconds", values.seconds ?? "74", SECONDS_MAX),
     through: oneOf("through", values.through ?? "typescript", INTERFACES),
     cores: values.cores === undefined ? undefined : readCores(values.cores),
     capacity: values.capacity === undefined ? undefined : wholeNumber("capacity", values.capacity, CAPACITY_MAX),
@@ -319,7 +320,7 @@ function readGivenFault(text: string, kinds: readonly FaultKind[], target: Targe
 function readSchedule(values: ReturnType<typeof readArguments>, seconds: number, hasFaults: boolean) {
   const kinds = values.compose
     ? COMPOSE_FAULTS
-    : FAULT_KINDS.filter((kind) => kind !== "burst" || !("orders" in values));
+    : FAULT_KINDS.filter((kind) => (kind !== "burst" && kind !== "lag") || !("orders" in values));
   const nodes = readNodes(values.nodes);
   const seed = wholeNumber("seed", values.seed ?? String(1 + Math.floor(Math.random() * 999_999)), 4_294_967_295);
   const target = oneOf("target", values.target ?? "any", TARGETS);
@@ -350,13 +351,14 @@ export function parseChaosOptions(
   const load = readLoad(values, measure);
   const plan = readSchedule(values, load.seconds, measure.length === 0 && server === undefined);
   const settings = readSettings(values.set ?? [], compose || server !== undefined ? {} : env);
+  const shortLog = plan.schedule.some(({ kind }) => kind === "lag") && { LOG_BYTES_MAX: String(SHORT_LOG_BYTES) };
   const { "max-pause": pauseMax } = values;
   return {
     ...load,
     ...plan,
     nodes: server?.origins.length ?? plan.nodes,
     pauseMaxMs: pauseMax === undefined ? undefined : wholeNumber("max-pause", pauseMax, SECONDS_MAX * 1000),
-    settings,
+    settings: { ...shortLog, ...settings },
     server,
     check: values.check,
     build: values.build,

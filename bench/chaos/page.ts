@@ -2,10 +2,11 @@ import { type Html, html, htmlPage, type Plot, plotElement } from "../lib/html.j
 import type { machine } from "../lib/printing.js";
 import { headline } from "./checks.js";
 import type { Plant, Violation } from "./history.js";
-import { BUCKET_MS, describeResult, type FaultSummary, remarks, type SystemReport, targetName } from "./report.js";
+import { BUCKET_MS, type FaultSummary, remarks, type SystemReport, targetName } from "./report.js";
 import { describeFault } from "./run.js";
 import { FAULT_KINDS, FAULTS } from "./schedule.js";
 import { ATTEMPT_MS, DEADLINE_MS } from "./system.js";
+import { describeCall, describeResult, describeViolation, faultOfCall } from "./violation-text.js";
 import { describeLink, type LinkShape } from "./wire.js";
 
 /** Everything that the page shows. `--json` writes it as it is. */
@@ -33,8 +34,10 @@ const STYLE = `
 .verdict h2 { margin: 0; color: var(--tone); } .verdict p { margin: .2rem 0; }
 .correct { --tone: var(--good); } .wrong { --tone: var(--bad); } .interrupted { --tone: var(--faint); }
 .verdict { overflow-wrap: anywhere; } .verdict ul { margin: .4rem 0 0; padding-left: 1.2rem; font-size: 14px; }
-.stall { position: absolute; top: 3.8rem; bottom: 0; background: repeating-linear-gradient(45deg, var(--rule) 0 2px, transparent 2px 5px); }
+.stall { position: absolute; top: 3.8rem; bottom: 0; background: var(--hatching); }
+.stall, .swatch { --hatching: repeating-linear-gradient(45deg, var(--rule) 0 2px, transparent 2px 5px); }
 .key { display: inline-block; width: 1rem; height: 4px; margin-right: .4rem; vertical-align: middle; background: var(--line); }
+.swatch { display: inline-block; width: 1rem; height: .8rem; margin-right: .4rem; vertical-align: middle; background: var(--fill); }
 .legend span { margin-right: 1.5rem; white-space: nowrap; }
 .timeline { position: relative; min-width: 46rem; padding-top: 3.8rem; }
 .timeline h3 { margin: .3rem 0 0 var(--axis); font-size: .85rem; position: relative; }
@@ -64,18 +67,19 @@ function systemName(name: string, position: number): Html {
   return html`<i class="key" style="--line:var(--line-${position})"></i>${name}`;
 }
 
-function violationSection({ rule, message, calls }: Violation): Html {
+function violationSection(violation: Violation, faults: SystemReport["faults"]): Html {
+  const { rule, calls } = violation;
   const start = Math.min(...calls.map(({ start_us }) => start_us));
   const length = Math.max(...calls.map(({ end_us }) => end_us)) - start;
   const rows = calls.map(
     (
       call,
-    ) => html`<tr><th>#${call.id} ${call.op}</th><th>${call.document || call.sequence}</th><td>${call.protocol}</td>
-<td>${(call.start_us / 1e6).toFixed(6)}</td><td>${(call.end_us / 1e6).toFixed(6)}</td><td><b>${describeResult(call)}</b></td>
+    ) => html`<tr><th>${describeCall(call)}</th><th>${call.document || call.sequence}</th><td>${call.node ?? call.resent_to ?? ""}</td><td>${call.protocol}</td>
+<td>${(call.start_us / 1e6).toFixed(6)}</td><td>${(call.end_us / 1e6).toFixed(6)}</td><td><b>${describeResult(call)}</b></td><td>${faultOfCall(faults, call)}</td>
 <td><div class="overlap"><div style="${span(call.start_us - start, call.end_us - start, length)}"></div></div></td></tr>`,
   );
-  const table = html`<div class="scroll"><table><tr><th>call</th><th>document or sequence</th><td>over</td><td>start, s</td><td>end, s</td><td>result</td><td></td></tr>${rows}</table></div>`;
-  return html`<p>Failed check <b>${rule}</b>: ${message}.</p>${calls.length > 0 ? table : ""}`;
+  const table = html`<div class="scroll"><table><tr><th>call</th><th>document or sequence</th><td>node</td><td>over</td><td>start, s</td><td>end, s</td><td>result</td><td>fault</td><td></td></tr>${rows}</table></div>`;
+  return html`<p>Failed check <b>${rule}</b>: ${describeViolation(violation, faults)}.</p>${calls.length > 0 ? table : ""}`;
 }
 
 function verdictSection(report: SystemReport, processors: number): Html {
@@ -83,8 +87,27 @@ function verdictSection(report: SystemReport, processors: number): Html {
   const through = faults.length === 0 ? "" : `, through ${faults.length} ${faults.length === 1 ? "fault" : "faults"}`;
   return html`<section class="verdict ${verdict}"><h2>${system}: ${headline(report)}</h2>
 <p>${whole(checked.calls)} calls with ${whole(checked.numbers)} numbers and ${whole(checked.reads)} reads${through}.</p>
-${violations.map(violationSection)}
+${violations.map((violation) => violationSection(violation, faults))}
 <ul>${remarks(report, processors).map((remark) => html`<li>${remark}</li>`)}</ul></section>`;
+}
+
+/** Explains the lines, and those bands and marks that the timeline has. */
+function legend(systems: readonly SystemReport[]): Html {
+  const { faults = [], stalls = [] } = systems[0] ?? {};
+  const hasMarks = systems.some(({ violations }) => violations.some(({ calls }) => calls.length > 0));
+  const swatches = [
+    [faults.some(({ hitsLeader }) => hitsLeader), "--band-strong", "a fault that hits the leader"],
+    [faults.some(({ hitsLeader }) => !hitsLeader), "--band", "a fault that spares the leader"],
+    [stalls.length > 0, "--hatching", "the benchmark itself stalled"],
+    [hasMarks, "--bad", "a call in a failed check"],
+  ] as const;
+  const entries = [
+    ...systems.map(({ system }, position) => systemName(system, position)),
+    ...swatches.flatMap(([isShown, fill, text]) =>
+      isShown ? html`<i class="swatch" style="--fill:var(${fill})"></i>${text}` : [],
+    ),
+  ];
+  return html`<p class="legend">${entries.map((entry) => html`<span>${entry}</span> `)}</p>`;
 }
 
 function timelineSection(systems: readonly SystemReport[]): Html {
@@ -124,7 +147,7 @@ function timelineSection(systems: readonly SystemReport[]): Html {
       );
     return html`<h3>Leading node of ${system}</h3><div class="lane faults">${strips}</div><div class="lane" style="--line:var(--line-${position})">${terms}</div>`;
   });
-  return html`<p class="legend">${systems.map(({ system }, position) => html`<span>${systemName(system, position)}</span> `)}${stalls.length > 0 ? "Hatched: the benchmark itself stalled." : ""}</p>
+  return html`${legend(systems)}
 <div class="scroll"><div class="timeline"><div class="bands">${bands}${stalls}${marks}</div>
 ${plot("Numbers per second", "numbersPerSecond", { height: 210, logarithmic: "none" })}
 ${plot("Median latency, ms", "medianLatencyMs", { height: 150, logarithmic: "y" })}
@@ -200,7 +223,8 @@ ${systems
   .map(verdictOf)}
 <h2>How it ran</h2>
 <pre>${report.command}</pre>
-<p>${report.clients} callers were asked to start ${whole(report.rate)} calls a second without waiting for each other: draws with a document, batches, reservations, resent documents and reads at followers.
+<p>${report.clients} callers were asked to start ${whole(report.rate)} calls a second without waiting for each other: draws with a document, batches, resent documents and reads at followers.
+Unless those calls were left out, they also reserved, confirmed, released and voided numbers, singly and in lists.
 They waited ${ATTEMPT_MS / 1000} s for a node, and those with retries tried other nodes for up to ${DEADLINE_MS / 1000} s.
 The limit for a pause was ${whole(systems[0]?.pauseMaxMs ?? 0)} ms.
 Each band lasts until Folio's nodes served again, and the grey strips above the leaders show each system's own times. A latency is plotted at the time when its call started.</p>

@@ -1,11 +1,13 @@
 import { machine, plainTable } from "../lib/printing.js";
-import { type CheckResult, checkResults, concernsSafety, headline, overloadWarning } from "./checks.js";
+import { type CheckResult, checkResults, headline, overloadWarning } from "./checks.js";
 import { checkEvents } from "./events.js";
 import {
   type Call,
+  type Change,
   checkHistory,
   checkOldDocuments,
   checkPowerCut,
+  isChange,
   isSuccessful,
   issuing,
   type Violation,
@@ -14,6 +16,8 @@ import { electionsBetween } from "./leaders.js";
 import { overlapMs, type Pause, pausesIn } from "./pauses.js";
 import type { InjectedFault, Run } from "./run.js";
 import { FAULT_KINDS, type FaultKind, hitsAllNodes, stopsAllNodes } from "./schedule.js";
+import { checkStates, countExpired } from "./states.js";
+import { faultAt, inSeconds, violationLines } from "./violation-text.js";
 
 export const BUCKET_MS = 250;
 
@@ -49,10 +53,12 @@ interface MeasuredFault extends InjectedFault {
 }
 
 /** One system's results, as the page shows them and `--json` holds them. */
-export interface SystemReport extends Omit<Run, "calls" | "faults" | "events" | "unchecked"> {
+export interface SystemReport extends Omit<Run, "calls" | "faults" | "events" | "states" | "unchecked"> {
   readonly verdict: "correct" | "wrong" | "interrupted";
   readonly checks: readonly CheckResult[];
   readonly checked: { readonly calls: number; readonly numbers: number; readonly reads: number };
+  /** The acknowledged changes, and the reservations that had to have expired by the end. */
+  readonly changed: Readonly<Record<Change | "expired", number>>;
   readonly faults: readonly MeasuredFault[];
   /** Those of the whole run, longest first. */
   readonly longestPauses: readonly Pause[];
@@ -154,9 +160,12 @@ function summarizeKinds(windows: ReturnType<typeof measureFaults>): FaultSummary
   );
 }
 
-/** The limit doesn't apply to a pause in which the benchmark took all nodes down. */
+/** The limit doesn't apply to a pause in which the benchmark took a majority down. */
 function checkPauses({ faults, pauseMaxMs, violations }: Run, pauses: readonly Pause[]): Violation[] {
-  const blackouts = faults.filter(({ kind }) => stopsAllNodes(kind));
+  const blackouts = faults.flatMap(({ kind, fromMs, injectedMs, toMs }) => {
+    if (kind === "overlap") return { fromMs, toMs: injectedMs ?? toMs };
+    return stopsAllNodes(kind) ? { fromMs, toMs } : [];
+  });
   const longest = pauses.find((pause) => pause.pauseMs > pauseMaxMs && overlapMs(pause, blackouts) === 0);
   if (longest === undefined || violations.some(({ rule }) => rule === "majority serves")) return [];
   const message = `no number was issued for ${longest.pauseMs} ms after ${inSeconds(longest.fromMs)}, and --max-pause is ${pauseMaxMs}`;
@@ -165,7 +174,7 @@ function checkPauses({ faults, pauseMaxMs, violations }: Run, pauses: readonly P
 
 /** Checks a run's history and measures its faults. */
 export function summarize(run: Run): SystemReport {
-  const { calls, faults, events, unchecked, ...rest } = run;
+  const { calls, faults, events, states, unchecked, ...rest } = run;
   const issued = issuing(calls);
   const issuedAtMs = issued.map(({ end_us }) => end_us / 1000);
   const windows = measureFaults(run, issuedAtMs);
@@ -177,12 +186,15 @@ export function summarize(run: Run): SystemReport {
   const powerCutsMs = faults.flatMap(({ kind, injectedMs }) => (kind === "power-cut" ? (injectedMs ?? []) : []));
   const violations = [
     ...checkHistory(calls),
+    ...checkStates(states, calls),
     ...checkOldDocuments(calls),
     ...checkEvents(events, calls),
     ...powerCutsMs.flatMap((atMs) => checkPowerCut(calls, atMs)),
     ...run.violations,
     ...checkPauses(run, pausesWithout(run.stalls)),
   ];
+  const changes = calls.filter(isSuccessful).filter(isChange);
+  const count = (change: Change) => changes.filter(({ op }) => op === change).length;
   const verdictIfClean = run.isInterrupted ? "interrupted" : "correct";
   return {
     ...rest,
@@ -193,6 +205,12 @@ export function summarize(run: Run): SystemReport {
       calls: calls.length,
       numbers: issued.reduce((sum, { count }) => sum + count, 0),
       reads: calls.filter(({ op, outcome }) => op === "read" && outcome === "ok").length,
+    },
+    changed: {
+      confirm: count("confirm"),
+      release: count("release"),
+      void: count("void"),
+      expired: countExpired(states, calls),
     },
     faults: windows.map(({ fault }) => fault),
     longestPauses: pauses.slice(0, PAUSES_SHOWN).filter(({ pauseMs }) => pauseMs > 0),
@@ -206,25 +224,6 @@ export function targetName({ kind, hitsLeader }: Pick<FaultSummary, "kind" | "hi
   return hitsLeader ? "leader" : "follower";
 }
 
-export function describeResult(call: Call): string {
-  if (call.outcome !== "ok") return `${call.outcome}: ${call.error}`;
-  return call.first === call.last ? String(call.last) : `${call.first} to ${call.last}`;
-}
-
-export function violationLines(violation: Violation): string[] {
-  const { rule, message, calls } = violation;
-  const seconds = (timeUs: number) => (timeUs / 1e6).toFixed(6);
-  const lines = calls.map(
-    (call) =>
-      `  #${call.id} ${call.op} ${call.document || call.sequence}, ${seconds(call.start_us)} to ${seconds(call.end_us)} s: ${describeResult(call)}`,
-  );
-  return [`${concernsSafety(violation) ? "WRONG" : "FAILED"}: ${rule}: ${message}`, ...lines];
-}
-
-function inSeconds(timeMs: number): string {
-  return `${(timeMs / 1000).toFixed(1)} s`;
-}
-
 /** One sentence for each reason, such as "Left out: a, b (reason)." */
 function listByReason(
   title: string,
@@ -236,10 +235,32 @@ function listByReason(
   });
 }
 
+/** A new member's snapshot doesn't count, because it has no earlier state that could survive. */
+function describeSnapshots({ snapshots, faults }: SystemReport): string {
+  if (snapshots === undefined) return "The benchmark couldn't see whether a lagging node installed a snapshot.";
+  const lagging = snapshots.filter(({ node, atMs }) => {
+    const fault = faults.findLast(({ fromMs }) => fromMs <= atMs);
+    return fault?.kind !== "member" || !fault.nodes.includes(node);
+  });
+  const [first] = lagging.toSorted((one, other) => one.atMs - other.atMs);
+  if (first === undefined) return "No lagging node installed a snapshot.";
+  const total = lagging.length > 1 ? ` Lagging nodes installed ${lagging.length} in all.` : "";
+  return `A lagging node installed a snapshot: node ${first.node} at ${inSeconds(first.atMs)}, ${faultAt(faults, first.atMs)}.${total}`;
+}
+
 /** What a reader must know to judge the verdict and the figures, in the terminal and on the page. */
 export function remarks(report: SystemReport, processors: number): string[] {
   const { callRate, stalls, faults, checks } = report;
+  const { changed, unasked } = report;
   const lines: string[] = [];
+  if (unasked.length > 0) lines.push(`Members that weren't asked: node ${unasked.join(" and ")} (not in --server).`);
+  if (changed.confirm + changed.release + changed.void > 0) {
+    const expired = changed.expired > 0 ? `, and let ${changed.expired} reservations expire` : "";
+    lines.push(
+      `The callers confirmed ${changed.confirm} numbers, released ${changed.release} and voided ${changed.void}${expired}.`,
+    );
+  }
+  if (faults.length > 0) lines.push(describeSnapshots(report));
   if (callRate !== undefined) {
     const { reachedPerSecond, requestedPerSecond, skipped } = callRate;
     lines.push(
@@ -252,10 +273,12 @@ export function remarks(report: SystemReport, processors: number): string[] {
     const times = stalls.length === 1 ? "once" : `${stalls.length} times (longest: ${Math.max(...lengthsMs)} ms)`;
     lines.push(`The benchmark itself stalled ${times}, for ${totalMs} ms in all.`);
   }
-  // The time of day lets users match the pauses to faults that they injected themselves.
-  const timeOfDay = (timeMs: number) => new Date(report.startedAt + timeMs).toISOString().slice(11, 19);
-  const pauses = report.longestPauses.map(({ pauseMs, fromMs }) => `${pauseMs} ms at ${timeOfDay(fromMs)}`);
-  if (faults.length === 0 && pauses.length > 0) lines.push(`Longest pauses: ${pauses.join(", ")} UTC.`);
+  const pauses = report.longestPauses.map(({ pauseMs, fromMs }) => `${pauseMs} ms at ${inSeconds(fromMs)}`);
+  if (faults.length === 0 && pauses.length > 0) {
+    // The time of day lets users match the run's clock to faults that they injected themselves.
+    const start = new Date(report.startedAt).toISOString().slice(11, 21);
+    lines.push(`Longest pauses: ${pauses.join(", ")}. All times count from ${start} UTC.`);
+  }
   const checksThatAre = (wanted: CheckResult["result"]) =>
     checks.filter(({ result }) => result === wanted).map(({ rule, reason }) => [rule, reason] as const);
   const notRun = report.notRun.map(({ kind, reason }) => [kind, reason] as const);
@@ -264,6 +287,10 @@ export function remarks(report: SystemReport, processors: number): string[] {
   );
   return [
     ...lines,
+    ...listByReason(
+      "Calls left out",
+      report.missingCalls.map(({ call, reason }) => [call, reason] as const),
+    ),
     ...listByReason("Faults that didn't run", notRun),
     ...listByReason("Not measured", notMeasured),
     ...listByReason("Checks left out", checksThatAre("left out")),
@@ -274,7 +301,8 @@ export function remarks(report: SystemReport, processors: number): string[] {
 
 /** A system's table and verdict for the terminal. */
 export function reportText(report: SystemReport): string {
-  const { system, byKind, checked, violations } = report;
+  const { system, byKind, checked, violations, faults, unasked } = report;
+  const agreeing = unasked.length === 0 ? "all nodes" : "the nodes that were asked";
   const errors = ({ failed, unknown }: Errors) => `${failed} / ${unknown}`;
   const table = plainTable(
     [
@@ -300,8 +328,8 @@ export function reportText(report: SystemReport): string {
     ...(byKind.length > 0 ? [table] : []),
     `${checked.calls} calls, ${checked.numbers} numbers, ${checked.reads} reads`,
     ...remarks(report, machine().processors),
-    ...(report.verdict === "correct" ? ["every history is linearizable, and all nodes agree"] : []),
+    ...(report.verdict === "correct" ? [`every history is linearizable, and ${agreeing} agree`] : []),
     headline(report),
-    ...violations.flatMap(violationLines),
+    ...violations.flatMap((violation) => violationLines(violation, faults)),
   ].join("\n");
 }

@@ -6,13 +6,15 @@ import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { errorText } from "../../src/lib/thrown.js";
 import { Callers, type CallRate, PATIENCE_MS } from "./callers.js";
 import { type Rule, type Unchecked, unchecked } from "./checks.js";
-import { type DrawEvent, EventReader } from "./events.js";
-import type { Call, Violation } from "./history.js";
+import { EventReader, type NumberEvent } from "./events.js";
+import { type Call, isChange, type Violation } from "./history.js";
 import { type Leadership, LeaderWatch } from "./leaders.js";
+import type { MissingCall } from "./lives.js";
 import { type Interval, watchOwnStalls } from "./pauses.js";
 import type { Progress } from "./progress.js";
-import { estimateMs, type FaultKind, hitsAllNodes, type PlannedFault, TAIL_MS } from "./schedule.js";
-import type { Injector, System } from "./system.js";
+import { estimateMs, type FaultKind, hitsAllNodes, type PlannedFault, SHORT_LOG_BYTES, TAIL_MS } from "./schedule.js";
+import type { NodeStates } from "./states.js";
+import { forAll, type Injector, type Logged, type System } from "./system.js";
 
 /** A fault as it happened. Times are milliseconds on the run's clock. */
 export interface InjectedFault {
@@ -46,7 +48,14 @@ export interface Run {
   readonly faults: readonly InjectedFault[];
   /** The faults that were asked for, but not injected. */
   readonly notRun: readonly { readonly kind: FaultKind; readonly reason: string }[];
-  readonly events: readonly DrawEvent[];
+  /** The kinds of call that the callers didn't make. */
+  readonly missingCalls: readonly MissingCall[];
+  readonly events: readonly NumberEvent[];
+  readonly states: readonly NodeStates[];
+  /** The snapshots that nodes installed; absent if that isn't known. */
+  readonly snapshots?: readonly { readonly node: number; readonly atMs: number }[];
+  /** The members of a running cluster whose addresses weren't given. */
+  readonly unasked: readonly number[];
   readonly unchecked: Unchecked;
   readonly leaders: readonly Leadership[];
   /** Failures that the history doesn't show, such as a node that crashed or never came back. */
@@ -72,6 +81,8 @@ export interface RunOptions {
    * An earlier run. This run starts each fault no sooner than that one did, so that both fit on the same time axis.
    */
   readonly pace: Run | undefined;
+  /** The calls that any of the compared systems lacks. All of them do without these, so that they get the same load. */
+  readonly missingCalls: readonly MissingCall[];
   readonly progress: Progress;
 }
 
@@ -85,7 +96,10 @@ const COMPARISON_MS = 1000;
 
 export function describeFault({ kind, nodes, hitsLeader }: Omit<InjectedFault, "index" | "fromMs" | "toMs">): string {
   if (hitsAllNodes(kind)) return kind;
-  return `${kind} of node ${nodes.join(" and ")} (${hitsLeader ? "leader" : "follower"})`;
+  const role = hitsLeader ? "leader" : "follower";
+  if (kind === "overlap")
+    return `overlap of a partition of node ${nodes[0]} (${role}) and a restart of node ${nodes[1]}`;
+  return `${kind} of node ${nodes.join(" and ")} (${role})`;
 }
 
 /** Turns a fault's roles into nodes. */
@@ -98,6 +112,21 @@ function burstOf(callers: Callers, size: number): Injector {
   return async () => {
     await callers.burst(size);
     return async () => {};
+  };
+}
+
+/** @param cutOff the system's own part of the fault */
+function lagOf(cutOff: Injector, callers: Callers, all: readonly number[]): Injector {
+  return async (nodes, fault) => {
+    const reconnect = await cutOff(nodes, fault);
+    await callers.fillLog(
+      SHORT_LOG_BYTES,
+      all.filter((node) => !nodes.includes(node)),
+    );
+    return async () => {
+      await reconnect();
+      await forAll(nodes, (node) => callers.catchUp(node));
+    };
   };
 }
 
@@ -116,7 +145,15 @@ class Runner {
   readonly #faults: { -readonly [Field in keyof InjectedFault]: InjectedFault[Field] }[] = [];
   readonly #violations: Violation[] = [];
   /** The checks that the run has yet to complete. */
-  readonly #open = new Set<Rule>(["majority serves", "recovery", "power cut", "old documents", "events"]);
+  readonly #open = new Set<Rule>([
+    "majority serves",
+    "recovery",
+    "power cut",
+    "old documents",
+    "changes hold",
+    "events",
+  ]);
+  readonly #states: NodeStates[] = [];
   #durationMs: number | undefined;
   #isOver = false;
 
@@ -126,8 +163,21 @@ class Runner {
     this.#options = options;
     this.#nodes = nodes;
     this.#leaders = new LeaderWatch(system, nodes, this.#now);
-    this.#callers = new Callers(system, { ...options, nodes, now: this.#now, leader: () => this.#leaders.latest });
-    this.#injectors = { ...system.injectors, burst: burstOf(this.#callers, options.burst) };
+    const missing = options.missingCalls.map(({ call }) => call);
+    const callers = new Callers(system, {
+      ...options,
+      nodes,
+      missing,
+      now: this.#now,
+      leader: () => this.#leaders.latest,
+    });
+    const { lag } = system.injectors;
+    this.#callers = callers;
+    this.#injectors = {
+      ...system.injectors,
+      burst: burstOf(callers, options.burst),
+      ...(lag && { lag: lagOf(lag, callers, nodes) }),
+    };
   }
 
   async run(): Promise<void> {
@@ -158,10 +208,11 @@ class Runner {
   async result(): Promise<Run> {
     const system = this.#system;
     const durationMs = this.#durationMs ?? 0;
+    const startedAt = Math.round(performance.timeOrigin + this.#origin);
     const run = {
       system: system.name,
       description: system.description,
-      startedAt: Math.round(performance.timeOrigin + this.#origin),
+      startedAt,
       durationMs,
       isInterrupted: this.#options.interruption.aborted,
       load: loadavg()[0] ?? 0,
@@ -169,16 +220,28 @@ class Runner {
       callRate: this.#callers.rate,
       stalls: this.#stalls.stalls.filter(({ fromMs, toMs }) => toMs > 0 && fromMs < durationMs),
       calls: this.#callers.calls,
+      missingCalls: this.#options.missingCalls,
       events: this.#reader.events,
+      states: [...this.#states],
+      unasked: system.members?.unasked() ?? [],
       faults: this.#faults.map((fault) => ({ ...fault, toMs: Math.min(fault.toMs, durationMs) })),
       notRun: this.#notRun(),
-      leaders: this.#leaders.terms,
+      leaders: this.#leaders.terms.map((term) => ({ ...term, node: this.#idOf(term.node) })),
       unchecked: this.#unchecked(),
     };
     // Copied before any wait, because the steps that `stop` abandoned are about to fail.
     const own = [...this.#violations, ...this.#reader.failures];
     const crashes = (await system.crashes()).map((message) => ({ rule: "no exit", message, calls: [] }));
-    return { ...run, violations: [...(await system.alarms()), ...own, ...crashes] };
+    const timeOf = ({ loggedAt = startedAt }: Logged) => loggedAt - startedAt;
+    const alarms = (await system.alarms()).map(({ loggedAt, ...alarm }) =>
+      loggedAt === undefined ? alarm : { ...alarm, atMs: timeOf({ loggedAt }) },
+    );
+    const snapshots = (await system.snapshots?.())?.map((logged) => ({ node: logged.node, atMs: timeOf(logged) }));
+    return { ...run, ...(snapshots && { snapshots }), violations: [...alarms, ...own, ...crashes] };
+  }
+
+  #idOf(node: number): number {
+    return this.#system.members?.idOf(node) ?? node;
   }
 
   async #warmUp(): Promise<void> {
@@ -236,6 +299,7 @@ class Runner {
     if (unserved.length > 0) return this.#fail("recovery", "the cluster doesn't serve after the last fault", unserved);
     this.#open.delete("recovery");
     if (this.#faults.some(({ kind }) => kind === "power-cut")) this.#open.delete("power cut");
+    if (!(await this.#readStates())) return;
     const unanswered = await callers.resendOld();
     if (unanswered.length > 0) return this.#fail("recovery", "a node doesn't serve old documents", unanswered);
     this.#open.delete("old documents");
@@ -243,6 +307,24 @@ class Runner {
     if (this.#system.followEvents === undefined || this.#reader.failures.length > 0) return;
     if (await this.#waitFor(() => this.#reader.hasReached(callers.calls), PATIENCE_MS)) this.#open.delete("events");
     else this.#fail("recovery", `the reader of events didn't get the last draws within ${PATIENCE_MS / 1000} s`);
+  }
+
+  /** @returns whether every node served them */
+  async #readStates(): Promise<boolean> {
+    const { readStates } = this.#system;
+    const sequence = this.#callers.sequences.reserve;
+    if (readStates === undefined || !this.#callers.calls.some(isChange)) return true;
+    const start_us = Math.floor(this.#now() * 1000);
+    const read = async (node: number) => {
+      try {
+        return [{ node: this.#idOf(node), sequence, start_us, ranges: await readStates(node, sequence) }];
+      } catch (error) {
+        this.#fail("recovery", `node ${this.#idOf(node)} doesn't list the states of its numbers: ${errorText(error)}`);
+        return [];
+      }
+    };
+    this.#states.push(...(await Promise.all(this.#nodes.map(read))).flat());
+    return this.#states.length === this.#nodes.length && this.#open.delete("changes hold");
   }
 
   /** A node with wrong data never serves again, so waiting for it is pointless. @returns whether the work finished */
@@ -282,7 +364,11 @@ class Runner {
 
   #unchecked(): Unchecked {
     const hasPowerCut = this.#options.schedule.some(({ kind }) => kind === "power-cut");
-    const leftOut = { ...(!hasPowerCut && { "power cut": "the schedule has none" }), ...this.#system.leftOut };
+    const leftOut = {
+      ...(!hasPowerCut && { "power cut": "the schedule has none" }),
+      ...(!this.#callers.calls.some(isChange) && { "changes hold": "the callers changed no number" }),
+      ...this.#system.leftOut,
+    };
     return {
       ...unchecked([...this.#open], "undecided", "the run ended early"),
       ...Object.fromEntries(Object.entries(leftOut).map(([rule, reason]) => [rule, { result: "left out", reason }])),
@@ -292,7 +378,9 @@ class Runner {
 
 /** Runs the schedule against a started system while callers use it. */
 export async function runSchedule(system: System, options: RunOptions): Promise<Run> {
-  const runner = new Runner(system, options);
+  const all = [...options.missingCalls, ...(await system.missingCalls())];
+  const missingCalls = all.filter(({ call }, position) => all.findIndex((one) => one.call === call) === position);
+  const runner = new Runner(system, { ...options, missingCalls });
   try {
     await Promise.race([runner.run(), once(options.interruption, "abort")]);
   } finally {

@@ -4,7 +4,7 @@ import { decodeText } from "../../src/imports/spreadsheet/encoding.js";
 import { errorText } from "../../src/lib/thrown.js";
 import { UsageError } from "../lib/usage.js";
 import { type Rule, unchecked } from "./checks.js";
-import type { Call } from "./history.js";
+import { type Call, OPS } from "./history.js";
 import type { Run } from "./run.js";
 
 const LINES_PER_WRITE = 10_000;
@@ -12,9 +12,12 @@ const NEWLINE = 0x0a;
 /** The checker visits each number of a call. */
 const CALL_NUMBERS_MAX = 10_000;
 
+/** What 0.17.0 didn't save. */
+type Added = "missingCalls" | "states" | "unasked";
+
 /** A history only has calls, for other checkers. The rest of its runs, such as faults and events, is saved beside it. */
 interface RunFile {
-  readonly runs: readonly (Omit<Run, "calls"> & { readonly callCount: number })[];
+  readonly runs: readonly (Omit<Run, "calls" | Added> & Partial<Pick<Run, Added>> & { readonly callCount: number })[];
   readonly sha256: string;
 }
 
@@ -50,8 +53,9 @@ function parseCall(line: string): Call & { readonly system: string } {
     expect([name], `one of ${words.join(", ")}`, (value) => words.includes(value));
   expect(["system", "sequence", "document"], "a string", (value) => typeof value === "string");
   expect(["id", "count", "start_us", "end_us"], "a whole number", Number.isSafeInteger);
-  expectWord("op", ["draw", "batch", "reserve", "confirm", "read"]);
+  expectWord("op", OPS);
   expectWord("outcome", ["ok", "failed", "unknown", "unexpected"]);
+  expect(["number", "node"], "a whole number", (value) => value === undefined || Number.isSafeInteger(value));
   if (call.outcome !== "ok") return call;
   expect(["first", "last"], "a whole number", Number.isSafeInteger);
   expect(["last"], `at most ${CALL_NUMBERS_MAX} above first`, () => call.last - call.first <= CALL_NUMBERS_MAX);
@@ -86,7 +90,11 @@ function parseRuns(bytes: Buffer, systems: ReadonlyMap<string, readonly Call[]>)
   if (runs.length !== systems.size) throw new Error(`the history has other systems than the run. ${advice}`);
   return runs.map(({ callCount, ...run }) => {
     const calls = systems.get(run.system) ?? [];
-    if (calls.length === callCount) return { ...run, calls };
+    if (calls.length === callCount) {
+      const older =
+        run.states === undefined && unchecked(["changes hold"], "left out", "an earlier version saved the history");
+      return { missingCalls: [], states: [], unasked: [], ...run, calls, unchecked: { ...run.unchecked, ...older } };
+    }
     throw new Error(`${run.system} made ${callCount} calls, but the history has ${calls.length}. ${advice}`);
   });
 }
@@ -101,6 +109,7 @@ function readFile<Content>(path: string, parse: (bytes: Buffer) => Content): Con
 
 const NEED_RUN_FILE: readonly Rule[] = [
   "old documents",
+  "changes hold",
   "events",
   "power cut",
   "same state",
@@ -121,7 +130,10 @@ export function runOfCalls(system: string, calls: readonly Call[]): Run {
     load: 0,
     pauseMaxMs: 0,
     calls,
+    missingCalls: [],
     events: [],
+    states: [],
+    unasked: [],
     faults: [],
     notRun: [],
     leaders: [],

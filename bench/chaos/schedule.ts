@@ -3,6 +3,8 @@ import { seeded } from "../lib/random.js";
 export const SLOW_LINK_MS = 40;
 export const SLOW_DISK_MS = 100;
 export const CLOCK_OFFSET_MS = 60_000;
+/** The nodes' LOG_BYTES_MAX in a run with `lag`. It is the lowest that they accept, and outlasts the other faults. */
+export const SHORT_LOG_BYTES = 1_048_576;
 
 /** Each kind of fault, as the help and the page describe it. */
 export const FAULTS = {
@@ -18,6 +20,8 @@ export const FAULTS = {
   slow: `a minority's links delay data by ${SLOW_LINK_MS} ms`,
   "slow-disk": `each synced write takes ${SLOW_DISK_MS} ms longer`,
   clock: `the clock is ${CLOCK_OFFSET_MS / 1000} s ahead or behind`,
+  lag: "a minority is cut off until the log is truncated, and then needs a snapshot",
+  overlap: "a partition of one node, and a kill and restart of another during the election",
   member: "a member is removed, then joins again without its data",
   burst: "many more callers draw at once, and retry until each has its number",
 } as const;
@@ -34,8 +38,8 @@ export interface PlannedFault {
   readonly afterMs: number;
   readonly durationMs: number;
   /**
-   * The affected nodes: 0 is the leader, and n the nth follower by id. Always a minority, except for `pair` and the
-   * faults that hit all nodes.
+   * The affected nodes: 0 is the leader, and n the nth follower by id. Always a minority, except for `pair`,
+   * `overlap` and the faults that hit all nodes.
    */
   readonly roles: readonly number[];
   /** The direction of a one-way link or of a wrong clock. */
@@ -53,9 +57,12 @@ export interface ScheduleOptions {
 export const TAIL_MS = 1500;
 const RESTART_ESTIMATE_MS = 1200;
 const RESTARTING: readonly FaultKind[] = ["kill", "term", "kill-all", "power-cut", "member"];
+/** These faults take about this long to come into full effect. */
+const SETUP_ESTIMATE_MS = 2000;
+const GRADUAL: readonly FaultKind[] = ["lag", "overlap"];
 
 /** Faults that can be short, because they don't have to outlast an election timeout to have an effect. */
-const BRIEF: readonly FaultKind[] = ["kill-all", "power-cut", "member", "burst"];
+const BRIEF: readonly FaultKind[] = ["kill-all", "power-cut", "overlap", "member", "burst"];
 
 export function stopsAllNodes(kind: FaultKind): boolean {
   return kind === "kill-all" || kind === "power-cut";
@@ -68,7 +75,7 @@ export function hitsAllNodes(kind: FaultKind): boolean {
 function planFault(kind: FaultKind, hitsLeader: boolean, nodes: number, random: () => number): PlannedFault {
   const below = (limit: number) => Math.floor(random() * limit);
   const first = hitsLeader ? 0 : 1 + below(nodes - 1);
-  const isPair = kind === "pair" || (nodes === 5 && kind !== "member" && random() < 0.5);
+  const isPair = kind === "pair" || kind === "overlap" || (nodes === 5 && kind !== "member" && random() < 0.5);
   const minority = isPair ? [first, (first % (nodes - 1)) + 1] : [first];
   return {
     kind,
@@ -87,8 +94,9 @@ export function* plannedFaults({ seed, nodes, faults, target }: ScheduleOptions)
     const deck = [...faults];
     while (deck.length > 0) {
       const kind = deck.splice(Math.floor(random() * deck.length), 1)[0] as FaultKind;
-      // The first kill and partition are the leader's, so that every seed tests a failover and an isolated leader.
-      const prefersLeader = random() < 2 / 3 || (round === 0 && (kind === "kill" || kind === "partition"));
+      // The first of these are the leader's, so that every seed tests a failover, an isolated leader and a restart
+      // during an election.
+      const prefersLeader = random() < 2 / 3 || (round === 0 && ["kill", "partition", "overlap"].includes(kind));
       yield planFault(kind, target === "any" ? prefersLeader : target === "leader", nodes, random);
     }
   }
@@ -113,7 +121,11 @@ export function planGiven(given: readonly GivenFault[], seed: number, nodes: num
 export function estimateMs(faults: readonly PlannedFault[]): number {
   return faults.reduce(
     (sum, { kind, afterMs, durationMs }) =>
-      sum + afterMs + durationMs + (RESTARTING.includes(kind) ? RESTART_ESTIMATE_MS : 0),
+      sum +
+      afterMs +
+      durationMs +
+      (RESTARTING.includes(kind) ? RESTART_ESTIMATE_MS : 0) +
+      (GRADUAL.includes(kind) ? SETUP_ESTIMATE_MS : 0),
     TAIL_MS,
   );
 }

@@ -4,13 +4,19 @@ import type { LoadPlan } from "../drivers/load.js";
 import type { Rule } from "./checks.js";
 import type { FollowEvents } from "./events.js";
 import type { Request, Result, Violation } from "./history.js";
+import type { MissingCall } from "./lives.js";
 import type { Network } from "./network.js";
 import type { LinkState } from "./relay.js";
 import type { FaultKind, PlannedFault } from "./schedule.js";
+import type { StateRange } from "./states.js";
 
 /** How long a caller waits for one node, and for a call with all its retries. */
 export const ATTEMPT_MS = 2000;
 export const DEADLINE_MS = 6000;
+
+/** A padded draw has this text in three fields. It is as long as they allow, and each character takes three bytes. */
+export const PADDING = "€".repeat(200);
+export const PADDED_BYTES = 3 * Buffer.byteLength(PADDING);
 
 /** Starts a fault on these nodes. @returns the function that ends it and waits until the nodes serve again */
 export type Injector = (nodes: readonly number[], fault: PlannedFault) => Promise<() => Promise<unknown>>;
@@ -20,6 +26,8 @@ export interface Connection {
   readonly protocol: "rest" | "grpc";
   /** @param nodes the order in which to try them, unless the client library chooses */
   call(request: Request, nodes: readonly number[]): Promise<Result>;
+  /** Sends requests with the same `op` and sequence as one list. Absent if the system has no lists. */
+  callList?(requests: readonly Request[], nodes: readonly number[]): Promise<readonly Result[]>;
   close(): void;
 }
 
@@ -28,6 +36,14 @@ export interface CallerStyle {
   readonly retries: boolean;
   /** How long a caller without retries waits, if not ATTEMPT_MS. */
   readonly attemptMs?: number;
+  /** The caller adds to the load of `--rate`, so a rate limit is no surprise, and the call counts as failed. */
+  readonly expectsRateLimit?: boolean;
+}
+
+/** Something that a node logged. */
+export interface Logged {
+  /** Milliseconds since 1970. */
+  readonly loggedAt?: number;
 }
 
 /** The sequence for each kind of call that draws. */
@@ -45,8 +61,21 @@ export interface System {
   /** Absent for the usual names. */
   readonly sequences?: Sequences;
   readonly followEvents?: FollowEvents;
+  /** The calls that the started system lacks. */
+  missingCalls(): Promise<readonly MissingCall[]>;
+  /** The numbers that aren't confirmed, by this node's own state. @throws Error if the node doesn't serve them */
+  readStates?(node: number, sequence: string): Promise<readonly StateRange[]>;
+  /** Only for a cluster whose addresses the user gave, once it has started. */
+  readonly members?: {
+    /** The id of the member that the benchmark calls as this node. */
+    idOf(node: number): number;
+    /** The ids of the members that it has no address of. */
+    unasked(): readonly number[];
+  };
+  /** The snapshots that nodes have installed so far. Absent if the benchmark can't see that. */
+  readonly snapshots?: (() => Promise<readonly (Logged & { readonly node: number })[]>) | undefined;
   /** What the nodes have reported so far about different states and broken invariants. */
-  alarms(): Promise<readonly Violation[]>;
+  alarms(): Promise<readonly (Violation & Logged)[]>;
   /** A sentence for each node that exited by itself. */
   crashes(): Promise<readonly string[]>;
   start(): Promise<void>;
@@ -97,6 +126,9 @@ function isHit({ kind, sign }: PlannedFault, nodes: readonly number[], from: num
   return crosses && (kind !== "one-way" || nodes.includes(sign > 0 ? from : to));
 }
 
+/** An election starts 1 to 2 s after the leader falls silent. */
+const INTO_ELECTION_MS = 1200;
+
 /** The faults of processes on this machine whose peer traffic passes through `network`. */
 export function localInjectors(processes: Processes, network: Network): System["injectors"] {
   const send = (signal: NodeJS.Signals) => (node: number) => processes.kill(node, signal);
@@ -119,6 +151,14 @@ export function localInjectors(processes: Processes, network: Network): System["
     pair: links("held"),
     cut: links("cut"),
     slow: links("slow"),
+    async overlap(nodes, fault) {
+      const [isolated, restarted] = nodes as [number, number];
+      const heal = await links("held")([isolated], fault);
+      await sleep(INTO_ELECTION_MS);
+      await processes.kill(restarted, "SIGKILL");
+      await processes.restart(restarted);
+      return heal;
+    },
   };
 }
 
@@ -126,13 +166,13 @@ const BACKOFF_FIRST_MS = 50;
 const BACKOFF_MAX_MS = 1000;
 
 /** Tries one node after the other until the deadline, with a growing pause after each round, as Folio's clients do. */
-export async function withRetries(
+export async function withRetries<Attempted extends Pick<Result, "outcome">>(
   nodes: readonly number[],
-  attempt: (node: number) => Promise<Result>,
+  attempt: (node: number) => Promise<Attempted>,
   deadlineMs = DEADLINE_MS,
-): Promise<Result> {
+): Promise<Attempted> {
   const lastStart = performance.now() + deadlineMs - ATTEMPT_MS / 2;
-  let unknown: Result | undefined;
+  let unknown: Attempted | undefined;
   for (let backoffMs = BACKOFF_FIRST_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MAX_MS)) {
     for (const node of nodes) {
       const result = await attempt(node);

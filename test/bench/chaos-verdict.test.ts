@@ -65,6 +65,10 @@ t.test("the limit on pauses spares the benchmark's own stalls, and faults that s
   t.same(brokenRules(run), ["majority serves"]);
   t.same(brokenRules({ ...run, faults: [] }), ["majority serves"]);
   t.same(brokenRules({ ...run, faults: [fault("kill-all", 100)] }), []);
+  t.same(brokenRules({ ...run, faults: [{ ...fault("overlap", 100), injectedMs: 3000, toMs: 3300 }] }), []);
+  t.same(brokenRules({ ...run, faults: [{ ...fault("overlap", 0), injectedMs: 50, toMs: 3300 }] }), [
+    "majority serves",
+  ]);
   t.match(summarize({ ...run, stalls: [{ fromMs: 200, toMs: 400 }] }).faults, [{ pauseMs: 3200 }]);
   const stalled = summarize({ ...run, stalls: [{ fromMs: 200, toMs: 3200 }] });
   t.match(reportText(stalled), /kill, leader.*not measured.*stalled once.*3000 ms.*every check passed/s);
@@ -73,7 +77,7 @@ t.test("the limit on pauses spares the benchmark's own stalls, and faults that s
 t.test("a stall is recorded with the calls that it skipped, and calls in flight end as unknown", async (t) => {
   const silent = { protocol: "rest", call: () => new Promise(() => {}), close: () => {} };
   const now = () => performance.now();
-  const options = { nodes: [1], clients: 1, rate: 100, now, leader: () => 1 };
+  const options = { nodes: [1], clients: 1, rate: 100, now, leader: () => 1, missing: [] };
   const callers = new Callers({ connect: () => silent } as unknown as System, options);
   const watch = watchOwnStalls(now);
   t.teardown(watch.stop);
@@ -132,7 +136,7 @@ t.test("a saved history gives the same verdict, however an editor has saved it",
   rmSync(`${path}.run.json`);
   t.match(loadHistory(path).map(summarize).map(reportText), [
     /no number twice/,
-    /Checks left out: old documents, events/,
+    /Checks left out: old documents, changes hold, events/,
   ]);
   writeFileSync(path, text.replace('"last":2', '"last":"2"'));
   t.throws(() => loadHistory(path), /line 3: last must be a whole number/);

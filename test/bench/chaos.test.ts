@@ -78,11 +78,18 @@ t.test("--schedule gives exactly its faults, in order", async (t) => {
 t.test("settings go into the command that repeats a run, except for secrets", async (t) => {
   const env = { ELECTION_TIMEOUT_MS: "600", HEARTBEAT_MS: "20" };
   const options = parseChaosOptions(["--seed", "1", "--set", "TOKEN_SECRET=a=b"], env);
-  t.same(options?.settings, { ELECTION_TIMEOUT_MS: "600", TOKEN_SECRET: "a=b" });
+  t.same(options?.settings, { LOG_BYTES_MAX: "1048576", ELECTION_TIMEOUT_MS: "600", TOKEN_SECRET: "a=b" });
   t.equal(options?.command, "npm run chaos -- --seed 1 --set ELECTION_TIMEOUT_MS=600 --set TOKEN_SECRET=...");
   t.throws(() => parse("--set HEARTBEAT=5"), /--set takes NAME=VALUE.*not "HEARTBEAT"/);
   t.throws(() => parse("--set DATA_DIR=here"), /can't change DATA_DIR/);
   t.throws(() => parse("--set LOG_LEVEL=silent"), /the checks read the nodes' errors/);
+});
+
+t.test("only a run with the fault `lag` shortens the nodes' logs", async (t) => {
+  t.same(parse("--seed 1").settings, { LOG_BYTES_MAX: "1048576" });
+  t.same(parse("--schedule lag --set LOG_BYTES_MAX=2000000").settings, { LOG_BYTES_MAX: "2000000" });
+  for (const line of ["--faults kill", "--compose", "--orders 5", "--measure rate", "--server a:1 --grpc a:2"])
+    t.same(parse(line).settings, {}, line);
 });
 
 t.test("a running cluster gets no faults", async (t) => {
@@ -92,32 +99,35 @@ t.test("a running cluster gets no faults", async (t) => {
   t.throws(() => parse("--server a:1 --grpc a:2 --ca ca.crt"), /--ca needs https/);
 });
 
-t.test("the seed determines the fault schedule, which can affect any node but never a majority at once", async (t) => {
-  const schedule = (line: string) => planSchedule(parse(line), 55);
-  t.same(schedule("--seed 7"), schedule("--seed 7"));
-  t.notSame(schedule("--seed 7"), schedule("--seed 8"));
-  const seeds = Array.from({ length: 200 }, (_, seed) => seed + 1);
-  const kinds = (seed: number) =>
-    new Set(planSchedule(parse(`--seed ${seed}`), parse("--seed 1").seconds).map(({ kind }) => kind));
-  t.same(
-    seeds.filter((seed) => kinds(seed).size < FAULT_KINDS.length),
-    [],
-    "a default run includes every kind of fault",
-  );
-  // A planned fault names roles: 0 is the leader, and n the nth follower. `aim` turns them into ids; node 3 leads.
-  const hits = seeds
-    .flatMap((seed) => schedule(`--seed ${seed} --nodes 5 --faults partition`))
-    .map((fault) => aim(fault, [1, 2, 3, 4, 5], 3));
-  t.same([...new Set(hits.flatMap(({ nodes }) => nodes))].sort(), [1, 2, 3, 4, 5]);
-  t.ok(
-    hits.every(
-      ({ nodes, hitsLeader }) =>
-        nodes.length <= 2 && new Set(nodes).size === nodes.length && nodes.includes(3) === hitsLeader,
-    ),
-  );
-  t.ok(schedule("--target leader").every(({ roles }) => roles.includes(0)));
-  t.ok(schedule("--target follower --nodes 5 --faults kill").every(({ roles }) => !roles.includes(0)));
-});
+t.test(
+  "the seed determines the fault schedule, which can affect any node and partitions only a minority",
+  async (t) => {
+    const schedule = (line: string) => planSchedule(parse(line), 55);
+    t.same(schedule("--seed 7"), schedule("--seed 7"));
+    t.notSame(schedule("--seed 7"), schedule("--seed 8"));
+    const seeds = Array.from({ length: 200 }, (_, seed) => seed + 1);
+    const kinds = (seed: number) =>
+      new Set(planSchedule(parse(`--seed ${seed}`), parse("--seed 1").seconds).map(({ kind }) => kind));
+    t.same(
+      seeds.filter((seed) => kinds(seed).size < FAULT_KINDS.length),
+      [],
+      "a default run includes every kind of fault",
+    );
+    // A planned fault names roles: 0 is the leader, and n the nth follower. `aim` turns them into ids; node 3 leads.
+    const hits = seeds
+      .flatMap((seed) => schedule(`--seed ${seed} --nodes 5 --faults partition`))
+      .map((fault) => aim(fault, [1, 2, 3, 4, 5], 3));
+    t.same([...new Set(hits.flatMap(({ nodes }) => nodes))].sort(), [1, 2, 3, 4, 5]);
+    t.ok(
+      hits.every(
+        ({ nodes, hitsLeader }) =>
+          nodes.length <= 2 && new Set(nodes).size === nodes.length && nodes.includes(3) === hitsLeader,
+      ),
+    );
+    t.ok(schedule("--target leader").every(({ roles }) => roles.includes(0)));
+    t.ok(schedule("--target follower --nodes 5 --faults kill").every(({ roles }) => !roles.includes(0)));
+  },
+);
 
 t.test("the history checker reports a violation along with the calls that contradict each other", async (t) => {
   // Each broken rule with the ids of its calls. A call's id is its start time. `plant` falsifies one response.
@@ -222,6 +232,30 @@ t.test("the pair fault blocks only the link between its two nodes", async (t) =>
     await heal?.();
     t.same(held, []);
   }
+});
+
+t.test("the overlap fault restarts one node while another is cut off", async (t) => {
+  const network = new Network();
+  for (const node of [1, 2, 3]) network.connectedNodes.add(node);
+  const steps: string[] = [];
+  network.set = (state) => void steps.push(`3>1 ${state(3, 1)}, 1>2 ${state(1, 2)}`);
+  const note = (what: string) => async (node: number) => void steps.push(`${what} ${node}`);
+  const { overlap } = localInjectors({ kill: note("kill"), restart: note("restart") }, network);
+  const fault = plannedFaults(parse("--faults overlap")).next().value;
+  await (await overlap?.(aim(fault, [1, 2, 3], 3).nodes, fault))?.();
+  t.same(steps, ["3>1 held, 1>2 open", "kill 1", "restart 1", "3>1 open, 1>2 open"]);
+});
+
+t.test("the page explains its bands, and lists pauses on the clock of its plots", async (t) => {
+  const fault = { index: 0, kind: "kill", nodes: [1], hitsLeader: true, fromMs: 10, toMs: 60 } as const;
+  const faults = [fault, { ...fault, hitsLeader: false, fromMs: 100, toMs: 150 }];
+  t.match(
+    pageWith(CORRECT, { faults }),
+    /--band-strong\)"><\/i>a fault that hits the leader.*--band\)"><\/i>a fault that spares/,
+  );
+  const withoutFaults = pageWith(CORRECT, { startedAt: Date.UTC(2027, 0, 1, 12, 0, 3, 400) });
+  t.match(withoutFaults, /Longest pauses: 808 ms at 0\.2 s, .* All times count from 12:00:03\.4 UTC/);
+  t.notMatch(withoutFaults, "a fault that hits");
 });
 
 t.test("the terminal progress display shows the remaining time, the throughput and the current fault", async (t) => {

@@ -15,7 +15,7 @@ import { runProgram } from "../../lib/child.js";
 import { httpCall } from "../http-call.js";
 import { describeSettings, type Settings } from "../settings.js";
 import { ATTEMPT_MS, forAll, onEachNode, type System } from "../system.js";
-import { alarmsInLog } from "./alarms.js";
+import { alarmsInLog, snapshotsInLogs } from "./alarms.js";
 import { API_KEY, folioCalls } from "./folio-connection.js";
 
 export const COMPOSE_FAULTS = ["kill", "pause", "term", "kill-all", "partition"] as const;
@@ -141,6 +141,7 @@ export async function composeFolio(
     description: `${nodeCount} containers from docker-compose.yml with ${describeSettings(settings)}, called over REST and through the gRPC client. A partition disconnects a container from its network, and so from its callers too.`,
     crashes: () => forAll(nodes, noteCrashes).then(() => crashes),
     alarms: async () => (await Promise.all(nodes.map(alarmsOf))).flat(),
+    snapshots: snapshotsInLogs(nodes, settings, docker("logs")),
     leftOut: { "power cut": "the benchmark can't see what a container has synced" },
     injectors: {
       kill: onEachNode(docker("kill"), restart),

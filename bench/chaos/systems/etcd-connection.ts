@@ -84,7 +84,10 @@ export function connectToEtcd(
   return {
     protocol: "grpc",
     call(request, nodes) {
-      const at = (node: number) => attempt(clients[node - 1] as Client, request, attemptMs);
+      const at = async (node: number) => ({
+        ...(await attempt(clients[node - 1] as Client, request, attemptMs)),
+        node,
+      });
       return retries ? withRetries(nodes, at) : at(nodes[0] as number);
     },
     close() {

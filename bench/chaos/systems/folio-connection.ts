@@ -1,11 +1,25 @@
 import { Agent } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
+import { GrpcTransport } from "../../../src/client/grpc/transport.js";
 import { FolioClient, type FolioClientOptions, FolioError } from "../../../src/client/index.js";
-import type { DrawEvent } from "../events.js";
-import type { Request, Result } from "../history.js";
-import { type HttpCall, httpCall } from "../http-call.js";
+import type { NumberEvent } from "../events.js";
+import type { Change, Failure, Request, Result } from "../history.js";
+import { type CallOutcome, type HttpCall, httpCall } from "../http-call.js";
+import { missingInFolio } from "../lives.js";
+import type { StateRange } from "../states.js";
 import { ATTEMPT_MS, type CallerStyle, type Connection, DEADLINE_MS, type System, withRetries } from "../system.js";
+import {
+  callClient,
+  callClientWithList,
+  type RestBody,
+  type RestRequest,
+  type Returned,
+  restList,
+  restNumbers,
+  restRequest,
+} from "./folio-requests.js";
+import { WatchedClient } from "./watched-client.js";
 
 export interface FolioAccess {
   /** The origin of a node's REST port. */
@@ -19,41 +33,51 @@ export interface FolioAccess {
 
 export const API_KEY = "chaos-administrator-key";
 const REOPEN_MS = 100;
-/** Longer than any run, so that no reserved number is released and issued again. */
-const RESERVATION_SECONDS = 86_400;
+/** How long a node may take for a page of gaps or for its status, and how long it is asked again. */
+const PAGE_MS = 15_000;
+const PAGE_RETRIES_MS = 60_000;
+const PAGE_SIZE = 500;
 
-function numbers(first: number | undefined, last = first): Result {
-  if (first === undefined || last === undefined) return { outcome: "unexpected", error: "the response has no number" };
-  return { outcome: "ok", first, last };
-}
+/** The outcome of a call, or of a whole list. */
+type Outcome = ({ readonly outcome: "ok"; readonly returned: readonly Returned[] } | Failure) & Pick<Result, "node">;
 
-function failure(code: string, detail: string): Result {
-  if (code === "NOT_EXECUTED") return { outcome: "failed", error: code };
+function failure(
+  code: string,
+  detail: string,
+  { expectsRateLimit }: Pick<CallerStyle, "expectsRateLimit"> = {},
+): Failure {
+  if (code === "NOT_EXECUTED" || (code === "RATE_LIMIT_EXCEEDED" && expectsRateLimit))
+    return { outcome: "failed", error: code };
   if (code === "OUTCOME_UNKNOWN") return { outcome: "unknown", error: code };
   return { outcome: "unexpected", error: `${code}: ${detail}` };
 }
 
 /** A node that doesn't know a sequence claims that its counter is 0, which the history's checks can judge. */
-function refusal({ op }: Request, code: string, detail: string): Result {
-  return op === "read" && code === "NOT_FOUND" ? numbers(0) : failure(code, detail);
+function refusal([request]: readonly Request[], code: string, detail: string, style: CallerStyle): Outcome {
+  if (request?.op === "read" && code === "NOT_FOUND") return { outcome: "ok", returned: [{ first: 0 }] };
+  return failure(code, detail, style);
 }
 
-function restRequest({ op, sequence: prefix, document, count, reservation }: Request): [path: string, body?: object] {
-  if (op === "draw") return ["next", { prefix, document_ref: document }];
-  if (op === "batch") return ["batch", { prefix, document_ref: document, count, contiguous: true }];
-  if (op === "reserve") return ["reservations", { prefix, ttl_seconds: RESERVATION_SECONDS }];
-  if (op === "confirm") return [`reservations/${reservation}/confirm`, { document_ref: document }];
-  return [`status/${prefix}`];
+/** The result of the request at this position of its list. A list that fails does so for all its requests. */
+function resultAt(position: number, whole: Outcome): Result {
+  if (whole.outcome !== "ok") return whole;
+  const { node, returned } = whole;
+  const { first, last = first, ...details } = returned[position] ?? { first: undefined };
+  if (first === undefined || last === undefined)
+    return { outcome: "unexpected", error: "the response has no number", node };
+  return { outcome: "ok", first, last, ...details, node };
 }
 
-interface RestBody {
-  readonly counter?: number;
-  readonly current_counter?: number;
-  readonly first_counter?: number;
-  readonly last_counter?: number;
-  readonly reservation_id?: string;
-  readonly code?: string;
-  readonly detail?: string;
+function callsOf(
+  send: (requests: readonly Request[], isList: boolean, nodes: readonly number[]) => Promise<Outcome>,
+): Required<Pick<Connection, "call" | "callList">> {
+  return {
+    call: async (request, nodes) => resultAt(0, await send([request], false, nodes)),
+    async callList(requests, nodes) {
+      const whole = await send(requests, true, nodes);
+      return requests.map((_, position) => resultAt(position, whole));
+    },
+  };
 }
 
 /** Makes single calls below /api/v1, on its own connections. */
@@ -67,88 +91,92 @@ export function restCaller({ rest, apiKey, tls }: FolioAccess) {
   };
 }
 
-export function grpcClient(
+type Limits = Pick<FolioClientOptions, "deadlineMs" | "retry">;
+
+function clientOptions(
   { grpc, apiKey, tls }: FolioAccess,
   nodes: readonly number[],
-  limits: Pick<FolioClientOptions, "deadlineMs" | "retry">,
-): FolioClient {
-  const key = apiKey === undefined ? {} : { apiKey };
-  return new FolioClient({ addresses: nodes.map(grpc).sort(), tls: tls ?? false, ...key, ...limits });
+  limits: Limits,
+): FolioClientOptions {
+  return { addresses: nodes.map(grpc).sort(), tls: tls ?? false, ...(apiKey !== undefined && { apiKey }), ...limits };
 }
 
-function restConnection(access: FolioAccess, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
+export function grpcClient(access: FolioAccess, nodes: readonly number[], limits: Limits): FolioClient {
+  return new FolioClient(clientOptions(access, nodes, limits));
+}
+
+function unanswered(call: Exclude<CallOutcome, { kind: "answered" }>): Failure {
+  return call.kind === "lost" ? { outcome: "unknown", error: call.why } : { outcome: "failed", error: "ECONNREFUSED" };
+}
+
+function restConnection(access: FolioAccess, style: CallerStyle): Connection {
+  const { retries, attemptMs = ATTEMPT_MS } = style;
   const rest = restCaller(access);
-  const attempt = async (request: Request, node: number): Promise<Result> => {
-    const [path, body] = restRequest(request);
+  const attempt = async (requests: readonly Request[], [path, body]: RestRequest, node: number): Promise<Outcome> => {
     const call = await rest.call(node, path, { body, timeoutMs: attemptMs });
-    if (call.kind === "notSent") return { outcome: "failed", error: "ECONNREFUSED" };
-    if (call.kind === "lost") return { outcome: "unknown", error: call.why };
+    if (call.kind !== "answered") return unanswered(call);
     const response = call.body as RestBody;
-    if (call.status >= 300) return refusal(request, response.code ?? String(call.status), response.detail ?? "");
-    const result = numbers(
-      response.counter ?? response.current_counter ?? response.first_counter,
-      response.last_counter,
-    );
-    return request.op === "reserve" && result.outcome === "ok"
-      ? { ...result, reservation: response.reservation_id }
-      : result;
+    if (call.status >= 300)
+      return refusal(requests, response.code ?? String(call.status), response.detail ?? "", style);
+    const returned = (response.results ?? [response]).map((one) => restNumbers(requests[0] as Request, one));
+    return { outcome: "ok", returned };
   };
   return {
     protocol: "rest",
-    call: (request, nodes) =>
-      retries ? withRetries(nodes, (node) => attempt(request, node)) : attempt(request, nodes[0] as number),
+    ...callsOf((requests, isList, nodes) => {
+      const sent = isList ? restList(requests) : restRequest(requests[0] as Request);
+      const at = async (node: number) => ({ ...(await attempt(requests, sent, node)), node });
+      return retries ? withRetries(nodes, at) : at(nodes[0] as number);
+    }),
     close: rest.close,
   };
 }
 
-async function callClient(client: FolioClient, request: Request): Promise<Result> {
-  const { op, sequence, document: documentRef, count } = request;
-  try {
-    if (op === "draw") return numbers((await client.next(sequence, { documentRef })).counter);
-    if (op === "read") return numbers((await client.status(sequence)).currentCounter);
-    if (op === "confirm") return numbers((await client.confirm(request.reservation ?? "", { documentRef })).counter);
-    if (op === "batch") {
-      const batch = await client.nextBatch(sequence, count, { documentRef, contiguous: true });
-      return numbers(batch.firstCounter, batch.lastCounter);
-    }
-    const { counter, reservationId } = await client.reserve(sequence, { ttlSeconds: RESERVATION_SECONDS });
-    const result = numbers(counter);
-    return result.outcome === "ok" ? { ...result, reservation: reservationId } : result;
-  } catch (error) {
-    if (!(error instanceof FolioError)) throw error;
-    return refusal(request, error.code, error.message);
-  }
-}
-
-function grpcConnection(access: FolioAccess, { retries, attemptMs = ATTEMPT_MS }: CallerStyle): Connection {
+function grpcConnection(access: FolioAccess, style: CallerStyle): Connection {
+  const { retries, attemptMs = ATTEMPT_MS } = style;
   const limits = retries ? { deadlineMs: DEADLINE_MS } : { deadlineMs: attemptMs, retry: { attemptsMax: 1 } };
-  const clients = new Map<string, FolioClient>();
+  const transports = new Map<string, GrpcTransport>();
   return {
     protocol: "grpc",
-    call(request, nodes) {
+    ...callsOf(async (requests, isList, nodes) => {
       // The client chooses among the nodes it was given, so a read gets one that knows only the followers.
       const key = nodes.toSorted().join();
-      const client = clients.get(key) ?? grpcClient(access, nodes, limits);
-      clients.set(key, client);
-      return callClient(client, request);
-    },
+      const transport = transports.get(key) ?? new GrpcTransport(clientOptions(access, nodes, limits));
+      transports.set(key, transport);
+      let node: number | undefined;
+      const client = new WatchedClient(transport, (address) => {
+        node = nodes.find((candidate) => access.grpc(candidate) === address);
+      });
+      try {
+        const returned = isList
+          ? await callClientWithList(client, requests)
+          : [await callClient(client, requests[0] as Request)];
+        return { outcome: "ok", returned, node };
+      } catch (error) {
+        if (!(error instanceof FolioError)) throw error;
+        return refusal(requests, error.code, error.message, style);
+      }
+    }),
     close() {
-      for (const client of clients.values()) client.close();
+      for (const transport of transports.values()) transport.close();
     },
   };
 }
 
+const CHANGES_BY_KIND: Readonly<Record<string, Change>> = { confirmed: "confirm", released: "release", voided: "void" };
+
 /** The client switches nodes by itself, but gives up if all are down. The reader then continues from its last cursor. */
-async function* drawEvents(client: FolioClient, sequence: string, signal: AbortSignal): AsyncGenerator<DrawEvent> {
+async function* numberEvents(client: FolioClient, sequence: string, signal: AbortSignal): AsyncGenerator<NumberEvent> {
   let after = "";
   try {
     while (!signal.aborted) {
       try {
         for await (const { kind, ranges, documentRef, cursor } of client.events({ prefix: sequence, after, signal })) {
           after = cursor;
-          if (kind !== "drawn" && kind !== "reserved") continue;
+          const change = CHANGES_BY_KIND[kind];
+          if (change === undefined && kind !== "drawn" && kind !== "reserved") continue;
           for (const { firstCounter: first, lastCounter: last } of ranges)
-            yield { sequence, document: documentRef, first, last };
+            yield { sequence, document: documentRef, first, last, ...(change && { change }) };
         }
       } catch (error) {
         if (!(error instanceof FolioError) || failure(error.code, "").outcome === "unexpected") throw error;
@@ -160,6 +188,46 @@ async function* drawEvents(client: FolioClient, sequence: string, signal: AbortS
   }
 }
 
+type RestCaller = ReturnType<typeof restCaller>;
+
+/** Asks again while the node is down or limits the rate. @throws Error if it doesn't serve the path */
+async function readPatiently<Body>(rest: RestCaller, node: number, path: string): Promise<Body> {
+  const attempt = async () => {
+    const call = await rest.call(node, path, { timeoutMs: PAGE_MS });
+    if (call.kind !== "answered") return unanswered(call);
+    if (call.status === 200) return { outcome: "ok", body: call.body as Body } as const;
+    const { code = String(call.status), detail = "" } = call.body as RestBody;
+    return failure(code, detail, { expectsRateLimit: true });
+  };
+  const result = await withRetries([node], attempt, PAGE_RETRIES_MS);
+  if (result.outcome !== "ok") throw new Error(result.error);
+  return result.body;
+}
+
+interface StatesPage {
+  readonly gaps?: readonly { readonly first_counter: number; readonly last_counter: number; readonly state?: string }[];
+  readonly numbers?: StatesPage["gaps"];
+  readonly next: string | null;
+}
+
+/**
+ * The unconfirmed numbers come first. In the other order, a number that a late call released in between would be in
+ * neither list, and so count as confirmed.
+ */
+async function readStates(rest: RestCaller, node: number, sequence: string): Promise<StateRange[]> {
+  const ranges: StateRange[] = [];
+  for (const list of [`unconfirmed/${sequence}?drawn_before=2999-01-01T00:00:00Z&`, `gaps/${sequence}?`]) {
+    for (let after: string | null = ""; after !== null; ) {
+      const cursor: string = after === "" ? "" : `&after=${encodeURIComponent(after)}`;
+      const page = await readPatiently<StatesPage>(rest, node, `${list}limit=${PAGE_SIZE}${cursor}`);
+      for (const { first_counter: first, last_counter: last, state = "issued" } of page.gaps ?? page.numbers ?? [])
+        ranges.push({ first, last, state });
+      after = page.next;
+    }
+  }
+  return ranges;
+}
+
 /** The part of GET /cluster that the benchmark reads. */
 export interface ClusterStatus {
   readonly cluster_id: string;
@@ -169,6 +237,7 @@ export interface ClusterStatus {
   readonly reason: string;
   readonly refusal?: string;
   readonly causes?: readonly string[];
+  readonly nodes: readonly { readonly id: number; readonly version?: string }[];
 }
 
 /** How any Folio cluster is called. @param onStatus gets each status that `leadingTerm` reads */
@@ -176,12 +245,19 @@ export function folioCalls(
   access: FolioAccess,
   nodes: readonly number[],
   onStatus?: (node: number, status: ClusterStatus) => void,
-): Pick<System, "connect" | "followEvents" | "leadingTerm"> {
+): Required<Pick<System, "connect" | "followEvents" | "readStates" | "missingCalls" | "leadingTerm">> {
   const rest = restCaller(access);
   return {
     connect: (style) => (style.protocol === "rest" ? restConnection(access, style) : grpcConnection(access, style)),
     followEvents: (sequence, signal) =>
-      drawEvents(grpcClient(access, nodes, { deadlineMs: DEADLINE_MS }), sequence, signal),
+      numberEvents(grpcClient(access, nodes, { deadlineMs: DEADLINE_MS }), sequence, signal),
+    readStates: (node, sequence) => readStates(rest, node, sequence),
+    async missingCalls() {
+      // In the middle of an upgrade, the nodes have different versions. Each knows at least its own.
+      const statuses = await Promise.all(nodes.map((node) => readPatiently<ClusterStatus>(rest, node, "cluster")));
+      const versions = new Set(statuses.flatMap((status) => status.nodes.flatMap(({ version }) => version || [])));
+      return [...versions].flatMap(missingInFolio);
+    },
     async leadingTerm(node) {
       const call = await rest.call(node, "cluster", { timeoutMs: ATTEMPT_MS });
       if (call.kind !== "answered" || call.status !== 200) return undefined;

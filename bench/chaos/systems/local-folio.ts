@@ -8,7 +8,7 @@ import { Network } from "../network.js";
 import { CLOCK_OFFSET_MS, type ScheduleOptions, SLOW_DISK_MS } from "../schedule.js";
 import { describeSettings, type Settings } from "../settings.js";
 import { type LocalSystem, localInjectors, onEachNode } from "../system.js";
-import { alarmsInLog } from "./alarms.js";
+import { alarmsInLog, snapshotsInLogs } from "./alarms.js";
 import { API_KEY, folioCalls } from "./folio-connection.js";
 import { dropUnsynced } from "./power-cut.js";
 import type { NodeControl } from "./preload.js";
@@ -25,10 +25,15 @@ function readLog(path: string): string {
 
 function folioInjectors(
   cluster: LocalCluster,
+  network: Network,
   control: (node: number, fault?: Partial<NodeControl>) => Promise<void>,
   syncedFolder: (node: number) => string,
 ): LocalSystem["injectors"] {
+  const common = localInjectors(cluster, network);
   return {
+    ...common,
+    // The run adds the draws that fill the log.
+    ...(common.cut && { lag: common.cut }),
     "power-cut": onEachNode(
       (node) => cluster.kill(node, "SIGKILL").then(() => dropUnsynced(syncedFolder(node))),
       (node) => cluster.restart(node),
@@ -95,8 +100,9 @@ export async function localFolio(
     loadTarget: (node, prefix) => ({ host, port: ports(node).grpc, prefix }),
     crashes: async () => crashes,
     alarms: async () => nodes.flatMap((node) => alarmsInLog(node, readLog(cluster.logPath(node)))),
+    snapshots: snapshotsInLogs(nodes, settings, (node) => readLog(cluster.logPath(node))),
     leftOut: {},
-    injectors: { ...localInjectors(cluster, network), ...folioInjectors(cluster, control, syncedFolder) },
+    injectors: folioInjectors(cluster, network, control, syncedFolder),
     async start() {
       mkdirSync(folder, { recursive: true });
       for (const from of nodes) {

@@ -83,10 +83,21 @@ export function runningFolio({ origins, grpcAddresses, caFile }: RunningCluster,
       calls: [],
     });
   };
+  /** What each address said at the start. */
+  let statuses: readonly ClusterStatus[] = [];
+  const idOf = (node: number) => statuses[node - 1]?.node_id ?? node;
+  const unasked = () => {
+    const members = new Set(statuses.flatMap((status) => status.nodes.map(({ id }) => id)));
+    return [...members].filter((id) => !nodes.some((node) => idOf(node) === id));
+  };
   return {
     ...folioCalls(access, nodes, noteAlarm),
+    members: { idOf, unasked },
     name: "Folio",
-    description: `A running cluster, with ${nodes.map((node) => `node ${node} at ${access.rest(node)}`).join(", ")}. The callers wrote to ${names.join(", ")}.`,
+    get description() {
+      const addresses = nodes.map((node) => `node ${idOf(node)} at ${access.rest(node)}`);
+      return `A running cluster, with ${addresses.join(", ")}. The callers wrote to ${names.join(", ")}.`;
+    },
     sequences,
     injectors: {},
     leftOut: {
@@ -97,7 +108,7 @@ export function runningFolio({ origins, grpcAddresses, caFile }: RunningCluster,
     crashes: async () => [],
     alarms: async () => [...alarms.values()],
     async start() {
-      const statuses = await Promise.all(nodes.map((node) => greet(access, node, sequences.draw)));
+      statuses = await Promise.all(nodes.map((node) => greet(access, node, sequences.draw)));
       if (new Set(statuses.map((status) => status.cluster_id)).size > 1)
         throw new UsageError("--server takes the nodes of one cluster, but these belong to several");
       say(`This run only writes to the new sequences ${names.join(", ")}. Their records stay in the audit trail.`);

@@ -44,7 +44,9 @@ t.test(
     await cluster.restart(1);
     const { code, output, checks, report, page, calls } = await run.results();
     t.equal(code, 0, output);
-    t.match(checks, { "old documents": "passed", events: "passed", "power cut": "left out", "no exit": "left out" });
+    t.match(checks, { "old documents": "passed", "changes hold": "passed", events: "passed" });
+    t.match(checks, { "power cut": "left out", "no exit": "left out" });
+    t.match(output, "all nodes agree");
     t.same(report.systems[0]?.faults, []);
     t.equal(new Set(calls.flatMap(({ outcome, protocol }) => (outcome === "ok" ? protocol : []))).size, 2);
     t.notMatch(output + page, ADMIN_KEY);
@@ -57,6 +59,28 @@ t.test(
     );
   },
 );
+
+t.test("with --server, the benchmark names the members that it didn't ask, and keeps to a rate limit", async (t) => {
+  const env = () => ({ ADMIN_API_KEYS: ADMIN_KEY, RATE_LIMIT_ENABLED: "true", RATE_LIMIT_MAX: "50" });
+  const ports = await freePorts(3, HOST);
+  const cluster = new TestCluster({ nodes: 3, dataDir: temporaryFolder(t), ports, env, readyMs: 60_000 });
+  t.teardown(() => cluster.stop());
+  await cluster.start();
+  const asked = [3, 2, 2];
+  const addresses = [
+    "--server",
+    asked.map((id) => cluster.rest(id)).join(),
+    "--grpc",
+    asked.map((id) => cluster.grpc(id)).join(),
+  ];
+  const run = startChaos(t, [...addresses, "--rate", "10", "--seconds", "6"], { FOLIO_API_KEY: ADMIN_KEY });
+  const { code, output, page, calls, checks } = await run.results();
+  t.equal(code, 0, output);
+  t.match(checks, { "old documents": "passed" });
+  t.match(output, /weren't asked: node 1 .*the nodes that were asked agree/s);
+  t.match(page, /asked: node 1 .*node 3 at http/s);
+  t.same(new Set(calls.flatMap(({ node }) => node ?? [])), new Set([2, 3]));
+});
 
 /** A process that has ended, but hasn't been reaped, has no command line. */
 function isRunning(pid: number): boolean {

@@ -17,6 +17,8 @@ interface PlantedBug {
   readonly heading: "safety" | "availability";
   /** At least one of these checks must fail. */
   readonly rules: readonly Rule[];
+  /** What the report must say. */
+  readonly shows?: RegExp;
 }
 
 const BUGS: readonly PlantedBug[] = [
@@ -81,6 +83,43 @@ const BUGS: readonly PlantedBug[] = [
     heading: "safety",
     rules: ["real time"],
   },
+  {
+    name: "a reservation's confirm is acknowledged, and changes nothing",
+    find: "const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);",
+    replace: `if (to === "confirmed") return { ...settlementOf(held, ranges), repeated: false };
+      const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);`,
+    schedule: "slow:follower",
+    heading: "safety",
+    rules: ["changes hold"],
+    shows: /must be confirmed, but node \d says that it is reserved.*\n.* reserve, .*\n.* confirm of \d+, .*at node \d/,
+  },
+  {
+    name: "the caches of sequences and series survive a snapshot",
+    find: "this.#sequences.clear();\n    this.#series.clear();",
+    replace: "",
+    schedule: "lag:follower",
+    heading: "safety",
+    rules: ["no number twice", "same state", "no broken invariant"],
+    shows: /A lagging node installed a snapshot/,
+  },
+  {
+    name: "a release has its event, but leaves the number as it was",
+    find: "markSlots(state, series, { ...slots, state: to,",
+    replace: 'if (to !== "released") markSlots(state, series, { ...slots, state: to,',
+    schedule: "slow:follower",
+    heading: "safety",
+    rules: ["changes hold"],
+    shows: /must be released, but node \d says that it is (issued|reserved)/,
+  },
+  {
+    name: "the void of a confirmed number is taken for a retry",
+    find: "if (stateOf(mark, context.steadyTime) === to)",
+    replace: 'if (stateOf(mark, context.steadyTime) === to || (to === "void" && mark?.state === "confirmed"))',
+    schedule: "slow:follower",
+    heading: "safety",
+    rules: ["events"],
+    shows: /must be void, but node \d says that it is confirmed.*no event matches the void of/s,
+  },
 ];
 
 /** A copy of the built program with the bug. It is inside the checkout, so that it finds the native modules. */
@@ -109,6 +148,7 @@ for (const bug of BUGS) {
     ]).results();
     t.equal(code, 1, output);
     t.match(output, `${bug.heading} check failed`);
+    if (bug.shows !== undefined) t.match(output, bug.shows);
     t.ok(
       bug.rules.some((rule) => checks[rule] === "failed"),
       output,
