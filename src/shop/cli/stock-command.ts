@@ -100,8 +100,8 @@ async function parseStockFile(file: Buffer, options: ListOptions): Promise<Produ
   const products = parseLegacyProducts(file);
   if (products === undefined) return readProductList(file, options);
   if (products.length === 0) return EMPTY_LIST;
-  const { named = {}, decimalMark } = options;
-  return readProductList(Buffer.from(JSON.stringify(products)), { named, decimalMark });
+  const { named = {}, decimalMark, update } = options;
+  return readProductList(Buffer.from(JSON.stringify(products)), { named, decimalMark, update });
 }
 
 function printFaults(faults: readonly RowFault[]): void {

@@ -76,18 +76,29 @@ function hasColumn(names: readonly string[], name: string | undefined): boolean 
   }
 }
 
+/** Two columns fit a field equally well. */
+export interface Tie {
+  readonly field: FieldName;
+  readonly message: string;
+}
+
 /**
  * Chooses a column for each field that the list has.
  * @param filled the indexes of the columns that have a value in any row
- * @throws ListError if a named column is missing, or two columns fit equally well
+ * @throws ListError if a named column is missing
  */
-export function chooseColumns(header: Row, filled: ReadonlySet<number>, options: ColumnOptions): ProductColumn[] {
+export function chooseColumns(
+  header: Row,
+  filled: ReadonlySet<number>,
+  options: ColumnOptions,
+): { readonly columns: readonly ProductColumn[]; readonly ties: readonly Tie[] } {
   const { named = {}, optionOf = columnOption } = options;
   const names = header.cells;
   const taken = Object.values(named).flatMap((name) => (name ? findColumn({ names }, name) : []));
   const usable = names.map((name, index) =>
     filled.has(index) && !taken.includes(index) && !isMisleading(name, names, filled) ? name : "",
   );
+  const ties: Tie[] = [];
   const columns = LIST_FIELDS.flatMap((field) => {
     const name = named[field.name];
     if (name !== undefined) return name === "" ? [] : { field, index: findColumn({ names }, name), isForNew: false };
@@ -101,17 +112,17 @@ export function chooseColumns(header: Row, filled: ReadonlySet<number>, options:
     // Columns that would only apply to new products never stop an import. They are listed as ignored.
     if (!byNameAlone.includes(index)) return [];
     const choice = PRODUCT_FIELDS.some((one) => one === field) ? `, or choose one with ${optionOf(field.name)}` : "";
-    throw new ListError(
-      `both ${names[index]} and ${names[other]} could be the ${field.name} column: rename one of them${choice}`,
-      header.line || undefined,
-    );
+    const message = `both ${names[index]} and ${names[other]} could be the ${field.name} column: rename one of them${choice}`;
+    ties.push({ field: field.name, message });
+    return [];
   });
-  if (!columns.some(({ field, isForNew }) => field.name === "product_id" && isForNew)) return columns;
+  if (!columns.some(({ field, isForNew }) => field.name === "product_id" && isForNew)) return { columns, ties };
   // Ids from such a column may match existing products by chance, so only named columns change those.
-  return columns.map((column) => ({
+  const forNew = columns.map((column) => ({
     ...column,
     isForNew: column.field.name !== "product_id" && !named[column.field.name],
   }));
+  return { columns: forNew, ties };
 }
 
 function patternsOf({ columns, columnsForNew = [] }: ListField): readonly RegExp[] {
@@ -126,7 +137,7 @@ export function matches(names: readonly string[], patterns: readonly RegExp[]): 
 }
 
 /** WooCommerce's "In stock?" is 1 for yes, and PrestaShop's "Unit price" is the price of a kilogram or a litre. */
-function isMisleading(name: string, names: readonly string[], filled: ReadonlySet<number>): boolean {
+export function isMisleading(name: string, names: readonly string[], filled: ReadonlySet<number>): boolean {
   if (plainName(name) === "instock") return name.endsWith("?");
   return (
     plainName(name) === "unitprice" && matches(names, [/^pricetax(?:in|ex)cluded$/]).some((one) => filled.has(one))

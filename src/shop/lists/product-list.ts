@@ -6,10 +6,10 @@ import { type FileOptions, openSheets } from "../../imports/spreadsheet/open-she
 import { abridge, type Line, type Row, type Sheet, textsIn } from "../../imports/spreadsheet/rows.js";
 import { TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import type { RowFault } from "./bad-rows.js";
-import { type Reader, readerOf } from "./cell-readers.js";
+import { type NumberStyle, type Reader, readerOf } from "./cell-readers.js";
+import { type AdviceOptions, columnAdvice } from "./column-advice.js";
 import { AMBIGUOUS, type DecimalMark } from "./decimal-mark.js";
 import {
-  type ColumnOptions,
   chooseColumns,
   columnOption,
   type FieldName,
@@ -17,6 +17,7 @@ import {
   findHeader,
   matches,
   type ProductColumn,
+  type Tie,
   topRows,
 } from "./product-columns.js";
 import { readVariants, type Variants } from "./variants.js";
@@ -47,16 +48,22 @@ export interface ProductList {
   readonly notes: readonly string[];
 }
 
-export interface ListOptions extends FileOptions, ColumnOptions {
+export interface ListOptions extends FileOptions, AdviceOptions {
   readonly decimalMark?: DecimalMark | undefined;
   /** Says how to choose the decimal mark, for messages. Default: the command's option. */
   readonly markOption?: string;
+  /** Says how to change existing products too, for messages. Default: the command's option. */
+  readonly updateOption?: string;
 }
 
 /** A sheet's rows below its header, and how to read them. */
 interface ProductTable {
+  readonly header: Row;
   readonly names: readonly string[];
+  /** The rows with an id. */
   readonly rows: readonly Row[];
+  readonly withoutId: readonly Row[];
+  readonly ties: readonly Tie[];
   readonly columns: readonly ProductColumn[];
   readonly idIndex: number;
   readonly variants: Variants;
@@ -73,11 +80,8 @@ export async function readProductList(file: Buffer, options: ListOptions = {}): 
   const notes = hint === undefined ? [] : [hint];
   const lists = sheets.map((sheet) => ({ sheet, header: findHeader(sheet, options) }));
   const listCount = lists.filter(({ header }) => header !== undefined).length;
-  if (listCount === 0) {
-    const { named, optionOf = columnOption } = options;
-    const fault = `no column is named ${named?.product_id || "product_id, sku or similar"}: the first row must contain the column names`;
-    throw new ListError([fault, `Choose the ids' column with ${optionOf("product_id")}`, ...notes].join(". "));
-  }
+  if (listCount === 0) throw noHeaderError(sheets, options, notes);
+  const tables: ProductTable[] = [];
   const lines = new Map<string, Line>();
   const warnings: string[] = [];
   const faults: RowFault[] = [];
@@ -89,7 +93,10 @@ export async function readProductList(file: Buffer, options: ListOptions = {}): 
       note("Ignored, because it has no column of ids.");
       return [];
     }
-    return productsIn(tableOf(sheet, header, options, note), options, warn).flatMap(({ problems, ...row }) => {
+    const table = tableOf(sheet, header, options, note);
+    tables.push(table);
+    if (table.ties.length > 0) throw new ListError(sentences(problemsOf(table, options)), header.line || undefined);
+    return productsIn(table, options, warn).flatMap(({ problems, ...row }) => {
       const line = listCount > 1 ? lineInSheet(sheet.name, row.line) : row.line;
       const { product_id: id } = row.product;
       const first = lines.get(id);
@@ -100,9 +107,7 @@ export async function readProductList(file: Buffer, options: ListOptions = {}): 
       return problems.length === 0 ? { ...row, line } : [];
     });
   });
-  if (rows.length + faults.length === 0) {
-    throw new ListError("the file has no products below its header row: no row has an id");
-  }
+  if (rows.length + faults.length === 0) throw noIdsError(tables, options);
   const nameless = rows.filter(({ product, forNew }) => (product.name ?? forNew.name) === undefined);
   // A list without any names is meant for updates.
   if (nameless.length > 0 && nameless.length < rows.length) {
@@ -111,13 +116,54 @@ export async function readProductList(file: Buffer, options: ListOptions = {}): 
   return { rows, faults, warnings, notes };
 }
 
+function sentences(texts: readonly string[]): string {
+  return texts.map((text, index) => (index === 0 ? text : text.charAt(0).toUpperCase() + text.slice(1))).join(". ");
+}
+
+/** All that is wrong with the columns. An error lists it all, so that the second run can be right. */
+function problemsOf(table: ProductTable, options: ListOptions): readonly string[] {
+  const { header, columns, ties } = table;
+  const rows = table.rows.length > 0 ? table.rows : table.withoutId;
+  const tied = ties.map(({ field }) => field);
+  const advice = columnAdvice({ header, rows, columns, tied, style: styleOf(table, options) }, options);
+  return [...ties.map(({ message }) => message), ...advice];
+}
+
+function noHeaderError([sheet]: readonly Sheet[], options: ListOptions, notes: readonly string[]): ListError {
+  const { named, optionOf = columnOption } = options;
+  const fault = `no column is named ${named?.product_id || "product_id, sku or similar"}: the first row must contain the column names`;
+  const header = sheet && widestRow(topRows(sheet));
+  // A column that the user named may be missing from that row, which would hide this error behind another.
+  const isAdvised = sheet !== undefined && header !== undefined && !Object.values(named ?? {}).some(Boolean);
+  const advice = isAdvised
+    ? problemsOf(
+        tableOf(sheet, header, options, () => {}),
+        options,
+      )
+    : [];
+  return new ListError(
+    sentences([fault, `Choose the ids' column with ${optionOf("product_id")}`, ...advice, ...notes]),
+  );
+}
+
+function noIdsError(tables: readonly ProductTable[], options: ListOptions): ListError {
+  const { optionOf = columnOption } = options;
+  const table = tables.find(({ withoutId }) => withoutId.length > 0);
+  const advice = table ? [`Choose another column with ${optionOf("product_id")}`, ...problemsOf(table, options)] : [];
+  return new ListError(sentences(["the file has no products below its header row: no row has an id", ...advice]));
+}
+
+/** The first row with the most filled cells. */
+function widestRow(rows: readonly Row[]): Row | undefined {
+  const width = ({ cells }: Row) => cells.filter(Boolean).length;
+  return rows.toSorted((a, b) => width(b) - width(a))[0];
+}
+
 /** The names that a user can choose columns from. If no header is recognised, they come from the first full row. */
 export async function readColumnNames(file: Buffer, options: FileOptions): Promise<readonly string[]> {
   const { sheets } = await openSheets(file, options);
   const names = sheets.flatMap((sheet) => {
-    const header = findHeader(sheet, {});
-    const rows = (header === undefined ? topRows(sheet) : [header]).map(({ cells }) => cells.filter(Boolean));
-    return rows.sort((a, b) => b.length - a.length)[0] ?? [];
+    return (findHeader(sheet, {}) ?? widestRow(topRows(sheet)))?.cells.filter(Boolean) ?? [];
   });
   return [...new Set(names)];
 }
@@ -133,15 +179,16 @@ function tableOf(sheet: Sheet, header: Row, options: ListOptions, note: Note): P
   for (const { cells } of below) {
     for (const [index, text] of cells.entries()) if (text) filled.add(index);
   }
-  const columns = chooseColumns(header, filled, options);
+  const { columns, ties } = chooseColumns(header, filled, options);
   const width = Math.max(header.cells.length - 1, ...filled) + 1;
   const names = Array.from({ length: width }, (_, index) => header.cells[index] || `column ${index + 1}`);
   const variants = readVariants(names, below);
   const idIndex = columns.find(({ field }) => field.name === "product_id")?.index ?? -1;
   const rows = below.filter(({ cells }) => cells[idIndex]);
-  const table = { names, rows, columns, idIndex, variants, isJson: sheet.columnNames !== undefined };
-  noteColumns(table, filled, note);
   const withoutId = below.filter(({ cells }) => !cells[idIndex]);
+  const isJson = sheet.columnNames !== undefined;
+  const table = { header, names, rows, withoutId, ties, columns, idIndex, variants, isJson };
+  noteColumns(table, filled, note);
   if (above.length > 0) note(`Skipped above the header: ${describeRows(above)}.`);
   if (withoutId.length > 0) note(`Skipped without an id: ${describeRows(withoutId)}.`);
   return table;
@@ -187,10 +234,17 @@ interface ColumnReader extends ProductColumn {
   readonly unread: Row[];
 }
 
-function readersOf({ names, rows, columns, isJson }: ProductTable, options: ListOptions, warn: Note): ColumnReader[] {
-  const { named = {}, decimalMark, markOption = "--decimal-mark" } = options;
+function styleOf({ rows, columns, isJson }: ProductTable, options: ListOptions): NumberStyle {
+  const { decimalMark, markOption = "--decimal-mark" } = options;
   const prices = textsIn(rows, columns.find(({ field }) => field.name === "price")?.index ?? -1);
-  const style = { isExact: isJson, prices, decimalMark, markOption };
+  return { isExact: isJson, prices, decimalMark, markOption };
+}
+
+function readersOf(table: ProductTable, options: ListOptions, warn: Note): ColumnReader[] {
+  const { names, rows, columns } = table;
+  const { named = {} } = options;
+  const style = styleOf(table, options);
+  const { markOption } = style;
   const readers = columns.map((column) => {
     const { field, index } = column;
     const telling = rows.filter(({ cells, decimals }) => !(decimals?.[index] && AMBIGUOUS.test(cells[index] ?? "")));
@@ -209,21 +263,10 @@ function readersOf({ names, rows, columns, isJson }: ProductTable, options: List
   return readers;
 }
 
-const PRICE_NAME = /price|preis|precio|prix|prezzo|prijs/;
 const TOTAL_LABEL = /^(?:(?:grand|sub)?total[es]?|totaal|sum|(?:gesamt|zwischen)?summe|gesamt)$/;
 
-/** Odoo exports a `price` of 0 for every product, and the real one as `list_price`. */
-function warnOfZeroPrices({ names, rows }: ProductTable, price: ColumnReader, option: string, warn: Note): void {
-  const hasPrices = (index: number) => textsIn(rows, index).some((text) => /[1-9]/.test(text));
-  if (price.isNamed || hasPrices(price.index)) return;
-  const others = names.filter((name, index) => PRICE_NAME.test(plainName(name)) && hasPrices(index));
-  if (others.length === 0) return;
-  const choices = others.map((name) => `"${name}"`).join(" or ");
-  warn(`Warning: "${names[price.index]}" has no price above 0. To use ${choices} instead, set ${option}.`);
-}
-
 function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
-  const { named = {}, optionOf = columnOption } = options;
+  const { named = {}, update, updateOption = "--update" } = options;
   const { names, rows, columns, idIndex, variants, isJson } = table;
   const cellCheck = new CellCheck();
   const checked = new Map(columns.filter(({ isForNew }) => !isForNew).map(({ index }) => [index, names[index] ?? ""]));
@@ -247,8 +290,9 @@ function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
     );
   }
   for (const warning of cellCheck.warnings) warn(warning);
-  const price = readers.find(({ field }) => field.name === "price");
-  if (price !== undefined) warnOfZeroPrices(table, price, optionOf("price"), warn);
+  // This import creates the products, so a second one with the right column would otherwise skip them.
+  const again = update ? "" : `. Once the products exist, you also need ${updateOption}`;
+  for (const advice of rows.length > 0 ? problemsOf(table, options) : []) warn(`Warning: ${advice}${again}.`);
   const totals = rows.filter(({ cells }) => TOTAL_LABEL.test(plainName(cells[idIndex] ?? "")));
   if (totals.length > 0) warn(`Warning: what looks like a total is read as a product, in ${describeRows(totals)}.`);
   return products;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import t, { type Test } from "tap";
 import type { ProductResponse } from "../../../src/shop/domain/inventory/product-fields.js";
-import { readProductList } from "../../../src/shop/lists/product-list.js";
+import { type ListOptions, readProductList } from "../../../src/shop/lists/product-list.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { workbook } from "../../imports/number-lists/workbook.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
@@ -261,4 +261,50 @@ t.test("prices that are all 0, and a row that looks like a total, get warnings",
   t.notMatch((await load(`${odoo}2,Pen,1,2\n`)).stderr, "--price-column");
   const list = "sku,name,stock,price\nTOTAL-5W30,Oil,120,9\nTotal,,120,\n";
   t.match((await load(list)).stderr, /Warning: .*a total.*1 row \(line 3\)/);
+});
+
+/** The first option that the messages suggest for each field, and --update if they ask for it. */
+function suggestedOptions(stderr: string): readonly string[] {
+  const columns = [...stderr.matchAll(/, set (--[a-z]+-column) (?:"([^"]+)"|([\w-]+))/g)];
+  const options = columns.flatMap(([, option = "", quoted, plain = ""]) => [option, quoted ?? plain]);
+  return [...options, ...(stderr.includes("also need --update") ? ["--update"] : [])];
+}
+
+t.test("the options that the first run prints make the second run right", async (t) => {
+  for (const [list, code] of [
+    ["SKU,Item Name,Weight,Selling Price,Stock On Hand\nA,Lamp,1.5,USD 19.90,7\n", 0],
+    ["Handle,SKU,Name,Track stock,Cost,Price [Shop],In stock [Shop]\nlamp,A,Lamp,Y,8.00,19.90,7.000\n", 0],
+    ["sku,name,price,qty,list_price,qty_available\nA,Lamp,0.0,0,19.9,7\n", 0],
+    ["sku,name,stock,\nA,Lamp,7,19.90\n", 0],
+    ["SKU,Label,Net price,Stock level\nA,Lamp,19.90,7\n", 4],
+    ["Handle,Title,Variant SKU,Net price,Stock level\nA,Lamp,,19.90,7\n", 2],
+    ["Our range\nPart code,Title,Net price,Stock level\nA,Lamp,19.90,7\n", 2],
+  ] as const) {
+    const { load, stock } = await start(t);
+    const first = await load(list);
+    t.equal(first.code, code, list);
+    const second = await load(list, ...suggestedOptions(first.stderr));
+    t.same([second.code, await stock()], [0, ["A: 7 Lamp at 19.9"]], first.stderr);
+    t.notMatch(second.stderr, "Warning");
+  }
+});
+
+t.test("advice on a missing column names only those that could be it, and what would make a row bad", async (t) => {
+  const advice = async (list: string, options: ListOptions = {}) =>
+    (await readProductList(Buffer.from(list), options)).warnings;
+  const list = "sku,name,Colour,Cost,Tax,In stock?,Price [Shop]\nA,Lamp,red,8.50,0,1,19.90\nB,Tea,,2.25,0,1,variable";
+  t.same(await advice(list), [
+    'Warning: no column was recognised as the price. It could be in "Price [Shop]" (19.90, but line 3 needs an amount such as 39.90) or "Cost" (8.50). To use one, set --price-column "Price [Shop]" or --price-column Cost. Once the products exist, you also need --update.',
+  ]);
+  const labels = { optionOf: () => "“Price column”", updateOption: "“Update”" };
+  t.match(await advice(list, labels), [/"Cost" \(8.50\). To use one, set “Price column”. Once .* “Update”.$/]);
+  t.same(await advice(list, { named: { price: "" } }), []);
+  t.same(await advice("sku,stock,Weight,Colour\nA,1,2,red", { update: true }), [], "an update may bring one field");
+  t.match(await advice("sku,Stock level\nA,1", { update: true }), [/--quantity-column "Stock level".$/, /price/]);
+  await t.rejects(
+    advice("sku,name,Stock,Qty,Net price\nA,Lamp,1,2,3.50"),
+    /both Stock and Qty .*--quantity-column.*--price-column "Net price"/,
+  );
+  await t.rejects(advice("Handle,Title,Variant SKU\na,Lamp,\na,,"), /--id-column.*"Handle" \(a, but line 3 repeats/);
+  await t.rejects(advice("sku,name\n"), /no row has an id$/);
 });

@@ -54,8 +54,9 @@ async function* eachProduct(connection: Connection): AsyncGenerator<Product> {
 
 /** Reads a list, and returns its preview with a function that imports it. */
 export async function prepareProducts(connection: Connection, file: File, choices: ImportChoices) {
-  const { update, skipBadRows, ...options } = choices;
-  const list = await readProductList(await bytesOf(file), { ...options, optionOf, markOption: "“Decimal mark”" });
+  const { update, skipBadRows } = choices;
+  const labels = { optionOf, markOption: "“Decimal mark”", updateOption: "“Also update existing products”" };
+  const list = await readProductList(await bytesOf(file), { ...choices, ...labels });
   const preview = { update, skipBadRows, optionOf, isPreview: true };
   const plan = await planImport(list.rows, eachProduct(connection), preview);
   const { products, expected, notes } = plan;
