@@ -133,7 +133,7 @@ export const EXIT_CODES: Readonly<Record<string, Meanings>> = {
     ...WRITE,
     2: "invalid command, value or list, or not confirmed",
     3: NOT_SHARED,
-    4: "the list conflicts with the sequence's numbers, documents or closed periods, the definition changed meanwhile, or the tenant is suspended",
+    4: `the list conflicts with the sequence's numbers, documents or closed periods, the definition changed meanwhile, the tenant is suspended, or ${TOO_NEW}`,
     6: PARTLY_DONE,
   },
   "give-up-import": {
@@ -146,7 +146,7 @@ export const EXIT_CODES: Readonly<Record<string, Meanings>> = {
     0: "no differences were found; the output says what wasn't compared",
     2: "invalid command, value or list",
     3: NOT_SHARED,
-    4: `the list differs from the issued numbers, or ${TOO_NEW}`,
+    4: `the list differs from the issued numbers, nothing was compared because they are misspelt, or ${TOO_NEW}`,
   },
   report: SEQUENCE_READ,
   close: {

@@ -61,26 +61,33 @@ async function reconcile(
   const client = connect(given);
   const sequence = await readComparedSequence(client, prefix);
   const { list, options } = await readList([path, ...more], sequence, given);
-  const { findings, nearMisses, omissions, recognised, counts, tally, verdict, isPartial, advice, warnings } =
+  const { agrees, findings, nearMisses, omissions, recognised, counts, tally, verdict, isPartial, advice, warnings } =
     await compare(client, sequence, list, await resolveTimes(prefix, options));
   // `recognised` has the columns that turned out to hold Folio's document ids. The output names them too.
   const source = withDocumentColumns(list, recognised);
   const notes = [...list.notes, ...warnings];
+  // Without a finding, only the verdict says why the list fails.
+  const cause = agrees || findings.length > 0 ? [] : [verdict];
   const results = {
     findings: findings.map(toJson),
     not_compared: omissions.map(omissionJson),
     ...tally.toJson(),
     near_misses: nearMisses,
   };
-  writeListing(options.output, { prefix, ...counts, ...columnsJson(source), notes, ...results }, FINDINGS, () => {
-    for (const line of sourceLines(source)) writeLine(line);
-    const rows = tabulated(findings).map(toRow);
-    if (rows.length > 0) writeRows(rows, COLUMNS);
-    for (const line of [...advice, verdict]) writeLine(line);
-  });
+  writeListing(
+    options.output,
+    { prefix, ...counts, ...columnsJson(source), notes: [...notes, ...cause], ...results },
+    FINDINGS,
+    () => {
+      for (const line of sourceLines(source)) writeLine(line);
+      const rows = tabulated(findings).map(toRow);
+      if (rows.length > 0) writeRows(rows, COLUMNS);
+      for (const line of [...advice, verdict]) writeLine(line);
+    },
+  );
   if (options.output === "csv") warn([...notes, ...(isPartial ? [verdict] : [])]);
   // Like diff, exit with a failure if the two differ.
-  if (findings.length > 0) process.exitCode = exitCode.conflict;
+  if (!agrees) process.exitCode = exitCode.conflict;
 }
 
 /** --as-of is read like the end of a range, so a day without a time is included in full. */
@@ -120,8 +127,8 @@ function printTenants(
   found: ReadonlyMap<string, Comparison>,
 ): void {
   const sequences = rows.map((row) => {
-    const findings = found.get(row.prefix)?.findings;
-    return findings === undefined ? row : { ...row, outcome: findings.length === 0 ? "agrees" : "differs" };
+    const agrees = found.get(row.prefix)?.agrees;
+    return agrees === undefined ? row : { ...row, outcome: agrees ? "agrees" : "differs" };
   });
   // Collects one kind of item from all tenants' comparisons, and labels each with its sequence.
   const all = <Item extends object>(itemsOf: (comparison: Comparison) => readonly Item[]) =>
@@ -168,8 +175,10 @@ function printTenants(
     for (const { prefix, detail } of others) writeLine(formatCell(`${prefix}: ${detail || "not compared"}`));
     writeLine(verdict);
   });
-  if (options.output === "csv") warn([...list.notes, ...(omitted.length > 0 ? [verdict] : [])]);
-  if (report.findings.length > 0) process.exitCode = exitCode.conflict;
+  const failed = [...found].filter(([, { agrees }]) => !agrees);
+  const causes = failed.flatMap(([prefix, one]) => (one.findings.length === 0 ? `${prefix}: ${one.verdict}` : []));
+  if (options.output === "csv") warn([...list.notes, ...causes, ...(omitted.length > 0 ? [verdict] : [])]);
+  if (failed.length > 0) process.exitCode = exitCode.conflict;
 }
 
 type Comparison = Awaited<ReturnType<typeof compare>>;
@@ -180,7 +189,7 @@ type Comparison = Awaited<ReturnType<typeof compare>>;
  */
 async function compare(client: Api, sequence: ListedSequence, list: JoinedList, options: ReconcileOptions) {
   const result = await withFileName(fileNames(list), () => compareList(client, sequence, list, options));
-  const { reconciliation, findings, verdict, isPartial } = result;
+  const { reconciliation, agrees, findings, verdict, isPartial } = result;
   const { numbersListed, numbersIssued, omissions, recognised, tally } = reconciliation;
   const others =
     tally.countOf("rows", "other_format") +
@@ -190,7 +199,7 @@ async function compare(client: Api, sequence: ListedSequence, list: JoinedList, 
   const warnings = [...result.notes, ...result.warnings];
   const advice = [...result.advice, ...suggestOptions(reconciliation, findings, options), ...warnings];
   const nearMisses = nearMissesJson(result.nearMisses);
-  return { findings, nearMisses, omissions, recognised, tally, counts, verdict, isPartial, advice, warnings };
+  return { agrees, findings, nearMisses, omissions, recognised, tally, counts, verdict, isPartial, advice, warnings };
 }
 
 /** Suggests options that would remove findings caused by the list's shape rather than its numbers. */

@@ -6,7 +6,7 @@ import type { Definition } from "../../sequence/definition/definition.js";
 import { findLostRange } from "../after-restore.js";
 import type { Respelling } from "../id-spellings.js";
 import { documentNotes, nearMissLines, secondNumberAdvice } from "../importing/preview.js";
-import { findNearMisses, type NearMisses } from "../near-misses.js";
+import { findNearMisses, type NearMiss, type NearMisses } from "../near-misses.js";
 import {
   documentColumns,
   hasDocumentIds,
@@ -62,11 +62,16 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
   // Imports that stopped halfway. One is `skipped` once a draw has passed its last number, and then needs no warning.
   const ends = await readUnfinished(client, { prefix: formats[0].prefix, period });
   const counts = `${numbersListed} ${numbersListed === 1 ? "number" : "numbers"} in the list, ${numbersIssued} issued`;
+  // Every row was left out, although some are this sequence's. "No differences" would say that they were checked.
+  const [misspelt] = numbersListed === 0 ? nearMisses.values() : [];
+  const outcome = findings.length === 0 && misspelt !== undefined ? nothingCompared(misspelt) : summarize(findings);
   return {
     reconciliation,
+    /** Whether the list passes: nothing differs, and its numbers weren't all left out as misspelt. */
+    agrees: findings.length === 0 && misspelt === undefined,
     findings,
     nearMisses,
-    verdict: withLeftOut(`${counts}: ${summarize(findings)}.`, "Not compared", leftOut),
+    verdict: withLeftOut(`${counts}: ${outcome}.`, "Not compared", leftOut),
     isPartial: leftOut.length > 0,
     advice: await dateAdvice(client, sequence, findings, reconciliation),
     /** Remarks on how the list was read. */
@@ -117,6 +122,10 @@ const RESPELLINGS: Readonly<Record<Respelling, string>> = {
 export function describeFinding({ kind, respelling, isIssuedLater }: Finding): string {
   if (isIssuedLater) return "issued later";
   return respelling === undefined ? FINDING_TEXTS[kind] : RESPELLINGS[respelling];
+}
+
+function nothingCompared({ text, fullNumber }: NearMiss): string {
+  return `nothing was compared, because the list spells its numbers differently, such as "${text}" for "${fullNumber}". Export the numbers exactly as Folio issued them`;
 }
 
 function summarize(findings: readonly Finding[]): string {

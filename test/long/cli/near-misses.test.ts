@@ -112,6 +112,32 @@ t.test("a number with another format's dash is left to that format", async (t) =
   t.same(await imported("E"), ["E–0001", "E-0002"], "an earlier format keeps its numbers too");
 });
 
+t.test("a comparison fails if it saw only near misses, and names the cause", async (t) => {
+  const { define, file, run, runPlain, world } = await importFixture(t);
+  const cause = /nothing was compared, because the list spells its numbers differently/;
+  for (const [prefix, template, text] of [
+    ["A", "Inv-{SEQ:4}", "INV-0001"],
+    ["B", "RE  {SEQ:4}", "RE 0001"],
+  ] as const) {
+    await define(prefix, template, { per_tenant: true });
+    world.number(prefix);
+    const list = file(`Invoice no.\n${text}\nCN-7\n`);
+    const { code, stdout } = await run("reconcile", prefix, list, SKIP);
+    t.match({ code, stdout }, { code: 4, stdout: cause });
+    t.notMatch(stdout, "no differences");
+    t.match(await runPlain("reconcile", prefix, list, SKIP, "-o", "json"), { code: 4, stdout: cause });
+    t.match(await runPlain("reconcile", prefix, list, SKIP, "-o", "csv"), { code: 4, stderr: cause });
+    t.has(await run("reconcile", prefix, list, SKIP, "--no-near-miss-check"), { code: 0 });
+  }
+  t.match(await run("reconcile", "A", file("Invoice no.\nINV-0001")), { code: 4, stdout: /never issued/ });
+  t.has(await run("reconcile", "A", file("Invoice no.\nCN-7"), SKIP), { code: 0 }, "a month may have no invoice");
+
+  for (const tenant of ["acme", "hooli"]) world.number(`${tenant}:A`);
+  const words = ["reconcile", "*:A", file("Co,No\nacme,Inv-0001\nhooli,INV-0001"), "--tenant-column", "Co", SKIP];
+  t.match(await run(...words), { code: 4, stdout: /hooli:A: .*nothing was compared.*1 of 2 tenants/s });
+  t.match(await runPlain(...words, "-o", "csv"), { code: 4, stderr: /hooli:A: .*nothing was compared/ });
+});
+
 t.test("an empty page among several files only gets a note", async (t) => {
   const { define, file, run } = await importFixture(t);
   await define("D", "{SEQ}");
