@@ -57,6 +57,8 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   overlaps: true,
 };
 const isLongRead = (query: Query) => IS_LONG[query.kind] || (query.kind === "number" && !isOneSequence(query.prefix));
+type ReplicaView = ReturnType<Replica["view"]>;
+
 const SEEDING = "The cluster is still creating its initial sequences.";
 const DISK_FULL = "The node's disk is almost full. The node will stop if a write fails.";
 
@@ -85,6 +87,7 @@ export class NodeBackend implements Backend {
   /** The number of internal commands in flight. */
   #ownWaiting = 0;
   #isStopAnnounced = false;
+  #sharedView: ReplicaView | undefined;
 
   constructor(options: {
     readonly nodeId: number;
@@ -229,9 +232,19 @@ export class NodeBackend implements Backend {
     const { appliedIndex, appliedTime, level } = this.#replica;
     // The state cannot be older than its newest entry, whatever this node's clock says.
     const answer = await this.#queries.run(query, Math.max(this.#wall(), appliedTime), level, pause);
-    const { leader, commitIndex, executesCommands: clusterHealthy } = this.#replica.view();
+    const { leader, commitIndex, executesCommands: clusterHealthy } = this.#viewAfter(appliedIndex);
     const lag = Math.max(0, commitIndex - appliedIndex);
     return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy };
+  }
+
+  /** The reads that finish together share a view of the replica, which costs as much as looking up a number. */
+  #viewAfter(appliedIndex: number): ReplicaView {
+    if (this.#sharedView?.appliedIndex === appliedIndex) return this.#sharedView;
+    this.#sharedView = this.#replica.view();
+    void Promise.resolve().then(() => {
+      this.#sharedView = undefined;
+    });
+    return this.#sharedView;
   }
 
   #caughtUp(deadlineMs = this.#requestDeadlineMs): Promise<void> {

@@ -60,9 +60,12 @@ export function toMessage(response: unknown): unknown {
   if (Array.isArray(response)) return response.map(toMessage);
   if (typeof response !== "object") return response;
   if (response === null) return undefined;
-  return Object.fromEntries(Object.entries(response).map(([name, value]) => [camelCase(name), toMessage(value)]));
+  const message: Json = {};
+  for (const name in response) message[camelCase(name)] = toMessage((response as Json)[name]);
+  return message;
 }
 
 function camelCase(name: string): string {
+  if (!name.includes("_")) return name;
   return name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }

@@ -31,6 +31,9 @@ function withStrictDecoding(rpc: GeneratedRpc, nested?: NestedMessages): Generat
  */
 const STREAMED: NestedMessages = new Map([[1, new Map([[2, new Map()]])]]);
 
+/** The same for a list's items, which are in this field. */
+const itemsIn = (field: number): NestedMessages => new Map([[field, new Map()]]);
+
 /** Applies strict decoding to every RPC of a service. */
 export function guardedService(rpcs: Readonly<Record<string, GeneratedRpc>>): ServiceDefinition {
   return Object.fromEntries(Object.entries(rpcs).map(([name, rpc]) => [name, withStrictDecoding(rpc)]));
@@ -40,6 +43,10 @@ export function guardedService(rpcs: Readonly<Record<string, GeneratedRpc>>): Se
 export const sequentialIdDefinition: ServiceDefinition = {
   ...guardedService(wire.SequentialIDServiceService),
   streamNext: withStrictDecoding(wire.SequentialIDServiceService.streamNext, STREAMED),
+  numberDocuments: withStrictDecoding(wire.SequentialIDServiceService.numberDocuments, itemsIn(2)),
+  confirmBatch: withStrictDecoding(wire.SequentialIDServiceService.confirmBatch, itemsIn(1)),
+  releaseBatch: withStrictDecoding(wire.SequentialIDServiceService.releaseBatch, itemsIn(1)),
+  voidBatch: withStrictDecoding(wire.SequentialIDServiceService.voidBatch, itemsIn(1)),
 };
 /** service sequential_id.SequentialIDService. */
 export const olderDefinition = guardedService(older.SequentialIDServiceService);

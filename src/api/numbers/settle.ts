@@ -94,6 +94,8 @@ export const ACTIONS = {
 export type Action = keyof typeof ACTIONS;
 type Settled = Extract<CommandResult, { readonly kind: (typeof ACTIONS)[Action]["result"] }>;
 
+type Resolved = Awaited<ReturnType<typeof resolveNumber>>;
+
 const reservationFields = {
   counter: optional(counterField, "The counter of one reserved number, as an alternative to full_number"),
   full_number: optional(
@@ -278,18 +280,24 @@ export function numberFinder(action: Action, reader: NumberReader, author: Prove
 /** Proposes the command for a number or reservation that `resolveNumber` has found. */
 export async function settleResolved(
   action: Action,
-  { reservation, ...target }: Awaited<ReturnType<typeof resolveNumber>>,
+  target: Resolved,
   { reason = "", document_ref: documentRef = "" }: { readonly reason?: string; readonly document_ref?: string },
   { formatter, propose }: EndpointContext,
 ): Promise<Static<typeof settledResponse>> {
-  const commands = {
-    confirm: { kind: "confirm", ...target, reservation, documentRef },
-    release: { kind: "release", ...target, reservation, reason },
-    void: { kind: "void", ...target, reason },
-  } as const;
-  const fieldName = (field: string) => (field === "reservation" ? "reservation_id" : snakeCase(field));
+  const command = commandFor(action, target, reason, documentRef);
   const { result, state } = ACTIONS[action];
-  return { state, ...describe(await propose(commands[action], result, fieldName), target.fullNumber, formatter) };
+  return describe(state, await propose(command, result, fieldName), target.fullNumber, formatter);
+}
+
+function commandFor(action: Action, target: Resolved, reason: string, documentRef: string) {
+  if (action === "confirm") return { kind: action, documentRef, ...target };
+  if (action === "release") return { kind: action, reason, ...target };
+  const { reservation: _, ...number } = target;
+  return { kind: action, reason, ...number };
+}
+
+function fieldName(field: string): string {
+  return field === "reservation" ? "reservation_id" : snakeCase(field);
 }
 
 /**
@@ -297,6 +305,7 @@ export async function settleResolved(
  * it is undefined, and `fullNumber` has the text.
  */
 function describe(
+  state: string,
   { prefix, period, ranges, written, repeated, isClosed }: Settled,
   fullNumber: string,
   formatter: NumberFormatter,
@@ -310,6 +319,7 @@ function describe(
     "a result that has no number format must contain at most one number",
   );
   return {
+    state,
     prefix,
     period,
     count: numbers.length,

@@ -51,19 +51,59 @@ const AUDIT_FIELDS = {
   documentRef: "text",
 } as const;
 
+/** Many applications confirm every number that they draw, so the fields are written out instead of spread. */
 export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   result: "confirmed",
   needs: "settlement",
-  toMessage: (confirm) => ({ ...confirm, counter: confirm.counter, ...normalForms(EMPTY_SCOPE, confirm.documentRef) }),
-  fromMessage: ({ composed, decomposed, ...message }, provenance) => ({
-    kind: "confirm",
-    provenance,
-    ...message,
-    counter: message.counter,
-    date: message.date,
-    epoch: message.epoch,
-    ...(composed === undefined || decomposed === undefined ? {} : { composed, decomposed }),
-  }),
+  toMessage: (confirm) => {
+    const { composed, decomposed } = normalForms(EMPTY_SCOPE, confirm.documentRef);
+    const { prefix, reservation, period, scopeKey, counter, fullNumber, messageId, documentRef, date, epoch } = confirm;
+    return {
+      prefix,
+      reservation,
+      period,
+      scopeKey,
+      counter,
+      fullNumber,
+      messageId,
+      documentRef,
+      date,
+      epoch,
+      composed,
+      decomposed,
+    };
+  },
+  fromMessage: (message, provenance) => {
+    const {
+      prefix,
+      reservation,
+      period,
+      scopeKey,
+      counter,
+      fullNumber,
+      messageId,
+      documentRef,
+      date,
+      epoch,
+      composed,
+      decomposed,
+    } = message;
+    const confirm = {
+      kind: "confirm",
+      provenance,
+      prefix,
+      reservation,
+      period,
+      scopeKey,
+      counter,
+      fullNumber,
+      messageId,
+      documentRef,
+      date,
+      epoch,
+    } as const;
+    return composed === undefined || decomposed === undefined ? confirm : { ...confirm, composed, decomposed };
+  },
   apply: applyConfirm,
   toRecord: settledRecord,
   fromRecord: (record, _command, _place, history) => ({ kind: "confirmed", ...settlementOf(record, history) }),
@@ -74,10 +114,17 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
       if (details === undefined) return undefined;
       // `drawn`: this confirmed a late-binding reservation, which held no numbers and only drew them now.
       const step = record.drawn ? recordedStep(history.definitionVersion(prefix, record.definitionVersion)) : undefined;
+      const skip = skipDetails(record, () => history.definitionVersion(prefix, record.definitionVersion));
       return {
-        ...details,
+        period: details.period,
+        epoch: details.epoch,
+        scopeKey: details.scopeKey,
+        ranges: details.ranges,
         drawn: record.drawn || undefined,
-        ...skipDetails(record, () => history.definitionVersion(prefix, record.definitionVersion)),
+        skipped: skip.skipped,
+        notGranted: skip.notGranted,
+        expired: skip.expired,
+        reason: skip.reason,
         step,
         reservation,
         documentRef,

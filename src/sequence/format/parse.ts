@@ -13,6 +13,7 @@ import {
   isGrowing,
   type ScopeField,
   type ScopeValues,
+  type Template,
   type TemplateItem,
 } from "../definition/template/template.js";
 import type { Sequence } from "../state/ledger.js";
@@ -36,12 +37,16 @@ export function slotsOfNumber(
   versionOf: (prefix: string, version: number) => Definition,
   fullNumber: string,
 ): readonly NumberSlot[] {
-  const slots = new Map<string, NumberSlot>();
+  const slots: NumberSlot[] = [];
   for (const form of [ledger.form, ...ledger.pastForms]) {
     const slot = readNumber(versionOf(definition.prefix, form.version), fullNumber, form);
-    if (slot !== undefined) slots.set(JSON.stringify([slot.period, slot.scopeKey, slot.counter]), slot);
+    if (slot !== undefined && !slots.some((other) => isSameSlot(other, slot))) slots.push(slot);
   }
-  return [...slots.values()];
+  return slots;
+}
+
+export function isSameSlot(a: NumberSlot, b: NumberSlot): boolean {
+  return a.counter === b.counter && a.period === b.period && a.scopeKey === b.scopeKey;
 }
 
 /** The slot that the full number names under this definition; undefined if it doesn't match the template. */
@@ -59,7 +64,7 @@ export interface ReadNumber {
   readonly counterTo: number;
 }
 
-/** Like `readNumber`, but parses the template only once. */
+/** Like `readNumber`, but also says where the number's parts are. */
 export function numberReader(
   definition: Definition,
   widths?: CounterWidths,
@@ -77,15 +82,33 @@ export function wrongCheckTest(definition: Definition, widths?: CounterWidths): 
   return (fullNumber) => read(fullNumber)?.isCheckRight === false;
 }
 
+/** What reading a definition's numbers needs from its template. */
+interface Grammar {
+  readonly template: Template;
+  readonly checks: ReturnType<typeof checksOf>;
+  readonly order: ReturnType<typeof strippingOrder>;
+}
+
+/** Every confirm reads a number, and parsing the template would cost more than that. */
+const grammars = new WeakMap<Definition, Grammar>();
+
+function grammarOf(definition: Definition): Grammar {
+  const known = grammars.get(definition);
+  if (known !== undefined) return known;
+  const template = templateOf(definition);
+  const grammar = { template, checks: checksOf(template.items), order: strippingOrder(template.items) };
+  grammars.set(definition, grammar);
+  return grammar;
+}
+
 function uncheckedReader(
   definition: Definition,
   widths?: CounterWidths,
 ): (fullNumber: string) => (ReadNumber & { readonly isCheckRight: boolean }) | undefined {
-  const template = templateOf(definition);
+  const { template, checks, order } = grammarOf(definition);
   const { items } = template;
-  const checks = checksOf(items);
   return (fullNumber) => {
-    const pieces = splitNumber(items, fullNumber);
+    const pieces = "problem" in order ? undefined : splitNumber(items, order, fullNumber);
     const values = pieces && valuesOf(items, pieces);
     if (pieces === undefined || values === undefined) return undefined;
     const counter = readCounter(template.counter, values.counter, widths);
@@ -153,9 +176,11 @@ function agrees<Name extends string, Value>(shown: Partial<Record<Name, Value>>,
  * Splits a full number into one piece per template item, in the order that ambiguity.ts proved unique. The pieces'
  * contents are not checked. Returns undefined if the text is too short or lacks a delimiter.
  */
-function splitNumber(items: readonly TemplateItem[], fullNumber: string): readonly string[] | undefined {
-  const order = strippingOrder(items);
-  if ("problem" in order) return undefined;
+function splitNumber(
+  items: readonly TemplateItem[],
+  order: readonly Stripping[],
+  fullNumber: string,
+): readonly string[] | undefined {
   const left: string[] = [];
   const right: string[] = [];
   let rest = items;

@@ -63,6 +63,8 @@ export class SequenceMachine implements Machine {
   onTraced: ((command: Command, place: TracedPlace) => void) | undefined;
   /** Called once for each command, of any machine, whose rules threw. */
   onFailure: ((failure: CommandFailure, error: Error) => void) | undefined;
+  /** How often the state was replaced. A query that keeps journal entries drops them when this changes. */
+  reloads = 0;
   readonly #state: StateStore;
   readonly #sweep: KeySweep;
   /** Reused for every record. */
@@ -191,6 +193,7 @@ export class SequenceMachine implements Machine {
   }
 
   reload(): void {
+    this.reloads++;
     this.tables.reload();
     this.chain.reload();
     this.knownNumbers.reload();

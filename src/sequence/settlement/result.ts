@@ -35,9 +35,15 @@ export interface Written {
   readonly scope: ScopeValues;
 }
 
-export function settledRecord({ written, ranges, earlier, ...settlement }: Settlement): SettledRecord {
+export function settledRecord(settlement: Settlement): SettledRecord {
+  const { prefix, period, epoch, scopeKey, repeated, drawn, written, ranges, earlier } = settlement;
   return withSkip(settlement.skipped, {
-    ...settlement,
+    prefix,
+    period,
+    epoch,
+    scopeKey,
+    repeated,
+    drawn,
     skipped: undefined,
     skippedEnd: undefined,
     isClosed: settlement.isClosed === true,

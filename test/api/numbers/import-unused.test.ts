@@ -41,6 +41,14 @@ t.test(
   },
 );
 
+t.test("a list declares unused numbers as single calls do", async (t) => {
+  const { post, gaps } = await imported(t, "brazil");
+  const numbers = ["1/253", "1/249", "1/252"].map((full_number) => ({ prefix: "NFE", full_number }));
+  const { body } = await post("/release/batch", { numbers, reason: "unused" });
+  t.match(body, { detail: /^released 2 of 3/, errors: [{ field: "numbers/1" }] });
+  t.same(await gaps(), ["1-249 skipped", "252-252 released 2026-10-10", "253-253 released 2026-10-10"]);
+});
+
 t.test("country profiles other than Brazil don't require unused numbers to be declared", async (t) => {
   const { post, gaps } = await imported(t, "free");
   t.same(await gaps("?state=released"), []);

@@ -57,6 +57,9 @@ t.test("a sequence that reuses numbers doesn't release those of valid documents"
     const released = await call("POST /release", { prefix: "INV", counter, reason: "unused" });
     t.match(released, { status: 409, detail: /cancel or credit the order instead, or void the number/ });
   }
+  const numbers = [{ prefix: "INV", full_number: "N-1" }];
+  const listed = await call("POST /release/batch", { numbers, reason: "unused" });
+  t.match(listed, { status: 409, detail: /^released 0 of 1 .*cancel or credit the order instead/ });
   t.match(await place("b"), { data: { invoice_number: "N-3" } });
 
   await call("POST /sequences/INV", { gap_policy: "keep" });

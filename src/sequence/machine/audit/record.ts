@@ -25,8 +25,10 @@ export function auditRecord(
   const kind = result.$case as AuditKind;
   if (kinds === undefined ? isOfCluster(kind) : !kinds.includes(kind)) return undefined;
   const audited = auditEntryOf(decodeCommand(payload), result, { index, ordinal, time }, history);
-  if (audited === undefined) return undefined;
-  const { messageId, prefix, provenance, fields } = audited;
+  return audited && toAuditRecord(audited, time);
+}
+
+export function toAuditRecord({ messageId, kind, prefix, provenance, fields }: AuditEntry, time: number): AuditRecord {
   const built: AuditRecord & Record<string, unknown> = { messageId, time, prefix, ...provenance, kind };
   // A scan builds a record for every entry, and this loop is several times faster than `Object.fromEntries`.
   for (const name in fields) if (fields[name] !== undefined) built[name] = fields[name];

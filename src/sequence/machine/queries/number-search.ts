@@ -1,7 +1,7 @@
 import type { StateStore } from "../../../raft/machine.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import type { Definition } from "../../definition/definition.js";
-import { type NumberSlot, readNumber, slotsOfNumber, wrongCheckTest } from "../../format/parse.js";
+import { isSameSlot, type NumberSlot, readNumber, slotsOfNumber, wrongCheckTest } from "../../format/parse.js";
 import { type DocumentOwner, FOUND_MAX, type FoundNumber } from "../../queries/numbers.js";
 import type { Query } from "../../query.js";
 import { compareMessageIds } from "../../report/records.js";
@@ -10,6 +10,7 @@ import { ANY, isOneSequence, selects, tenantOf } from "../../tenants.js";
 import type { Pause, ReadingNode } from "../audit/reader.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { documentDate, SlotHistory, type SlotUse } from "./slot-history.js";
+import { UnchangedSlots } from "./unchanged-slots.js";
 
 /** A deleted sequence doesn't record which versions issued numbers, so the last ones are tried. */
 const FORMER_VERSIONS_MAX = 100;
@@ -31,6 +32,7 @@ export class NumberSearch {
   readonly #state: StateStore;
   readonly #pause: Pause;
   readonly #owners: readonly DocumentOwner[];
+  readonly #unchanged: UnchangedSlots;
   /**
    * How many lookups in a single sequence are running. They share one `SlotHistory` and its cache, until the last one
    * ends.
@@ -43,13 +45,26 @@ export class NumberSearch {
     this.#machine = machine;
     this.#pause = pause;
     this.#owners = documentOwners;
+    this.#unchanged = new UnchangedSlots(state, machine, pause);
   }
 
   /** @throws StorageFailure when the state cannot be read */
   find(query: Query<"number">, steadyTime: number, pause: Pause): Promise<readonly FoundNumber[]> {
-    if (isOneSequence(query.prefix))
+    if (query.prefix !== undefined && isOneSequence(query.prefix)) {
+      const unchanged = this.#findUnchanged(query.prefix, query.fullNumber, steadyTime);
+      if (unchanged !== undefined) return Promise.resolve(unchanged);
       return this.#withSharedHistory(pause, (slotHistory) => this.#find(query, steadyTime, { slotHistory, pause }));
+    }
     return this.#find(query, steadyTime, { slotHistory: new SlotHistory(this.#state, this.#machine, pause), pause });
+  }
+
+  /** @returns what `#find` would; undefined if only that can tell */
+  #findUnchanged(prefix: string, fullNumber: string, steadyTime: number): readonly FoundNumber[] | undefined {
+    const [slot, other] = this.slotsOf(prefix, fullNumber);
+    if (slot === undefined || other !== undefined || fullNumber !== fullNumber.normalize("NFC")) return undefined;
+    const uses = this.#unchanged.of(prefix, slot);
+    const numbers = uses && this.#toNumbers(prefix, slot, uses, steadyTime);
+    return numbers?.[0]?.fullNumber === fullNumber ? numbers : undefined;
   }
 
   /** Finds the draws of a slot. @throws StorageFailure when the state cannot be read */
@@ -156,9 +171,12 @@ export class NumberSearch {
     steadyTime: number,
     maxDraws?: number,
   ): Promise<readonly FoundNumber[]> {
-    const { counter } = slot;
-    const uses = await history.of(prefix, slot, maxDraws);
-    const series = this.#machine.tables.series(prefix, slot.period, slot.scopeKey);
+    return this.#toNumbers(prefix, slot, await history.of(prefix, slot, maxDraws), steadyTime);
+  }
+
+  #toNumbers(prefix: string, slot: NumberSlot, uses: readonly SlotUse[], steadyTime: number): readonly FoundNumber[] {
+    const { period, scopeKey, counter } = slot;
+    const series = this.#machine.tables.series(prefix, period, scopeKey);
     return uses.map((use, index) => {
       const { definition, date, scope, draw, changes } = use;
       const next = uses[index + 1];
@@ -167,14 +185,16 @@ export class NumberSearch {
       const owner = this.#owners.find(({ machine }) => use.joinedMachines.includes(machine));
       return {
         fullNumber: this.#machine.history.renderers.renderer(definition, date, scope)(counter),
-        ...slot,
+        period,
+        scopeKey,
+        counter,
         state: wasRedrawn ? "released" : stateOf(use, steadyTime),
         date: documentDate(use),
         isCurrent: !wasRedrawn && series !== undefined && use.epoch >= series.epoch - series.keptEpochs,
-        ...(use.epoch < (series?.forcedEpoch ?? 0) && { precedesForce: true as const }),
         draw,
-        ...(owner && { owner }),
         changes,
+        ...(use.epoch < (series?.forcedEpoch ?? 0) && { precedesForce: true as const }),
+        ...(owner && { owner }),
       };
     });
   }
@@ -187,14 +207,16 @@ export class NumberSearch {
     const slots = sequence === undefined ? [] : [...slotsOfNumber(sequence, versionOf, fullNumber)];
     for (const definition of this.formerDefinitions(prefix)) {
       const slot = readNumber(definition, fullNumber, ANY_WIDTH);
-      if (slot !== undefined) slots.push(slot);
+      if (slot !== undefined && !slots.some((other) => isSameSlot(other, slot))) slots.push(slot);
     }
-    return [...new Map(slots.map((slot) => [JSON.stringify(slot), slot])).values()];
+    return slots;
   }
 
   /** The definitions of deleted sequences of this name, newest first. */
   formerDefinitions(prefix: string): readonly Definition[] {
     const { tables } = this.#machine;
+    // This saves reading a row that most sequences don't have.
+    if (tables.sequence(prefix)?.ledger.firstGeneration === 0) return [];
     const last = tables.formerSequence(prefix)?.version ?? 0;
     const length = Math.min(last, FORMER_VERSIONS_MAX);
     return Array.from({ length }, (_, age) => tables.definitionVersion(prefix, last - age));

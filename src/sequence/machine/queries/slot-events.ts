@@ -1,6 +1,6 @@
 import { type JournalEntry, type JournaledCommand, readJournal, type StateStore } from "../../../raft/machine.js";
 import type { CommandPlace } from "../../apply-context.js";
-import type { AuditRecord } from "../../audit-trail.js";
+import { type AuditKind, type AuditRecord, isOfCluster } from "../../audit-trail.js";
 import type { CommandResult } from "../../command.js";
 import type { CivilDate } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
@@ -12,8 +12,9 @@ import type { SlotRange } from "../../state/slot-ranges.js";
 import { commandsFor } from "../audit/audit-rows.js";
 import { type Pace, pacing } from "../audit/pace.js";
 import type { Pause } from "../audit/reader.js";
-import { auditRecord } from "../audit/record.js";
-import { decodeResult } from "../codec/results.js";
+import { auditEntryOf, toAuditRecord } from "../audit/record.js";
+import { decodeCommand } from "../codec/commands.js";
+import { decodeResult, outcomeOf } from "../codec/results.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 
 /** A command's effect on slots. */
@@ -60,8 +61,8 @@ const COMMANDS_PER_SLICE = 64;
 const COMMANDS_KEPT = 20_000;
 
 /**
- * Decodes commands for one query. It may ask for thousands of slots of the same entries, so each command is decoded
- * once.
+ * Decodes the journal's commands. A query may ask for thousands of slots of the same entries, so each command is
+ * decoded once.
  */
 export class SlotEvents {
   readonly #state: StateStore;
@@ -69,9 +70,11 @@ export class SlotEvents {
   readonly #pace: Pace;
   /** In order of use, least recent first. */
   readonly #entries = new Map<number, ReadEntry>();
+  readonly #commandsKept: number;
   #kept = 0;
 
-  constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
+  constructor(state: StateStore, machine: SequenceMachine, pause: Pause, commandsKept = COMMANDS_KEPT) {
+    this.#commandsKept = commandsKept;
     this.#state = state;
     this.#machine = machine;
     this.#pace = pacing(pause, COMMANDS_PER_SLICE);
@@ -84,24 +87,35 @@ export class SlotEvents {
   async naming(index: number, prefix: string, as: RangeNamed["as"], slots: NumberRange): Promise<readonly SlotEvent[]> {
     const read = this.#read(index);
     if (read === undefined) return [];
+    const events: SlotEvent[] = [];
+    for (const { command } of this.#rangesIn(read, prefix, as, slots)) {
+      const event = await this.#pacedEventOf(read, command);
+      if (event !== undefined) events.push(event);
+    }
+    return events;
+  }
+
+  /** Like `naming` for the draws of one counter, but without pauses. Few of an entry's commands have that counter. */
+  drawing(index: number, prefix: string, counter: number): readonly SlotEvent[] {
+    const read = this.#read(index);
+    if (read === undefined) return [];
+    const ranges = this.#rangesIn(read, prefix, "drawn", { first: counter, last: counter });
+    return ranges.flatMap(({ command }) => this.#eventOf(read, command) ?? []);
+  }
+
+  #rangesIn(read: ReadEntry, prefix: string, as: RangeNamed["as"], { first, last }: NumberRange) {
     let ranges = read.ranges.get(prefix);
     if (ranges === undefined) {
       ranges = commandsFor(prefix, read.entry, this.#machine).flatMap(rangesNamed);
       read.ranges.set(prefix, ranges);
     }
-    const commands: SlotEvent[] = [];
-    for (const range of ranges) {
-      if (range.as !== as || range.first > slots.last || range.last < slots.first) continue;
-      const event = await this.#eventOf(read, range.command);
-      if (event !== undefined) commands.push(event);
-    }
-    return commands;
+    return ranges.filter((range) => range.first <= last && range.last >= first && range.as === as);
   }
 
   async at({ index, ordinal }: ChangePosition): Promise<SlotEvent | undefined> {
     const read = this.#read(index);
     const command = read?.entry.commands[ordinal];
-    return read && command && this.#eventOf(read, command);
+    return read && command && this.#pacedEventOf(read, command);
   }
 
   #read(index: number): ReadEntry | undefined {
@@ -115,7 +129,7 @@ export class SlotEvents {
     if (entry === undefined) return undefined;
     this.#kept += entry.commands.length;
     for (const [other, { entry: oldest }] of this.#entries) {
-      if (this.#kept <= COMMANDS_KEPT) break;
+      if (this.#kept <= this.#commandsKept) break;
       this.#entries.delete(other);
       this.#kept -= oldest.commands.length;
     }
@@ -124,27 +138,39 @@ export class SlotEvents {
     return read;
   }
 
-  async #eventOf({ entry, events }: ReadEntry, command: JournaledCommand): Promise<SlotEvent | undefined> {
-    const known = events[command.ordinal];
-    if (known !== undefined) return known ?? undefined;
-    const decoded = this.#decode(entry, command);
-    events[command.ordinal] = decoded ?? null;
-    await this.#pace();
-    return decoded;
+  async #pacedEventOf(read: ReadEntry, command: JournaledCommand): Promise<SlotEvent | undefined> {
+    const isDecoded = read.events[command.ordinal] !== undefined;
+    const event = this.#eventOf(read, command);
+    if (!isDecoded) await this.#pace();
+    return event;
   }
 
-  #decode(entry: JournalEntry, command: JournaledCommand): SlotEvent | undefined {
-    const { machine, payload, record, ordinal } = command;
-    if (machine !== this.#machine.id || record.length === 0) return undefined;
-    // Retries leave no record.
-    const audited = auditRecord(command, entry, this.#machine.history);
-    if (audited === undefined) return undefined;
+  #eventOf({ entry, events }: ReadEntry, command: JournaledCommand): SlotEvent | undefined {
+    if (events[command.ordinal] === undefined) events[command.ordinal] = this.#decode(entry, command) ?? null;
+    return events[command.ordinal] ?? undefined;
+  }
+
+  #decode(entry: JournalEntry, { machine, payload, record, ordinal }: JournaledCommand): SlotEvent | undefined {
+    const { id, history } = this.#machine;
+    if (machine !== id || record.length === 0) return undefined;
+    const result = decodeResult(record);
+    if (isOfCluster(result.$case as AuditKind)) return undefined;
+    const command = decodeCommand(payload);
     const place: CommandPlace = { index: entry.index, ordinal, time: entry.time };
-    const outcome = this.#machine.outcomeOf(payload, record, place);
+    // Rejections and retries leave no record.
+    const audited = auditEntryOf(command, result, place, history);
+    if (audited === undefined) return undefined;
+    const outcome = outcomeOf(command, result, place, history);
     const taking = drawnNumbers(outcome);
     const earlier = taking?.reused ?? ("earlier" in outcome ? outcome.earlier : []);
     const joinedMachines = machinesJoinedTo(entry, ordinal);
-    return { record: audited, taking, earlier, skipped: this.#skippedBy(outcome), joinedMachines };
+    return {
+      record: toAuditRecord(audited, entry.time),
+      taking,
+      earlier,
+      skipped: this.#skippedBy(outcome),
+      joinedMachines,
+    };
   }
 
   #skippedBy(outcome: CommandResult): SlotEvent["skipped"] {
@@ -165,17 +191,21 @@ function machinesJoinedTo({ commands }: JournalEntry, ordinal: number): readonly
 
 function rangesNamed(command: JournaledCommand): readonly RangeNamed[] {
   const { $case, value } = decodeResult(command.record);
-  const tagged = (as: RangeNamed["as"], ranges: readonly (NumberRange | undefined)[]) =>
-    ranges.flatMap((range) => (range === undefined ? [] : [{ first: range.first, last: range.last, as, command }]));
+  const tagged = (drawn: readonly (NumberRange | undefined)[], skipped: NumberRange | undefined) => {
+    const named: RangeNamed[] = [];
+    for (const range of drawn) if (range) named.push({ first: range.first, last: range.last, as: "drawn", command });
+    if (skipped) named.push({ first: skipped.first, last: skipped.last, as: "skipped", command });
+    return named;
+  };
   switch ($case) {
     case "drawn":
     case "reserved":
     case "confirmed":
-      return [...tagged("drawn", value.ranges), ...tagged("skipped", [value.skipped])];
+      return tagged(value.ranges, value.skipped);
     case "takenOver":
-      return [...tagged("drawn", [value.range]), ...tagged("skipped", [value.skipped])];
+      return tagged([value.range], value.skipped);
     case "reset":
-      return tagged("skipped", [value.skipped]);
+      return tagged([], value.skipped);
     default:
       return [];
   }
@@ -184,8 +214,10 @@ function rangesNamed(command: JournaledCommand): readonly RangeNamed[] {
 function drawnNumbers(outcome: CommandResult): DrawnNumbers | undefined {
   switch (outcome.kind) {
     case "drawn":
-    case "reserved":
-      return { ...outcome, reused: outcome.reused ?? [] };
+    case "reserved": {
+      const { epoch, definition, date, scope, period, ranges, reused = [] } = outcome;
+      return { epoch, definition, date, scope, period, ranges, reused };
+    }
     case "takenOver":
       return outcome.repeated ? undefined : { ...outcome, reused: [] };
     case "confirmed": {

@@ -338,13 +338,9 @@ export class SlotHistory {
     return entries;
   }
 
-  async #firstDraws(index: number, prefix: string, { period, scopeKey, counter }: NumberSlot) {
-    return (await this.#entries.naming(index, prefix, "drawn", { first: counter, last: counter })).flatMap((event) => {
-      const { taking } = event;
-      if (taking === undefined || rangeWith(taking.reused, counter) !== undefined || !holds(taking, counter)) return [];
-      const isHere = taking.period === period && scopeKeyOf(taking.definition.scope, taking.scope) === scopeKey;
-      return isHere ? [{ ...event, taking }] : [];
-    });
+  async #firstDraws(index: number, prefix: string, slot: NumberSlot) {
+    const events = await this.#entries.naming(index, prefix, "drawn", { first: slot.counter, last: slot.counter });
+    return events.filter((event) => isFirstDraw(event, slot));
   }
 
   /** Lists the slot's changes after its first draw, oldest first. */
@@ -429,6 +425,16 @@ export function documentDate({ date, changes }: SlotUse): CivilDate {
   return parseCivilDate(changes.findLast(({ kind }) => kind === "dateCorrected")?.documentDate ?? "") ?? date;
 }
 
+/** Whether the command took the slot as a new number, rather than reusing it. */
+export function isFirstDraw(
+  event: SlotEvent,
+  { period, scopeKey, counter }: NumberSlot,
+): event is SlotEvent & { readonly taking: DrawnNumbers } {
+  const { taking } = event;
+  if (taking === undefined || rangeWith(taking.reused, counter) !== undefined || !holds(taking, counter)) return false;
+  return taking.period === period && scopeKeyOf(taking.definition.scope, taking.scope) === scopeKey;
+}
+
 function holds({ ranges, definition }: DrawnNumbers, counter: number): boolean {
   const range = rangeWith(ranges, counter);
   return range !== undefined && (counter - range.first) % definition.step === 0;
@@ -443,7 +449,7 @@ function rangeWith<Range extends NumberRange>(ranges: readonly Range[], counter:
  * @param events of one slot in one epoch, starting with a draw
  * @param freeAt when the last use's reservation expires
  */
-function groupByUse(events: readonly SlotEvent[], freeAt: number): SlotUse[] {
+export function groupByUse(events: readonly SlotEvent[], freeAt: number): SlotUse[] {
   const uses: (SlotUse & { readonly changes: AuditRecord[] })[] = [];
   for (const { record, taking, joinedMachines } of events) {
     if (taking === undefined) {

@@ -92,3 +92,61 @@ t.test("a restricted key must cover every sequence of its list", async (t) => {
   t.match(await confirm(invoice(1), { prefix: "CN", full_number: "CN000001" }), { status: 403 });
   t.has((await confirm(invoice(1))).body, { results: [{ replayed: false }] });
 });
+
+for (const [action, done] of [
+  ["release", "released"],
+  ["void", "voided"],
+] as const) {
+  const reason = "the wrong prices";
+
+  t.test(`a list of ${action}s gets the results and audit records of single ones`, async (t) => {
+    const [single, batch] = [await startServer(t), await startServer(t)];
+    const numbers = [invoice(3), invoice(1), invoice(3)];
+    const fields = { reason, client_id: "erp", generated_by: "ann", correlation_id: "may" };
+    const results: object[] = [];
+    for (const number of numbers) results.push((await single.post(`/${action}`, { ...number, ...fields })).body);
+    t.same((await batch.post(`/${action}/batch`, { numbers, ...fields })).body, { results });
+    t.same(await batch.records(), await single.records());
+    t.match((await batch.post(`/${action}/batch`, { numbers })).body, { status: 400, errors: [{ field: "reason" }] });
+  });
+
+  t.test(`a list of ${action}s leaves a number alone that belongs to another draw by now`, async (t) => {
+    const { post } = await startServer(t);
+    await post("/sequences/INV", { gap_policy: "reuse" });
+    const { message_id } = (await post("/next", { prefix: "INV" })).body;
+    await post("/release", { ...invoice(1001), reason });
+    await post("/next", { prefix: "INV" });
+    const numbers = [invoice(1), { ...invoice(1001), message_id }, invoice(5000)];
+    t.match((await post(`/${action}/batch`, { numbers, reason })).body, {
+      status: 409,
+      detail: `${done} 1 of 3 numbers, and rejected numbers/1: INV001001 belongs to the draw`,
+      errors: [{ field: "numbers/1" }, { field: "numbers/2" }],
+    });
+    t.match((await post("/confirm", invoice(1001))).body, { state: "confirmed" });
+  });
+
+  t.test(`a key's sequences and sites limit a list of ${action}s`, async (t) => {
+    const { callRest, make } = await startServerWithKeys(t);
+    await callRest("POST", "/sequences/INV", { format_template: "{SITE}-{SEQ}", scope: "site" });
+    for (const site of ["A", "B"]) await callRest("POST", "/next", { prefix: "INV", site });
+    const key = await make("till", "drawer", { prefixes: ["INV"], sites: ["A"] });
+    const settle = async (prefix: string) => {
+      const numbers = [
+        { prefix: "INV", full_number: "A-1" },
+        { prefix, full_number: "B-1" },
+      ];
+      return (await callRest("POST", `/${action}/batch`, { numbers, reason }, key)).body;
+    };
+    t.match(await settle("CN"), { status: 403, errors: [{ field: "prefix" }] });
+    t.match(await settle("INV"), { status: 403, detail: `${done} 1 of 2`, errors: [{ field: "numbers/1" }] });
+  });
+}
+
+t.test("a repeated list of releases doesn't take a number from the document that has reused it", async (t) => {
+  const { post } = await startServer(t);
+  await post("/sequences/INV", { gap_policy: "reuse" });
+  const release = async () => (await post("/release/batch", { numbers: invoices(2), reason: "unused" })).body;
+  await release();
+  await post("/next", { prefix: "INV" });
+  t.match(await release(), { status: 409, errors: [{ field: "numbers/0", message: /has since been drawn again/ }] });
+});
