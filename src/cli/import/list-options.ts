@@ -35,29 +35,34 @@ const MEANINGS = {
   tenant: "the column with each row's tenant, for a pattern such as '*:INV'",
 } as const;
 
-function collect(value: string, before: readonly string[] = []): readonly string[] {
+export function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 
 /** Adds the files of a list, and the options that say how to read them. */
 export function addListOptions(command: Command): Command {
+  return addReadOptions(command)
+    .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
+    .argument("[files...]", "additional files, combined into one list")
+    .option("--no-near-miss-check", "with --skip-others, also ignore rows such as n-004 that only look like N-0004")
+    .option(
+      "--void <column=value>",
+      "void the numbers in rows that match a filter, such as Status=cancelled; repeatable",
+      collect,
+    );
+}
+
+/** Adds the options that choose a list's columns and rows. */
+export function addReadOptions(command: Command): Command {
   for (const role of COLUMN_ROLES) {
     const option = new Option(`--${role}-column <column>`, `${MEANINGS[role]}, by name or position (such as 3 or C)`);
     command.addOption(role === "number" ? option.argParser(collect) : option);
   }
   return command
-    .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
-    .argument("[files...]", "additional files, combined into one list")
     .option("--no-tenant-column", "all rows are this tenant's, even if a column seems to name others")
     .option("--no-word-check", "every word that fits a counter with letters is a number, even one such as TOTAL")
-    .option("--no-near-miss-check", "with --skip-others, also ignore rows such as n-004 that only look like N-0004")
     .option("--only <column=value>", "only read rows that match a filter, such as Serie=A; repeatable", collect)
     .option("--skip <column=value>", "skip rows that match a filter, such as Type=quote; repeatable", collect)
-    .option(
-      "--void <column=value>",
-      "void the numbers in rows that match a filter, such as Status=cancelled; repeatable",
-      collect,
-    )
     .addOption(
       new Option("--date-order <order>", "the order of day, month and year in dates such as 01/02/2025").choices(
         DATE_ORDERS,

@@ -14,6 +14,7 @@ import {
   scopeFields,
 } from "../base/scope-options.js";
 import { COUNTER_HELP, counterOrText, withTyped } from "../base/typed-counters.js";
+import { addFileOptions, type FileOptions, settleFile } from "../import/settle-file.js";
 import { CSV_COLUMNS } from "../output/csv-columns.js";
 import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix, YES_OPTION } from "./confirm-new-prefix.js";
@@ -28,12 +29,11 @@ interface ReserveOptions extends ConnectionOptions, AuthorOptions, ScopeOptions 
   readonly plain?: true;
 }
 
-interface SettleOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
+interface SettleOptions extends FileOptions, ScopeOptions {
   readonly counter?: string;
   readonly yes?: true;
   readonly period?: string;
   readonly messageId?: string;
-  readonly reason?: string;
   readonly documentRef?: string;
 }
 
@@ -117,7 +117,7 @@ function settleCommand(verb: "confirm" | "release" | "void", description: string
   const command = new Command(verb)
     .description(description)
     .argument(acceptsReservations ? "<prefix-or-reservation>" : "<prefix>", what)
-    .argument("[number]", "the full number; omit it if you pass --counter")
+    .argument("[number]", "the full number; omit it if you pass --counter or --file")
     .option("--counter <counter>", `the number's counter: ${COUNTER_HELP}`, counterOrText)
     .option("-y, --yes", "skip the confirmation prompt for digits with two readings")
     .option(
@@ -127,11 +127,19 @@ function settleCommand(verb: "confirm" | "release" | "void", description: string
     )
     .option("--message-id <id>", "fail unless the number still belongs to this draw");
   const reason = verb === "confirm" ? "" : " --reason 'the order was cancelled'";
-  const examples = [`folio ${verb} INV INV2026-0003${reason}`, `folio ${verb} INV --counter 3 --period 2026${reason}`];
+  const examples = [
+    `folio ${verb} INV INV2026-0003${reason}`,
+    `folio ${verb} INV --counter 3 --period 2026${reason}`,
+    `folio ${verb} INV --file run.csv${reason} --write`,
+  ];
   return addServerOptions(
-    addAuditOptions(command),
+    addFileOptions(addAuditOptions(command), verb),
     acceptsReservations ? [`folio ${verb} INV~31-0`, ...examples] : examples,
   ).action(async (subject: string, number: string | undefined, options: SettleOptions) => {
+    if (options.file !== undefined) {
+      requireWholeFile(subject, number, options);
+      return settleFile(verb, subject, options);
+    }
     const { reason, documentRef, counter, messageId } = options;
     const audit = { reason, document_ref: documentRef, ...authorFields(options) };
     // A reservation's id looks like INV~31-0, and no prefix contains a tilde.
@@ -160,4 +168,24 @@ function settleCommand(verb: "confirm" | "release" | "void", description: string
     if (counter === undefined) return settle({ full_number: number });
     await withTyped(typedNumber(client, subject.replace(/~.*/, ""), counter, number), options, settle);
   });
+}
+
+/** Rejects what names a single number or a reservation, which --file would ignore. */
+function requireWholeFile(subject: string, number: string | undefined, options: SettleOptions): void {
+  const { counter, period, messageId, documentRef, site, partition, documentType } = options;
+  const single = {
+    "a reservation": subject.includes("~") ? subject : undefined,
+    "a number": number,
+    "--counter": counter,
+    "--period": period,
+    "--message-id": messageId,
+    "--document-ref": documentRef,
+    "--site": site,
+    "--partition": partition,
+    "--document-type": documentType,
+  };
+  const [given] = Object.entries(single).find(([, value]) => value !== undefined) ?? [];
+  if (given === undefined) return;
+  const message = `--file can't be combined with ${given}: to select some of its rows, use --only or --skip`;
+  throw new FolioError("VALIDATION_ERROR", message, { field: "file" });
 }

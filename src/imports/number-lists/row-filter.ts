@@ -11,7 +11,10 @@ import { checkOtherTenants, companyNotes, findTenantColumns, type TenantCriteria
 type Option = "only" | "skip" | "void";
 
 /** Each is COLUMN=VALUE. Values of one column are alternatives; with `only`, every named column has to match. */
-export type RowOptions = { readonly [Name in Option]?: readonly string[] | undefined };
+export type RowOptions = { readonly [Name in Option]?: readonly string[] | undefined } & {
+  /** false: the command has no --void, so no note suggests it. */
+  readonly takesVoid?: boolean;
+};
 
 export interface RowFilter {
   readonly isKept: (cells: readonly string[]) => boolean;
@@ -65,7 +68,7 @@ export function filterRows(
     const rows = otherRows === 1 ? "1 row from another series is" : `${otherRows} rows from other series are`;
     notes.push(`${rows} ignored: ${columnName(table, index)} is ${abridge(otherValues)}; select rows with --only`);
   }
-  notes.push(...voidHints(table, (cells) => isKept(cells) && !isVoid(cells)));
+  notes.push(...voidHints(table, (cells) => isKept(cells) && !isVoid(cells), options));
   if (voided.size > 0 && countRows(table, isVoid) === 0) notes.push("no row matches --void");
   const filterColumns = [...only.keys(), ...skip.keys(), ...voided.keys(), ...(series ? [series.index] : [])];
   return {
@@ -112,8 +115,13 @@ function countRows(table: NumberTable, isCounted: RowFilter["isKept"]): number {
   return [...(values?.values() ?? [])].reduce((sum, { rows }) => sum + rows, 0);
 }
 
-/** Suggests --void for each status that means "cancelled". */
-function voidHints(table: NumberTable, isCounted: RowFilter["isKept"]): readonly string[] {
+/** Points out each status that means "cancelled", and suggests --void if the command has it. */
+function voidHints(
+  table: NumberTable,
+  isCounted: RowFilter["isKept"],
+  { takesVoid = true, only }: RowOptions,
+): readonly string[] {
+  if (!takesVoid && only !== undefined) return [];
   const indexes = [...table.names.keys()].filter((index) => STATUS.test(plainName(table.names[index] ?? "")));
   return countValues(table, indexes, isCounted).flatMap((values, at) => {
     const name = columnName(table, indexes[at] ?? 0);
@@ -121,7 +129,8 @@ function voidHints(table: NumberTable, isCounted: RowFilter["isKept"]): readonly
       .filter(([value]) => CANCELLED.test(plainName(value)))
       .map(([value, { rows }]) => {
         const flag = answerFlags({ void: [`${name}=${value}`] });
-        return `${rows} ${rows === 1 ? "row has" : "rows have"} ${name} ${value}: ${flag} marks their numbers as void`;
+        const advice = takesVoid ? `${flag} marks their numbers as void` : "select rows with --only or --skip";
+        return `${rows} ${rows === 1 ? "row has" : "rows have"} ${name} ${value}: ${advice}`;
       });
   });
 }
