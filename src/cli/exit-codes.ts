@@ -47,6 +47,12 @@ const DRAW = {
 };
 const SETTLE_CONFLICT =
   "the number's state or a closed period forbids it, it belongs to another draw or scope, or the counter is ambiguous";
+const SETTLE = {
+  ...WRITE,
+  2: "invalid command, value or list, or not confirmed",
+  6: `not executed: ${UNAVAILABLE}; safe to retry. With --file, some numbers may have changed`,
+};
+const IN_FILE = "; with --file, any number has a problem";
 const STOCK_CHANGE = { ...WRITE, 3: NO_PRODUCT };
 const SUSPENSION = { ...WRITE, 0: "success, even if the tenant has no sequences" };
 const MEMBER_CHANGE = { ...WRITE, 3: NO_MEMBER, 4: "the cluster rejected the change; the message says why" };
@@ -66,12 +72,12 @@ export const EXIT_CODES: Readonly<Record<string, Meanings>> = {
     4: "the sequence is inactive, suspended or used up, its rules or a closed period forbid the reservation, or the key can't be used again",
   },
   confirm: {
-    ...WRITE,
+    ...SETTLE,
     3: NO_NUMBER,
-    4: `the reservation has expired or can't draw its numbers, the document has another number, ${SETTLE_CONFLICT}`,
+    4: `the reservation has expired or can't draw its numbers, the document has another number, ${SETTLE_CONFLICT}${IN_FILE}`,
   },
-  release: { ...WRITE, 3: NO_NUMBER, 4: `a shop document uses the number, ${SETTLE_CONFLICT}` },
-  void: { ...WRITE, 3: "no such sequence or number", 4: SETTLE_CONFLICT },
+  release: { ...SETTLE, 3: NO_NUMBER, 4: `a shop document uses the number, ${SETTLE_CONFLICT}${IN_FILE}` },
+  void: { ...SETTLE, 3: "no such sequence or number", 4: `${SETTLE_CONFLICT}${IN_FILE}` },
   gaps: { ...SEQUENCE_READ, 0: "success, whether or not there are gaps" },
   unconfirmed: { ...SEQUENCE_READ, 0: "success, whether or not numbers are unconfirmed" },
   validate: { ...SEQUENCE_READ, 0: "no series has a problem", 1: "a series has a problem, or the check itself failed" },
