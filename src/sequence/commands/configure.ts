@@ -1,5 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import type { CommandKind } from "../command-kind.js";
+import { carryWithoutTies } from "../compat/carried-counters.js";
 import { renewSkipForFirstRanges } from "../compat/old-rules.js";
 import {
   type Definition,
@@ -23,7 +24,8 @@ import {
   tenantCopy,
   versionRefusal,
 } from "../definition-checks/validate.js";
-import { carryCounters, isOutdated, type ResetCounters } from "../draws/carried-counters.js";
+import { isOutdated, type ResetCounters } from "../draws/carried-counters.js";
+import { carryOver } from "../draws/carry-over.js";
 import { addSkipPoints } from "../draws/skip-points.js";
 import { type Rules, supports } from "../levels.js";
 import { isRefused, type Refused, refused } from "../refusal.js";
@@ -201,7 +203,7 @@ function knownChange(change: DefinitionChange, rules: Rules): DefinitionChange {
   return Object.fromEntries(Object.entries(change).filter(([name]) => !tooNew.some((other) => other === name)));
 }
 
-/** Like `amend`, and carries over the counters that resets have moved (draws/carried-counters.ts). */
+/** Like `amend`, and carries over the counters that resets have moved (draws/carry-over.ts). */
 function amendAndCarry(
   state: SequenceState,
   sequence: Sequence,
@@ -214,12 +216,16 @@ function amendAndCarry(
   if (resetCounters && identityText(wanted) !== identityText(before) && isOutdated(resetCounters, sequence)) {
     return refused("NOT_EXECUTED", RESET_COUNTERS_FIELD, "resetRace", { prefix });
   }
+  const { floor, carried, lastUse = { version: before.version, floor, carried } } = sequence.ledger;
   const refusal = amend(state, sequence, wanted, rules);
+  if (refusal !== undefined) return refusal;
   // The replaced definition isn't stored under its version yet.
   const versions = (version: number) =>
     version === before.version ? before : state.definitionVersion(prefix, version);
-  if (refusal === undefined) carryCounters(sequence, before, resetCounters?.counters ?? [], versions);
-  return refusal;
+  const counters = resetCounters?.counters ?? [];
+  if (rules.tiesCarriedCounters) carryOver(state, sequence, { before, lastUse, counters, versions });
+  else carryWithoutTies(sequence, before, counters, versions);
+  return undefined;
 }
 
 /**

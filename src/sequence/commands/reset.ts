@@ -13,6 +13,7 @@ import { createSequence } from "../draws/allocate.js";
 import { goBelowCarried, raisedToCarried } from "../draws/carried-counters.js";
 import { forgetEnd, openEnd } from "../draws/list-ends.js";
 import { locate, openSeries, type Position, type SeriesLookup, textFloor } from "../draws/position.js";
+import { recordSkip, resetToRemember } from "../draws/restored-counters.js";
 import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
 import { notGrantedIn } from "../draws/skip-records.js";
 import { waiveSkipIfForced } from "../draws/skips.js";
@@ -90,7 +91,7 @@ function toRecord({ scopeKey = "", version = 0, ...done }: ResetDone) {
 }
 
 function fromRecord(stored: ResetRecord, { prefix }: Reset): ResetDone {
-  const { documentDate, isNewSeries, resendOf, carriedValue, ...record } = stored;
+  const { documentDate, isNewSeries, resendOf, carriedValue, exactValue, ...record } = stored;
   return {
     kind: "reset",
     prefix,
@@ -99,6 +100,7 @@ function fromRecord(stored: ResetRecord, { prefix }: Reset): ResetDone {
     ...(isNewSeries && { isNewSeries }),
     ...(resendOf !== undefined && { resendOf }),
     ...(carriedValue !== undefined && { carriedValue }),
+    ...(exactValue !== undefined && { exactValue }),
   };
 }
 
@@ -132,6 +134,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
   indexReset(state, series, plan, context);
   waiveSkipIfForced(state, definition, series, plan, context.index);
+  if (rules.tiesCarriedCounters) ledger.resetVersion = definition.version;
   return finishMove(state, target, series, { ...plan, carried: position.carried }, context);
 }
 
@@ -149,6 +152,7 @@ function applySafetyDistance(state: SequenceState, reset: Reset, context: Comman
   const position = locate("draw", state, sequence, target, context);
   const plan = planMove(state, target, position, { newValue, force, rules });
   if (isRefused(plan)) return plan;
+  const remembered = Math.min(resetToRemember(state, sequence.ledger, position.found), newValue);
   const series = openSeries(state, sequence, place, position, rules);
   // The last counter that the restored data knows.
   const reached = Math.min(series.current, newValue);
@@ -156,6 +160,7 @@ function applySafetyDistance(state: SequenceState, reset: Reset, context: Comman
   indexReset(state, series, plan, context);
   waiveSkipIfForced(state, sequence.definition, series, plan, context.index);
   countAsIssued(state, sequence, series, { days, reached }, context);
+  if (rules.tiesCarriedCounters) series.resetBeforeSkip = remembered;
   return finishMove(state, target, series, { ...plan, carried: position.carried }, context);
 }
 
@@ -223,17 +228,19 @@ function finishMove(
     version,
     ...moved,
     ...(plan.isNewSeries && { isNewSeries: true }),
-    ...carriedField(oldValue, carried, step),
+    ...carriedFields(oldValue, carried, step, context.rules),
   };
 }
 
-function carriedField(oldValue: number, carried: number, step: number): Pick<ResetRecord, "carriedValue"> {
+function carriedFields(oldValue: number, carried: number, step: number, rules: Rules) {
   const carriedValue = raisedToCarried(oldValue, carried, step);
-  return carriedValue > oldValue ? { carriedValue } : {};
+  const isRounded = rules.namesCarriedCounters && carried !== NO_FLOOR && carried > carriedValue;
+  return { ...(carriedValue > oldValue && { carriedValue }), ...(isRounded && { exactValue: carried }) };
 }
 
 function storeReset(state: SequenceState, sequence: Sequence, series: Series, { index, rules }: CommandContext): void {
   if (rules.carriesResets) sequence.ledger.resetIndex = index;
+  sequence.ledger.lastUse = undefined;
   sequence.ledger.auditedIndex = index;
   state.indexAudit(series.prefix, index);
   state.putLedger(sequence);
@@ -315,7 +322,9 @@ function countAsIssued(
   recordFormat(sequence, series, rules);
   // Tell the ledger that these counters count as issued, so that a later floor covers them. Lost draws may have been
   // dated in the future, so assume the last day of the period.
-  recordReach(sequence.ledger, { last: series.current, day: days.last });
+  const reach = { last: series.current, day: days.last };
+  if (rules.tiesCarriedCounters) recordSkip(state, sequence.ledger, reach);
+  else recordReach(sequence.ledger, reach);
 }
 
 /**

@@ -111,6 +111,14 @@ export function spellingOf(definition: Definition, template: Template): string {
   return JSON.stringify(spelling);
 }
 
+export function isSpeltAlike(a: Definition, b: Definition): boolean {
+  return spellingOf(a, templateOf(a)) === spellingOf(b, templateOf(b));
+}
+
+export function isSameForm(a: Definition, b: Definition): boolean {
+  return identityText(a) === identityText(b) && isSpeltAlike(a, b);
+}
+
 /** Whether the definitions could give one text to different slots, at any width of the counter. */
 export function mayShareTexts(a: Definition, b: Definition): boolean {
   const [left, right] = [templateOf(a), templateOf(b)];

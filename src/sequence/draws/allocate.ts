@@ -1,6 +1,7 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
 import { closedRefusal } from "../definition/closed-periods.js";
+import type { Definition } from "../definition/definition.js";
 import { lettersOf } from "../definition/definition-template.js";
 import { type GrantedRange, rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
@@ -29,7 +30,7 @@ import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf, withTenant } from "../tenants.js";
-import { firstFresh, locate, openSeries } from "./position.js";
+import { firstFresh, freeingReset, locate, openSeries, type Position } from "./position.js";
 import { mayReuseOn, rangeToDrawFrom } from "./ranges.js";
 import {
   backdatingRefusal,
@@ -111,7 +112,8 @@ export function planInSequence(
   if (dateRefusal !== undefined) return dateRefusal;
 
   const { count, scope } = wanted;
-  const { found, issued, floor, pending } = locate("draw", state, sequence, { place, scope, given }, context);
+  const position = locate("draw", state, sequence, { place, scope, given }, context);
+  const { found, issued, floor, pending } = position;
   const backdated = backdatingRefusal(definition, found, place.day);
   if (backdated !== undefined) return backdated;
   const mayReuse = !wanted.contiguous && definition.gapPolicy === "reuse" && pending === undefined;
@@ -140,11 +142,18 @@ export function planInSequence(
   if (reuse?.count === count) return Object.assign(allocation, { floor: issued });
   const fresh =
     definition.ranges.length === 0 ? freshNumbers(allocation, wanted) : freshInRange(allocation, wanted, context.time);
-  if (isRefused(fresh)) return fresh;
+  if (isRefused(fresh)) return carriedRefusal(definition, position, context.rules) ?? fresh;
   const refusal =
     definition.profile === "" ? undefined : profiledDrawRefusal(definition, fresh, { ...place, scope }, context.rules);
   allocation.fresh = fresh;
   return refusal ?? allocation;
+}
+
+/** Names the reset that helps, if only a carried counter leaves the series without numbers. */
+function carriedRefusal(definition: Definition, position: Position, rules: Rules): Refused | undefined {
+  const newValue = rules.namesCarriedCounters ? freeingReset(definition, position) : undefined;
+  if (newValue === undefined) return undefined;
+  return refused("EXHAUSTED", "", "carriedPastEnd", { prefix: definition.prefix, counter: position.carried, newValue });
 }
 
 /** The numbers that the pool doesn't supply. */

@@ -1,17 +1,15 @@
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Days } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
-import { templateOf } from "../definition/definition-template.js";
 import { periodEndDays, periodStartDays } from "../definition/period.js";
-import { spellingOf } from "../definition-checks/uniqueness.js";
-import { type CarriedCounter, type DatedCounter, NOTHING_ISSUED, type Sequence } from "../state/ledger.js";
+import type { CarriedCounter, DatedCounter, Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type Series } from "../state/series.js";
 import { identityText } from "../state/series-identity.js";
 
 // A reset to 4710 usually means that a previous system issued the numbers up to 4710. A new reset rule or scope has new
 // series, which would issue them again. So the change *carries* the counter over: draws for its days continue above it.
 // Unlike a floor, it binds only draws. Folio hasn't issued those numbers, so an import may list them, and a reset may go
-// back over them without `force`.
+// back over them without `force`. carry-over.ts says in which formats it holds.
 
 /** Where resets have left a sequence's counters. Apply can't scan the series, so the command brings this along. */
 export interface ResetCounters {
@@ -48,40 +46,24 @@ export function withinLimit<Item>(counters: readonly Item[], merge: (a: Item, b:
   return [counters.slice(0, 1 - CARRIED_MAX).reduce(merge), ...counters.slice(1 - CARRIED_MAX)];
 }
 
-/** Updates the carried counters of a sequence whose definition has just replaced `before`. */
-export function carryCounters(
+/** The ledger's carried counters plus these, if the definition divides the series in another way than `before`. */
+export function withAdded(
   { definition, ledger }: Sequence,
   before: Definition,
   counters: readonly DatedCounter[],
-  versions: (version: number) => Definition,
-): void {
-  if (ledger.carried.length + counters.length === 0) return;
+): readonly CarriedCounter[] {
   const [identity, nextIdentity] = [identityText(before), identityText(definition)];
-  if (identity !== nextIdentity) {
-    // A return to earlier settings finds their series as it left them.
-    const kept = ledger.carried.filter((one) => one.identity !== nextIdentity);
-    const added = counters.map((one) => ({ ...one, identity, version: definition.version, isDormant: false }));
-    const merge = (a: CarriedCounter, b: CarriedCounter) => ({
-      ...b,
-      ...covering(a, b),
-      identity: "",
-      isDormant: false,
-    });
-    ledger.carried = withinLimit([...kept, ...added], merge);
-    // Reports only look for jumps in a sequence whose floor has changed.
-    if (added.length > 0) ledger.floor = { ...ledger.floor, generation: ledger.floor.generation + 1 };
-  }
-  const spelling = spellingOf(definition, templateOf(definition));
-  const isSpeltAlike = (other: Definition) => spellingOf(other, templateOf(other)) === spelling;
-  if (isSpeltAlike(before)) return;
-  // Once Folio has issued numbers beyond a counter, a new format starts over, as it does after any other numbers. Until
-  // then, the new format may just be a correction that matches the previous system's.
-  const isNewFormat =
-    ledger.form.highest === NOTHING_ISSUED && !ledger.pastForms.some(({ version }) => isSpeltAlike(versions(version)));
-  ledger.carried = ledger.carried.map((one) => ({
-    ...one,
-    isDormant: isNewFormat && ledger.highest >= one.counter && ledger.latestDay >= one.firstDay,
-  }));
+  if (identity === nextIdentity) return ledger.carried;
+  // A return to earlier settings finds their series as it left them.
+  const kept = ledger.carried.filter((one) => one.identity !== nextIdentity);
+  const added = counters.map((one) => ({ ...one, identity, version: definition.version, isDormant: false }));
+  const merge = (a: CarriedCounter, b: CarriedCounter) => ({
+    ...covering(a, b),
+    identity: "",
+    version: b.version,
+    isDormant: false,
+  });
+  return withinLimit([...kept, ...added], merge);
 }
 
 /** The carried counter that a draw for this date must stay above; NO_FLOOR if there is none. */

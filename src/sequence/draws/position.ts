@@ -1,3 +1,4 @@
+import { dormantSinceRestore } from "../compat/carried-counters.js";
 import { highestOfOtherSpellings } from "../compat/spellings.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
@@ -6,7 +7,7 @@ import type { ScopeValues } from "../definition/template/template.js";
 import type { Rules } from "../levels.js";
 import { floorFor, reuseFloor, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
-import { applyFloor, nextCounter, type Series } from "../state/series.js";
+import { applyFloor, NO_FLOOR, nextCounter, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { carriedCounter } from "./carried-counters.js";
 import { type PendingSkip, skipBeforeDraw } from "./skips.js";
@@ -57,12 +58,15 @@ export function locate(
   const { definition, ledger } = sequence;
   const { place } = lookup;
   const found = state.series(definition.prefix, place.period, place.scopeKey);
+  const firstDay = periodStartDays(place.date, definition);
   const issued = Math.max(
-    floorFor(ledger, found, periodStartDays(place.date, definition)),
+    floorFor(ledger, found, firstDay),
     highestOfOtherSpellings(state, definition, lookup, found, rules),
   );
   const carried = carriedCounter(sequence, found, place.date);
-  const floor = purpose === "draw" ? Math.max(issued, carried) : issued;
+  const doubtful =
+    found === undefined && rules.tiesCarriedCounters ? dormantSinceRestore(state, sequence, firstDay) : NO_FLOOR;
+  const floor = purpose === "draw" ? Math.max(issued, carried, doubtful) : issued;
   const pending = purpose === "draw" ? skipBeforeDraw(state, definition, place, found, floor, time) : undefined;
   return { found, issued, carried, floor, pending };
 }
@@ -95,6 +99,17 @@ export function firstSlot(definition: Definition, { found, floor }: Bounded): nu
 /** The first slot after the pending skip. Granted ranges can move a draw further (ranges.ts). */
 export function firstFresh(definition: Definition, { found, floor, pending }: Bounded): number | undefined {
   return nextCounter(definition, pending?.range?.last ?? found?.current, floor);
+}
+
+/**
+ * If only a carried counter leaves a series without numbers, the value to which a reset frees it; otherwise undefined.
+ */
+export function freeingReset(definition: Definition, { found, issued, carried }: Position): number | undefined {
+  const own = firstSlot(definition, { found, floor: issued });
+  if (own === undefined || firstSlot(definition, { found, floor: Math.max(issued, carried) }) !== undefined) {
+    return undefined;
+  }
+  return Math.max(0, own - definition.step, issued, found?.guard ?? NO_FLOOR);
 }
 
 /** The series to change. Creates it if it is new, and raises its guard to the floor. */

@@ -75,12 +75,19 @@ const NO_SKIPS: readonly RestoreSkip[] = [];
 /** The restores that the series has yet to skip for, newest first. */
 function owedSkips(state: SequenceState, series: Series | undefined): readonly RestoreSkip[] {
   const restore = state.restore();
-  return isSkipping(restore) ? restore.skips.filter(({ since }) => since > (series?.restoredIndex ?? 0)) : NO_SKIPS;
+  if (!isSkipping(restore)) return NO_SKIPS;
+  if (series === undefined || wasRaised(state, series)) return restore.skips;
+  return restore.skips.filter(({ since }) => since > series.restoredIndex);
 }
 
-/** Whether the series has yet to skip for a restore that came after the entry `index`. */
+/** Whether a change has raised the series' bounds during the skipping, and it hasn't been used since (carry-over.ts). */
+function wasRaised(state: SequenceState, { prefix, floorGeneration }: Series): boolean {
+  return floorGeneration < (state.sequence(prefix)?.ledger.floor.skipGeneration ?? 0);
+}
+
+/** Whether the series has yet to make its first skip for a restore that came after the entry `index`. */
 export function awaitsRestoreSkip(state: SequenceState, series: Series | undefined, index: number): boolean {
-  return owedSkips(state, series).some(({ since }) => since > index);
+  return (state.restore()?.skips ?? NO_SKIPS).some(({ since }) => since > Math.max(index, series?.restoredIndex ?? 0));
 }
 
 /**

@@ -234,13 +234,16 @@ export class LifeRun {
     const loss = lossSince(this.books, this.#backup.callCount);
     await this.#restore(undefined, loss.count + disaster.margin);
     const procedure = new RestoreProcedure(this.books, loss, (command) => {
-      this.#send(command);
+      this.#send(command, command.kind === "configure" ? command.resetCounters : undefined);
       return this.#applyEntry()[0] as CommandResult;
     });
-    await procedure.follow(disaster, async () => {
+    const check = async () => {
       await this.#predict();
       await this.#read("pendingSkips");
-    });
+    };
+    await procedure.follow(disaster, check, async (command) =>
+      command.kind === "configure" ? { ...command, resetCounters: await this.#resetCounters(command) } : command,
+    );
   }
 
   /** Lets the state do what it does on an idle node: flush, and load its key filter, one page per event-loop turn. */

@@ -18,6 +18,7 @@ const SETTINGS_LIVES = 6;
 const RARE_LIVES = 12;
 const LETTER_LIVES = 12;
 const RESET_LIVES = 24;
+const REDONE_LIVES = 10;
 const LIVES_MAX = 500;
 
 /** The kinds of commands and queries that succeeded in any life (random history), plus "REST" and "direct". */
@@ -78,6 +79,10 @@ t.test("histories of counters with letters match the reference model", async (t)
 
 t.test("no number that a reset skipped is issued after a change of the reset rule or scope", async (t) => {
   t.equal(await playLives({ seed: 1, count: RESET_LIVES, family: "resets", shrinks: true }), undefined);
+});
+
+t.test("no lost number is issued again once a lost change of format, reset rule or scope is redone", async (t) => {
+  t.equal(await playLives({ seed: 1, count: REDONE_LIVES, family: "redone", shrinks: true }), undefined);
 });
 
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {

@@ -20,8 +20,8 @@ export const RESETS_LEVEL = 15;
 const [NEW_KEY, RESENT, USED_KEY] = ["new reset", "resent reset", "reset with a used key"];
 
 /** Fits every reset rule and scope below. */
-const FORMAT = { template: "{SITE}/{YYYY}{MM}-{SEQ:3}" };
-const CHANGES: readonly DefinitionChange[] = [
+export const FORMAT = { template: "{SITE}/{YYYY}{MM}-{SEQ:3}" };
+export const FORM_CHANGES: readonly DefinitionChange[] = [
   ...(["never", "yearly", "monthly"] as const).flatMap((resetRule) => [
     { resetRule },
     { resetRule, scope: "site" as const },
@@ -43,7 +43,7 @@ const FIELDS = {
   count: pick(1, 1, 2),
   date: pick("", "", "", "", "0-11-30", "1-01-01"),
 };
-const parameters = fc.record({ change: pick(...CHANGES), ifAbsent: pick(false), version: pick("any") });
+const parameters = fc.record({ change: pick(...FORM_CHANGES), ifAbsent: pick(false), version: pick("any") });
 
 const step: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(
@@ -74,10 +74,10 @@ export function withResetKey({ fields: { key } }: CommandStep, command: Command 
   return key === RESENT ? last : command;
 }
 
-/** @param levels only the newest is used, and the one before resets were carried over */
+/** @param levels only the newest is used, besides the first that carried resets over and the one before it */
 export function resetLives(levels: readonly number[]): fc.Arbitrary<Life> {
   return fc.record({
-    level: pick(Math.max(...levels), RESETS_LEVEL - 1),
+    level: pick(Math.max(...levels), RESETS_LEVEL, RESETS_LEVEL - 1),
     usesRest: pick(false, true),
     definition: pick<DefinitionChange>(FORMAT, { ...FORMAT, gapPolicy: "reuse" }, { ...FORMAT, start: 10, step: 5 }),
     skipped: fc.constant([]),

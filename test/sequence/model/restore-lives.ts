@@ -6,6 +6,7 @@ import fc from "fast-check";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { CLUSTER_STEPS, commandSteps, type Life, SEQUENCE_STEPS, type Step, TENANT_STEPS } from "./generator.js";
 import { DAY_MS } from "./reference/calendar.js";
+import { FORM_CHANGES, FORMAT } from "./reset-lives.js";
 import type { Disaster } from "./restore-procedure.js";
 import { FORMATS, LOST_CHANGES, pick, RANGE_CHANGES, RANGE_LISTS, rarely, SHORT_RANGES } from "./values.js";
 
@@ -21,6 +22,13 @@ const configure = (weight: number, changes: readonly DefinitionChange[]) => ({
 const upTo = (maxLength: number, step: fc.Arbitrary<Step>, minLength = 0) =>
   fc.array(step, { minLength, maxLength, size: "max" });
 
+const disaster = fc.record({
+  does: pick("disaster" as const),
+  margin: pick(1, 1, 3, 20),
+  retries: pick(0, 0, 1, 2),
+  draws: pick(0, 1, 6),
+});
+
 /** @param prefix the index of the sequence that most steps use */
 function history(prefix: number): fc.Arbitrary<RestoreLife["steps"]> {
   const fields = { prefix: rarely(prefix, 0), key: pick(""), date: rarely<"" | "1-01-01">("", "1-01-01") };
@@ -35,12 +43,6 @@ function history(prefix: number): fc.Arbitrary<RestoreLife["steps"]> {
     { weight: 6, arbitrary: fc.record({ does: pick("wait" as const), ms: pick(1000, DAY_MS) }) },
   );
   const ofRanges = fc.tuple(upTo(2, draw), setRanges, upTo(5, draw, 1)).map((steps) => steps.flat());
-  const disaster = fc.record({
-    does: pick("disaster" as const),
-    margin: pick(1, 1, 3, 20),
-    retries: pick(0, 0, 1, 2),
-    draws: pick(0, 1, 6),
-  });
   return fc
     .tuple(upTo(2, firstRanges), fc.oneof(upTo(2, draw), upTo(6, any)), fc.oneof(ofRanges, upTo(14, any, 3)), disaster)
     .map(([first, kept, lost, end]) => [...first, ...kept, { does: "raiseLevel" }, { does: "backUp" }, ...lost, end]);
@@ -58,5 +60,39 @@ export function restoreLives(levels: readonly number[]): fc.Arbitrary<RestoreLif
     }),
     skipped: fc.constant([]),
     steps: fc.oneof(history(0), history(0), history(3)),
+  });
+}
+
+/** Lives that lose a change of the format, reset rule or scope after resets, and the draws that followed it. */
+export function redoneLives(levels: readonly number[]): fc.Arbitrary<RestoreLife> {
+  const fields = { prefix: pick(0), key: pick(""), document: pick(""), count: pick(1, 2), date: pick("" as const) };
+  const { draw, reset } = SEQUENCE_STEPS;
+  const withFormat = FORM_CHANGES.map((change) => ({ template: "{SITE}/{YYYY}{MM}_{SEQ:3}", ...change }));
+  const change = configure(10, [...FORM_CHANGES, ...withFormat]);
+  const kept = commandSteps(
+    { draw: { ...draw, weight: 8 }, reset: { ...reset, weight: 14 }, configure: change },
+    fields,
+  );
+  const steps = fc.tuple(
+    upTo(6, fc.oneof(...kept), 1),
+    upTo(2, fc.oneof(...commandSteps({ configure: change }, fields)), 1),
+    upTo(5, fc.oneof(...commandSteps({ draw }, fields)), 1),
+    disaster,
+  );
+  const newest = Math.max(...levels);
+  return fc.record({
+    level: pick(newest, newest, newest - 1),
+    usesRest: pick(false),
+    definition: pick<DefinitionChange>(FORMAT, { ...FORMAT, scope: "site" }),
+    skipped: fc.constant([]),
+    steps: steps.map(([before, changes, draws, end]) => [
+      ...before,
+      { does: "raiseLevel" },
+      { does: "backUp" },
+      // The API prepares each change by itself, so none shares an entry with another.
+      ...changes.map((step) => ({ ...step, isJoined: false })),
+      ...draws,
+      { ...end, draws: 12 },
+    ]),
   });
 }

@@ -62,6 +62,7 @@ export function lossSince(books: Books, callCount: number): Loss {
 
 const provenance = { ...build.NOBODY, principal: "operator", isAdministrator: true };
 const END: Command = { kind: "endSkipping", provenance, reason: "all lists are imported" };
+const FORM_SETTINGS = ["template", "resetRule", "scope", "fiscalYearStart"];
 const REMEDIES_MAX = 6;
 const LAST_DRAWS_MAX = 60;
 
@@ -78,14 +79,21 @@ export class RestoreProcedure {
     books.lostTexts.clear();
   }
 
-  /** @param check judges the status, the preview and what `end-skipping` would name */
-  async follow({ retries, draws }: Disaster, check: () => Promise<void>): Promise<void> {
+  /**
+   * @param check judges the status, the preview and what `end-skipping` would name
+   * @param prepare adds what the API reads before it proposes a command
+   */
+  async follow(
+    { retries, draws }: Disaster,
+    check: () => Promise<void>,
+    prepare: (command: Command) => Promise<Command>,
+  ): Promise<void> {
     for (const retry of this.#lost("draw").slice(0, retries)) this.#send(retry);
-    for (const change of this.#lost("configure", "changeTenant", "reset", "delete")) this.#redo(change);
+    for (const change of this.#lost("configure", "changeTenant", "reset", "delete")) this.#redo(await prepare(change));
     await check();
     const covered = this.#coveredByDistance();
     for (const row of onePerCounter(this.#loss.rows)) {
-      for (let left = draws; left > 0; left--) this.#draw(row, covered, "although its ranges were redone");
+      for (let left = draws; left > 0; left--) this.#draw(row, covered, "although the lost changes were redone");
     }
     await check();
     const listed = this.#loss.rows.filter((row) => this.#isInFormat(row));
@@ -119,9 +127,11 @@ export class RestoreProcedure {
 
   /**
    * The lost numbers that the safety distance must protect even before the import. That is only guaranteed if the
-   * restore lost nothing but draws and at most one change of the ranges, and that change has been redone.
+   * restore lost nothing but draws and either one change of the ranges, or changes of the form that came before all
+   * draws, and those have been redone.
    */
   #coveredByDistance(): readonly Row[] {
+    if (this.#lostOnlyForms()) return this.#loss.rows.filter(({ isLost }) => isLost);
     const [change, ...more] = this.#lost("configure", "reset", "delete", "takeOver");
     const isOfRanges = change?.kind === "configure" && (change.change.ranges?.length ?? 0) > 0;
     if (more.length > 0 || (change !== undefined && !isOfRanges)) return [];
@@ -129,6 +139,14 @@ export class RestoreProcedure {
       JSON.stringify(this.#books.sequenceOrNew(prefix).settings.ranges) ===
       JSON.stringify(this.#loss.ranges.get(prefix));
     return this.#loss.rows.filter(({ prefix, isLost }) => isLost && isRedone(prefix) && !this.#hadMovedOn(prefix));
+  }
+
+  #lostOnlyForms(): boolean {
+    const { commands } = this.#loss;
+    const isOfForm = (command: Command) =>
+      command.kind === "configure" && Object.keys(command.change).every((name) => FORM_SETTINGS.includes(name));
+    const changes = commands.filter(isOfForm).length;
+    return changes > 0 && commands.slice(changes).every(({ kind }) => kind === "draw");
   }
 
   /** Whether a lost tenant had reached its second range before its ranges changed, which docs/guarantees.md excepts. */

@@ -8,7 +8,7 @@ import { rangeLives } from "./range-lives.js";
 import { rareLives } from "./rare-lives.js";
 import { resetLives } from "./reset-lives.js";
 import { RestDriver } from "./rest.js";
-import { type RestoreLife, restoreLives } from "./restore-lives.js";
+import { type RestoreLife, redoneLives, restoreLives } from "./restore-lives.js";
 import { settingsLives } from "./settings-lives.js";
 
 /** About two in three lives start at an older level, which rises in the middle. */
@@ -30,6 +30,7 @@ const FAMILIES = {
   rare: rareLives,
   letters: letterLives,
   resets: resetLives,
+  redone: redoneLives,
 };
 export type Family = keyof typeof FAMILIES;
 

@@ -4,7 +4,9 @@ import { daysFromCivil } from "../../definition/civil-date.js";
 import { dayOfPeriod, periodEndDays } from "../../definition/period.js";
 import { localDate } from "../../definition/time-zone.js";
 import { covering, type ResetCounters, readingPoint, withinLimit } from "../../draws/carried-counters.js";
+import { lastSkippedDay, resetBelowSkip } from "../../draws/restored-counters.js";
 import { reaches } from "../../draws/select-series.js";
+import type { Rules } from "../../levels.js";
 import { BEFORE_ALL_DAYS, type DatedCounter, type Sequence } from "../../state/ledger.js";
 import type { Series } from "../../state/series.js";
 import { IDENTITY_SETTINGS } from "../../state/series-identity.js";
@@ -18,7 +20,7 @@ export async function readResetCounters(
   state: StateStore,
   tables: SequenceTables,
   { prefix, change }: Configure,
-  { now, pause }: { readonly now: number; readonly pause: Pause },
+  { now, pause, rules }: { readonly now: number; readonly pause: Pause; readonly rules: Rules },
 ): Promise<ResetCounters | undefined> {
   const named = IDENTITY_SETTINGS.filter((name) => change[name] !== undefined);
   if (named.length === 0) return undefined;
@@ -37,7 +39,7 @@ export async function readResetCounters(
     const series = seriesOfRow(row);
     if (series.floorGeneration < ledger.firstGeneration || !reaches(definition, series.period, series.scopeKey))
       continue;
-    const found = counterToCarry(tables, sequence, series, { today, start });
+    const found = counterToCarry(tables, sequence, series, { today, start, rules });
     if (found !== undefined) byPeriod.set(series.period, covering(found, byPeriod.get(series.period) ?? found));
   }
   return { ...point, counters: withinLimit([...byPeriod.values()], covering) };
@@ -48,18 +50,18 @@ function counterToCarry(
   tables: SequenceTables,
   { definition, ledger }: Sequence,
   series: Series,
-  { today, start }: { readonly today: number; readonly start: number },
+  { today, start, rules }: { readonly today: number; readonly start: number; readonly rules: Rules },
 ): DatedCounter | undefined {
-  const counter = series.current;
+  const belowSkip = rules.tiesCarriedCounters ? resetBelowSkip(tables, series) : undefined;
+  const counter = belowSkip ?? series.current;
   const begin = dayOfPeriod(series.period, definition);
   const firstDay = begin === undefined ? BEFORE_ALL_DAYS : daysFromCivil(begin);
   const end = begin === undefined ? Number.POSITIVE_INFINITY : periodEndDays(begin, definition);
-  if (counter !== series.run?.last && counter >= start) {
+  if ((belowSkip !== undefined || counter !== series.run?.last) && counter >= start) {
     return { counter, firstDay, lastDay: Math.min(Math.max(today, firstDay), end) };
   }
   // A floor ends with the latest document date. If all draws since a reset were backdated, that is before the reset.
-  if (end <= ledger.latestDay) return undefined;
-  const skipped = tables.dates.skipped(series).filter(({ first }) => first <= counter);
-  const lastDay = skipped.reduce((latest, { day }) => Math.max(latest, day), BEFORE_ALL_DAYS);
+  if (belowSkip !== undefined || end <= ledger.latestDay) return undefined;
+  const lastDay = lastSkippedDay(tables, series);
   return lastDay > ledger.latestDay ? { counter, firstDay, lastDay } : undefined;
 }

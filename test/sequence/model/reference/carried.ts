@@ -1,7 +1,7 @@
 /** What becomes of a reset when the reset rule, the scope or the format changes. */
 
 import type { ScopeValues } from "../../../../src/sequence/command.js";
-import { type Books, gapDate, insist, type Sequence, type Series } from "./books.js";
+import { type Books, type Form, gapDate, insist, type Sequence, type Series, type Settings } from "./books.js";
 import { addDays, type Days, daysOfPeriod, includes } from "./calendar.js";
 
 interface Carried {
@@ -12,10 +12,40 @@ interface Carried {
   isDormant: boolean;
   /** The series that a reset has taken below it. */
   readonly lowered: Set<Series["memory"]>;
+  /** When it was carried over. */
+  readonly time: number;
+  /** The formats that it holds in, once numbers beyond it were issued. */
+  tiedTo?: readonly Settings[] | undefined;
+}
+
+/** From this level on, counters are tied to formats, and a restore's skip is no reset. */
+export const TIES_LEVEL = 16;
+
+/** The highest counter and the latest date that have a number. */
+interface Extent {
+  readonly highest: number;
+  readonly lastDate: string;
+}
+
+const NO_EXTENT: Extent = { highest: -1, lastDate: "" };
+
+/** The form and the bounds that a sequence had at its last draw, import or reset. */
+export interface LastUse extends Pick<Form, "settings" | "datedYears">, Pick<ResetNotes, "carried" | "skipsAgain"> {
+  readonly floor: Sequence["floor"];
+  readonly floorCounter: number;
 }
 
 interface ResetNotes {
   carried: Carried[];
+  /** Only set while changes have followed it. */
+  lastUse?: LastUse | undefined;
+  /** The settings at an operator's last reset. */
+  resetSettings?: Settings;
+  issued: Extent;
+  issuedAtRestore?: Extent;
+  /** The series that skip a restore's distance again, because a change has raised their bounds. */
+  skipsAgain: Set<Series>;
+  readonly resetBeforeSkip: Map<Series, number>;
   /** The numbers that resets have skipped. They check the promise itself, whatever `carried` predicts. */
   skipped: { readonly counter: number; readonly date: string; readonly scopeKey: string }[];
 }
@@ -29,9 +59,82 @@ interface Place {
 const NOTES = new WeakMap<Sequence, ResetNotes>();
 
 export function resetNotes(sequence: Sequence): ResetNotes {
-  const notes = NOTES.get(sequence) ?? { carried: [], skipped: [] };
+  const notes = NOTES.get(sequence) ?? {
+    carried: [],
+    skipped: [],
+    issued: NO_EXTENT,
+    skipsAgain: new Set(),
+    resetBeforeSkip: new Map(),
+  };
   NOTES.set(sequence, notes);
   return notes;
+}
+
+/** Notes a number that was drawn, imported or announced. */
+export function noteIssued(sequence: Sequence, counter: number, date: string): void {
+  const notes = resetNotes(sequence);
+  const { highest, lastDate } = notes.issued;
+  notes.issued = { highest: Math.max(highest, counter), lastDate: date > lastDate ? date : lastDate };
+  notes.lastUse = undefined;
+}
+
+/** Whether a restore may have lost numbers of the sequence, and the skipping hasn't ended. */
+function isSkipping({ skips }: Books, { prefix }: Sequence): boolean {
+  return skips.some(({ distance, lost }) => distance > 0 || lost.some((one) => one.prefix === prefix));
+}
+
+/** The numbers that count as issued beyond a carried counter. Until the skipping ends, those of before the restore. */
+export function issuedExtent(books: Books, sequence: Sequence): Extent {
+  const { issued, issuedAtRestore } = resetNotes(sequence);
+  if (!isSkipping(books, sequence)) return issued;
+  const restored = books.calls.findLastIndex(
+    ({ command }) => command.kind === "noteRestore" && books.skips.includes(command.skip),
+  );
+  const creates = ({ command, result }: Books["calls"][number]) =>
+    Object(command).prefix === sequence.prefix && result.kind !== "refused";
+  const deleted = books.calls.findLastIndex((call) => creates(call) && call.command.kind === "delete");
+  const isNewer = books.calls.findIndex((call, at) => at > deleted && creates(call)) > restored;
+  return issuedAtRestore ?? (isNewer ? issued : NO_EXTENT);
+}
+
+/** Where a reset had left a counter that a restore has moved; -1 if none had, and undefined if its own value counts. */
+function resetBelowSkip(books: Books, series: Series): number | undefined {
+  const { sequence, current = -1, guard, runEnd, firstAfterRestore } = series;
+  const noted = resetNotes(sequence).resetBeforeSkip.get(series);
+  if (books.level < TIES_LEVEL || !Number.isFinite(firstAfterRestore) || current > guard) return undefined;
+  if (current === runEnd) return isSkipping(books, sequence) ? noted : undefined;
+  return noted ?? (firstAfterRestore - 1 === runEnd ? -1 : firstAfterRestore - 1);
+}
+
+/** What a restore's skip must remember of the series that it is about to move. */
+export function resetToRemember(books: Books, series: Series | undefined): number {
+  if (series === undefined) return -1;
+  const { current = -1, runEnd, sequence } = series;
+  const isHeld = current !== runEnd || lastSkippedDate(series) > resetNotes(sequence).issued.lastDate;
+  return resetBelowSkip(books, series) ?? (isHeld ? current : -1);
+}
+
+export function noteSkip(books: Books, series: Series, remembered: number, days: Days): void {
+  const { sequence, current = -1 } = series;
+  const notes = resetNotes(sequence);
+  if (books.level < TIES_LEVEL) {
+    noteIssued(sequence, current, days.last);
+    return;
+  }
+  notes.issuedAtRestore = issuedExtent(books, sequence);
+  notes.resetBeforeSkip.set(series, Math.min(remembered, current));
+}
+
+/** Whether an older level made the counter dormant since the restore, perhaps only because of the restore's skip. */
+export function isDoubtful(books: Books, sequence: Sequence, { isDormant, tiedTo, time }: Carried): boolean {
+  const isUntied = books.level >= TIES_LEVEL && isDormant && tiedTo === undefined;
+  return isUntied && isSkipping(books, sequence) && time >= books.restoreTime;
+}
+
+/** A series that has yet to begin continues above this counter too; -1 if there is none. */
+export function doubtfulCounter(books: Books, { sequence, series, days }: Place): number {
+  const reaching = resetNotes(sequence).carried.filter((one) => series === undefined && one.days.last >= days.first);
+  return Math.max(-1, ...reaching.filter((one) => isDoubtful(books, sequence, one)).map(({ counter }) => counter));
 }
 
 function binding({ sequence, series, days }: Place): Carried[] {
@@ -52,6 +155,8 @@ function nearestDay(books: Books, sequence: Sequence, { first, last }: Days): st
 export function noteReset(books: Books, series: Series, days: Days, skipped: readonly number[]): void {
   const { sequence, scopeKey, current = 0 } = series;
   const notes = resetNotes(sequence);
+  notes.lastUse = undefined;
+  notes.skipsAgain.delete(series);
   const undone = binding({ sequence, series, days }).filter(
     ({ counter }) => counter >= current + sequence.settings.step,
   );
@@ -92,7 +197,7 @@ export function carryOver(
     const days = daysOfPeriod(period, sequence.settings);
     const moved = inUse
       .filter((series) => series.period === period)
-      .map((series) => ({ counter: series.current ?? -1, last: lastProtectedDay(books, series, days, start) }))
+      .map((series) => counterToCarry(books, series, days, start))
       .filter(({ last }) => last !== "");
     const last = moved
       .map((one) => one.last)
@@ -106,20 +211,26 @@ export function carryOver(
       origin,
       isDormant: false,
       lowered: new Set(),
+      time: books.time,
     });
     sequence.hadFloor = true;
   }
 }
 
-/** "" if the series' issued numbers already say where it stands. */
-function lastProtectedDay(books: Books, series: Series, days: Days, start: number): string {
-  const { sequence, current = -1, runEnd, passed } = series;
-  if (current !== runEnd && current >= start) return nearestDay(books, sequence, days);
+/** `last` is the last day that it protects; "" if the series' issued numbers already say where it stands. */
+function counterToCarry(books: Books, series: Series, days: Days, start: number) {
+  const { sequence, current = -1, runEnd } = series;
+  const belowSkip = resetBelowSkip(books, series);
+  const today = nearestDay(books, sequence, days);
+  if (belowSkip !== undefined) return { counter: belowSkip, last: belowSkip >= start ? today : "" };
+  if (current !== runEnd && current >= start) return { counter: current, last: today };
+  const latest = lastSkippedDate(series);
+  return { counter: current, last: latest > sequence.lastDate && days.last > sequence.lastDate ? latest : "" };
+}
+
+function lastSkippedDate(series: Series): string {
+  const { current = -1, passed } = series;
   const edges = passed.flatMap(({ first, last }) => [first, last + 1]).filter((counter) => counter <= current);
-  const latest =
-    edges
-      .map((counter) => gapDate(series, counter) ?? "")
-      .sort()
-      .at(-1) ?? "";
-  return latest > sequence.lastDate && days.last > sequence.lastDate ? latest : "";
+  const dates = edges.map((counter) => gapDate(series, counter) ?? "");
+  return dates.sort().at(-1) ?? "";
 }

@@ -4,6 +4,7 @@
  */
 
 import type { ClosePeriod, Command, Reset } from "../../../../src/sequence/command.js";
+import type { ResetDone } from "../../../../src/sequence/result.js";
 import {
   Books,
   type Call,
@@ -24,7 +25,7 @@ import {
   startSeries,
 } from "./books.js";
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
-import { noteReset } from "./carried.js";
+import { noteReset, noteSkip, resetNotes, resetToRemember, TIES_LEVEL } from "./carried.js";
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve, keysInUse } from "./draws.js";
 import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
@@ -212,7 +213,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   const named = command.period.replace(/-FY\d+$/, "");
   const { first: firstDay } = daysOfPeriod(named, settings);
   const found = findTarget(books, { prefix, scope, documentDate: named === "" ? "" : firstDay });
-  const target = mayBeIssued ? { ...found, guard: Math.max(found.guard, found.carried) } : found;
+  const target = mayBeIssued ? { ...found, guard: Math.max(found.guard, found.carried, found.doubtful) } : found;
   const { sequence, series: known, days, floor, guard } = target;
   const startsOver = newValue < guard;
   const isNewSeries =
@@ -249,6 +250,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   insist(result.kind === "reset" && result.period === target.period, "another period was reset");
   books.sequences.set(prefix, sequence);
   giveUpList(target, command);
+  const remembered = resetToRemember(books, known);
   let series = useSeries(target);
   for (const epoch of sequence.epochs.filter(({ memory }) => memory === series.memory)) {
     epoch.isForgotten ||= repeats;
@@ -262,8 +264,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   else moveCounter(books, call, series, { oldValue, skipped, days });
   insist(result.epoch === series.epoch, `epoch ${result.epoch} instead of ${series.epoch}`);
   expectSame(call, "old and new value", [result.oldValue, result.newValue], [oldValue, newValue]);
-  const before = firstAbove(found.carried, oldValue + settings.step, settings.step) - settings.step;
-  expectSame(call, "the value that undoes the reset", result.carriedValue ?? result.oldValue, before);
+  judgeUndoValue(call, result, found);
   // After force, the next number follows the new value, without a safety distance.
   if (repeats && books.skips.length > 0) noteRestored(series, call, newValue + 1);
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
@@ -275,7 +276,19 @@ function judgeReset(books: Books, call: Call<Reset>): void {
     days,
     skipped.filter((counter) => counter > oldValue),
   );
-  if (mayBeIssued) noteSafetyDistance(call, series, oldCounter, days);
+  if (mayBeIssued) {
+    noteSafetyDistance(call, series, oldCounter, days);
+    noteSkip(books, series, remembered, days);
+  } else if (call.level >= TIES_LEVEL) resetNotes(sequence).resetSettings = settings;
+}
+
+function judgeUndoValue(call: Call<Reset>, result: ResetDone, { carried, sequence }: Target): void {
+  const { oldValue, carriedValue = oldValue, exactValue = carriedValue } = result;
+  const { step } = sequence.settings;
+  const before = firstAbove(carried, oldValue + step, step) - step;
+  expectSame(call, "the value that undoes the reset", carriedValue, before);
+  const isExact = call.level >= TIES_LEVEL && carried >= 0;
+  expectSame(call, "the exact counter", exactValue, isExact ? Math.max(before, carried) : before);
 }
 
 function noteSafetyDistance(call: Call<Reset>, series: Series, oldCounter: number, days: Days): void {

@@ -17,7 +17,7 @@ import {
   type Settings,
 } from "./books.js";
 import { dateAt, dateTokens, daysOfPeriod, fiscalStart } from "./calendar.js";
-import { carryOver, resetNotes } from "./carried.js";
+import { carryOver, isDoubtful, issuedExtent, type LastUse, resetNotes, TIES_LEVEL } from "./carried.js";
 import {
   COUNTER_DIGITS_MAX,
   localName,
@@ -214,8 +214,10 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   if (rest?.allowsOverlap) sequence.mayOverlap = books.living;
   if (!isChanged) return;
   const { datedYears } = sequence;
+  const lastUse = lastUseOf(sequence);
   changeForm(sequence, next, call.level);
   carryResets(books, call, sequence, { next, datedYears });
+  if (call.level >= TIES_LEVEL && existing !== undefined) tieCarried(books, sequence, { next, datedYears, lastUse });
   if (next.step !== before.step) for (const series of sequence.series.values()) series.hasKnownGaps = false;
   if (books.skips.length > 0) skipAgainAfterChange(books, sequence, next);
   existing?.earlierSettings.push(before);
@@ -250,10 +252,51 @@ function carryResets(
   }
   if (isSameSpelling(prefix, settings, next)) return;
   notes.skipped = [];
+  if (books.level >= TIES_LEVEL) return;
   const isNewFormat = !usedForms(sequence).some((form) => isSameSpelling(prefix, form.settings, next));
   for (const one of notes.carried) {
     one.isDormant = isNewFormat && sequence.highest >= one.counter && sequence.lastDate >= one.days.first;
   }
+}
+
+function lastUseOf(sequence: Sequence): LastUse {
+  const { settings, datedYears, floor } = sequence;
+  const { lastUse, carried, skipsAgain } = resetNotes(sequence);
+  const copies = carried.map((one) => ({ ...one }));
+  return lastUse ?? { settings, datedYears, floor, floorCounter: floor.counter, carried: copies, skipsAgain };
+}
+
+/** Decides in which formats the carried counters hold. Runs while the sequence still has its old settings. */
+function tieCarried(
+  books: Books,
+  sequence: Sequence,
+  { next, datedYears, lastUse }: { readonly next: Settings; readonly datedYears: number; readonly lastUse: LastUse },
+): void {
+  const { prefix, settings } = sequence;
+  const notes = resetNotes(sequence);
+  const isNext = (form: Pick<Form, "settings" | "datedYears">) =>
+    isSameSpelling(prefix, form.settings, next) && countersName(form) === countersName({ ...sequence, settings: next });
+  if (isNext({ settings, datedYears })) return;
+  Object.assign(notes, { lastUse, skipsAgain: lastUse.skipsAgain });
+  if (isNext(lastUse)) {
+    sequence.floor = Object.assign(lastUse.floor, { counter: lastUse.floorCounter });
+    Object.assign(notes, { carried: lastUse.carried, lastUse: undefined });
+    return;
+  }
+  const { highest, lastDate } = issuedExtent(books, sequence);
+  const used = [...usedForms(sequence), lastUse].map((form) => form.settings).concat(notes.resetSettings ?? []);
+  for (const one of notes.carried) {
+    if (!one.isDormant) one.tiedTo ??= highest >= one.counter && lastDate >= one.days.first ? used : undefined;
+    else if (!isDoubtful(books, sequence, one))
+      one.tiedTo ??= used.filter((old) => !isSameSpelling(prefix, old, settings));
+    one.isDormant = one.tiedTo?.some((old) => isSameSpelling(prefix, old, next)) === false;
+  }
+  // A copy shares `lowered` with its original.
+  const held = lastUse.carried.filter((one) => !one.isDormant).map((one) => one.lowered);
+  const isRaised =
+    sequence.floor.counter >= 0 || notes.carried.some((one) => !one.isDormant && !held.includes(one.lowered));
+  sequence.hadFloor ||= isRaised;
+  if (isRaised && books.skips.length > 0) notes.skipsAgain = new Set(sequence.series.values());
 }
 
 /**

@@ -21,6 +21,7 @@ import {
   type Series,
 } from "./books.js";
 import { datesOf } from "./calendar.js";
+import { noteIssued, resetNotes } from "./carried.js";
 import { keptSpelling, spellings } from "./documents.js";
 import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers } from "./formats.js";
 import { hasText } from "./letters.js";
@@ -153,6 +154,7 @@ function noteEnds(books: Books, call: Call<Import>): void {
     form.highest = Math.max(form.highest, counter);
     sequence.highest = Math.max(sequence.highest, counter);
     if (date > sequence.lastDate) sequence.lastDate = date;
+    noteIssued(sequence, counter, date);
     if (isLower) {
       if ([earlier, ...earlier.replaced].some((one) => one.counter === counter)) continue;
       const lower = [...earlier.replaced, { since: earlier.since, counter, notedBy: undefined, replaced: [] }];
@@ -234,7 +236,10 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   series.hasKnownGaps &&= !counters.some(isBesideGap);
   skipCounters(series, hole);
   passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
-  if (!series.hasDrawn && series.current !== reached) series.runEnd = series.current;
+  if (!series.hasDrawn && series.current !== reached) {
+    series.runEnd = series.current;
+    resetNotes(target.sequence).skipsAgain.delete(series);
+  }
   // If `start` was lowered after a reset below level 9, the reset appears to have skipped the values from the new start
   // on. The reference can't predict the gaps then.
   const unlisted = hole.filter((counter) => counter > command.first && counter >= Math.min(...series.firstSkipped));
@@ -264,7 +269,7 @@ function hasSameEnds(books: Books, { prefix, documentRef, first, count }: Import
 function holeBeside(target: Target, { first, count }: Import): number[] {
   const { series, sequence } = target;
   const { step } = sequence.settings;
-  const next = nextCounter({ ...target, carried: -1 });
+  const next = nextCounter({ ...target, carried: -1, doubtful: -1 });
   if (next < first || series === undefined) return countersBetween(next, first - 1, step);
   const { slots, skipped, passed, current = 0 } = series;
   const knownFrom = Math.min(current + 1, ...slots.keys(), ...skipped, ...passed.map((range) => range.first));

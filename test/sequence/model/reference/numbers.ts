@@ -21,7 +21,7 @@ import {
   startSeries,
 } from "./books.js";
 import { type Days, daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
-import { carriedTo, insistNotSkipped } from "./carried.js";
+import { carriedTo, doubtfulCounter, insistNotSkipped, noteIssued, resetNotes } from "./carried.js";
 import {
   lacksCentury,
   lacksScope,
@@ -51,6 +51,8 @@ export interface Target {
   readonly guard: number;
   /** Draws also stay above this counter, which a reset set under other settings. Imports and resets needn't. */
   readonly carried: number;
+  /** Only draws, and the restores that stand in for them, stay above this one. */
+  readonly doubtful: number;
 }
 
 export function findTarget(books: Books, wanted: Pick<Wanted, "prefix" | "scope" | "documentDate">): Target {
@@ -74,6 +76,7 @@ export function findTarget(books: Books, wanted: Pick<Wanted, "prefix" | "scope"
     floor,
     guard,
     carried: carriedTo({ sequence, series, days }),
+    doubtful: doubtfulCounter(books, { sequence, series, days }),
   };
 }
 
@@ -210,9 +213,13 @@ export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, 
 }
 
 /** The first counter that was never reached. */
-export function nextCounter({ sequence, series, guard, carried }: Target): number {
+export function nextCounter({ sequence, series, guard, carried, doubtful }: Target): number {
   const { start, step } = sequence.settings;
-  return firstAbove(Math.max(guard, carried), series?.current === undefined ? start : series.current + step, step);
+  return firstAbove(
+    Math.max(guard, carried, doubtful),
+    series?.current === undefined ? start : series.current + step,
+    step,
+  );
 }
 
 export function listEndOf({ sequence, period, scopeKey }: Target) {
@@ -248,6 +255,12 @@ function restoreDistance(books: Books, target: Target): number | undefined {
 
 /** How many counter values the series must skip for restores that it hasn't yet skipped for; undefined if none. */
 export function owedDistance(books: Books, target: Target): number | undefined {
+  const skipsAgain = target.series !== undefined && resetNotes(target.sequence).skipsAgain.has(target.series);
+  return skipsAgain ? distanceAfter(books, target, books.skips, -1) : firstOwedDistance(books, target);
+}
+
+/** The same, without the second skip that a change can cause. */
+function firstOwedDistance(books: Books, target: Target): number | undefined {
   const skips = books.skips.filter(({ since }) => since > (target.series?.restoredIndex ?? 0));
   return distanceAfter(books, target, skips, -1);
 }
@@ -306,12 +319,13 @@ export function issueNext(
   const { ranges, step } = target.sequence.settings;
   const skipped = countersFrom(next, ranges.length > 0 ? Math.max(0, (fresh[0] ?? 0) - next) : (distance ?? 0), step);
   const isRestored = restoreDistance(books, target) !== undefined;
-  const wasOwed = owedDistance(books, target) !== undefined;
+  const wasOwed = firstOwedDistance(books, target) !== undefined;
   if (isRestored) target.sequence.skipPoints = target.sequence.skipPoints.filter((point) => point > (fresh[0] ?? 0));
   if (isRestored) for (const holding of target.series?.slots.values() ?? []) holding.isReusable = false;
   const { series, holdings } = enterNumbers(books, call, target, initial);
   skipCounters(series, skipped);
   passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
+  resetNotes(target.sequence).skipsAgain.delete(series);
   if (wasOwed) noteRestored(series, call, next);
   const lost = holdings.find((holding) => lostNames(holding).some((name) => books.lostTexts.has(name)));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
@@ -394,6 +408,7 @@ export function enterNumbers(
     series.lowest = Math.min(series.lowest, counter, settings.start);
     series.guard = Math.max(series.guard, counter);
     noteReach(series, call.level, counter, date);
+    noteIssued(sequence, counter, date);
     sequence.holdings.push(holding);
     return holding;
   });

@@ -1,0 +1,79 @@
+import { mayStemFromSkip } from "../compat/carried-counters.js";
+import type { Definition } from "../definition/definition.js";
+import { isSameForm, isSpeltAlike } from "../definition-checks/uniqueness.js";
+import {
+  type CarriedCounter,
+  type DatedCounter,
+  type Extent,
+  type LastUse,
+  NOTHING_ISSUED,
+  type Sequence,
+} from "../state/ledger.js";
+import { NO_FLOOR } from "../state/series.js";
+import type { SequenceState } from "../state/state.js";
+import { withAdded } from "./carried-counters.js";
+import { issuedExtent } from "./restored-counters.js";
+import { isSkipping } from "./since-restore.js";
+
+// What a change of the format, reset rule, scope or fiscal year does to the bounds in position.ts:
+//
+// 1. A carried counter holds in every format until Folio has issued numbers beyond it, since a new format may just be a
+//    correction that matches the previous system's. From then on it is *tied* to the formats that were used until then,
+//    and is dormant in all others.
+// 2. A change counts from the sequence's last use: its last draw, import or reset. So two changes in a row end where
+//    one would, and a change that is taken back moves nothing.
+// 3. After a restore, a change may be the repetition of a lost one. If it raises a bound, the lost draws began above
+//    that, so every series skips the safety distance again.
+
+export interface Change {
+  readonly before: Definition;
+  readonly lastUse: LastUse;
+  /** The counters that resets have moved under the settings of `before`. */
+  readonly counters: readonly DatedCounter[];
+  /** Reads an earlier version of the definition. */
+  readonly versions: (version: number) => Definition;
+}
+
+/** Updates the ledger of a sequence whose definition has just replaced `before`, and whose floor is already set. */
+export function carryOver(state: SequenceState, sequence: Sequence, change: Change): void {
+  const { definition, ledger } = sequence;
+  const { before, lastUse, counters, versions } = change;
+  if (isSameForm(definition, before)) return;
+  if (isSameForm(definition, versions(lastUse.version))) {
+    Object.assign(ledger, { floor: lastUse.floor, carried: lastUse.carried, lastUse: undefined });
+    return;
+  }
+  const extent = issuedExtent(state, ledger);
+  const carried = withAdded(sequence, before, counters).map((one) => {
+    const tiedTo = one.tiedTo ?? formatsToTie(state, sequence, one, extent, change);
+    const holds = tiedTo?.versions.some((version) => isSpeltAlike(versions(version), definition)) ?? true;
+    return { ...one, tiedTo, isDormant: !holds };
+  });
+  const heldBefore = (one: CarriedCounter) => lastUse.carried.some((old) => !old.isDormant && isSame(old, one));
+  const isRaised = ledger.floor.counter !== NO_FLOOR || carried.some((one) => !one.isDormant && !heldBefore(one));
+  // Reports only look for jumps in a sequence whose floor has a new generation.
+  const generation = ledger.floor.generation + (isRaised ? 1 : 0);
+  const skipGeneration = isRaised && isSkipping(state.restore()) ? generation : lastUse.floor.skipGeneration;
+  Object.assign(ledger, { floor: { ...ledger.floor, generation, skipGeneration }, carried, lastUse });
+}
+
+/** undefined while Folio has issued no number beyond the counter. */
+function formatsToTie(
+  state: SequenceState,
+  sequence: Sequence,
+  one: CarriedCounter,
+  { highest, latestDay }: Extent,
+  { before, lastUse, versions }: Change,
+): CarriedCounter["tiedTo"] {
+  const { form, pastForms, resetVersion } = sequence.ledger;
+  const forms = [form, ...pastForms].filter((use) => use.highest !== NOTHING_ISSUED);
+  const used = [...new Set([...forms.map(({ version }) => version), lastUse.version, resetVersion || lastUse.version])];
+  if (!one.isDormant) return highest >= one.counter && latestDay >= one.firstDay ? { versions: used } : undefined;
+  // Only an older level leaves a counter dormant without tying it. It stays dormant in the format that it was left in.
+  if (mayStemFromSkip(state, before.prefix, one, versions)) return undefined;
+  return { versions: used.filter((version) => !isSpeltAlike(versions(version), before)) };
+}
+
+function isSame(a: CarriedCounter, b: CarriedCounter): boolean {
+  return a.version === b.version && a.counter === b.counter && a.firstDay === b.firstDay && a.lastDay === b.lastDay;
+}
