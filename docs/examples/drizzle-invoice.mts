@@ -1,30 +1,42 @@
-// An invoice that gets its number when it is finalised, with Drizzle. pg reads PGHOST, PGUSER and so on.
-import { eq } from "drizzle-orm";
+// An invoice that is created with its number in one transaction, with Drizzle. pg reads PGHOST, PGUSER and so on.
+import { eq, sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/node-postgres";
-import { date, numeric, pgTable, text, uuid } from "drizzle-orm/pg-core";
-import { FolioClient } from "folio-numbers";
+import { date, numeric, pgTable, text } from "drizzle-orm/pg-core";
+import { FolioClient, FolioTransactions, type UnsettledNumber } from "folio-numbers";
 
 export const folio = new FolioClient({ addresses: ["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"] });
+const transactions = new FolioTransactions(folio, { clientId: "billing" });
 export const db = drizzle({ connection: {} });
 
 export const invoices = pgTable("invoices", {
-  // Not a serial: after a restore, the database would give that to another invoice.
-  id: uuid().primaryKey().defaultRandom(),
-  dated: date().notNull().defaultNow(),
+  number: text().notNull().unique(),
+  dated: date().notNull(),
   amount: numeric({ precision: 12, scale: 2 }).notNull(),
-  number: text().unique(),
 });
 
-/** Gives a committed draft its number. After an error, call it again. */
-export function finalise(id: string): Promise<string> {
-  return db.transaction(async (transaction) => {
-    // The lock makes a second click wait for the first.
-    const [invoice] = await transaction.select().from(invoices).where(eq(invoices.id, id)).for("update");
-    if (invoice === undefined) throw new Error(`there is no invoice ${id}`);
-    if (invoice.number !== null) return invoice.number;
-    // Here: bookings, stock, and all else that can fail.
-    const { fullNumber } = await folio.next("INV", { documentRef: invoice.id, documentDate: invoice.dated });
-    await transaction.update(invoices).set({ number: fullNumber }).where(eq(invoices.id, id));
-    return fullNumber;
-  });
+export function createInvoice(amount: string, dated: string): Promise<string> {
+  return transactions.run((withDraws) =>
+    db.transaction(
+      withDraws(async (draws, transaction) => {
+        const { fullNumber } = await draws.next("INV", { documentDate: dated });
+        await transaction.insert(invoices).values({ number: fullNumber, amount, dated });
+        return fullNumber;
+      }),
+    ),
+  );
+}
+
+async function lookUp({ fullNumber, generatedAt }: UnsettledNumber) {
+  // A transaction that began before the draw may still save the number. The minute allows for clocks that differ.
+  const running = await db.execute(sql`SELECT FROM pg_stat_activity
+    WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> pg_backend_pid()
+    AND xact_start < ${generatedAt}::timestamptz + interval '1 minute'`);
+  // Look for the row second, or a transaction that commits between the two queries would be missed by both.
+  if ((await db.$count(invoices, eq(invoices.number, fullNumber))) > 0) return "saved";
+  return running.rows.length > 0 ? "pending" : "abandoned";
+}
+
+/** Run it every night, and before you close a month. Alert on the result's `problems`. */
+export function settleInvoices(options = {}) {
+  return transactions.settle("INV", lookUp, options);
 }

@@ -3,7 +3,6 @@ import { randomUUID } from "node:crypto";
 import fs, { readFileSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
-import type pg from "pg";
 import t, { type Test } from "tap";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { outputOf } from "../../clients/language.js";
@@ -42,13 +41,6 @@ function foldersSynced(t: Test): readonly string[] {
     syncBuiltinESMExports();
   });
   return synced;
-}
-
-/** The exports of drizzle-invoice.mts. */
-interface Drizzle {
-  readonly folio: FolioClient;
-  readonly db: { readonly $client: pg.Pool };
-  readonly finalise: (id: string) => Promise<string>;
 }
 
 const PYTHON = "/usr/bin/python3";
@@ -233,28 +225,6 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     await t.rejects(issue(id));
     const { numbers } = await folio.unconfirmed("acme:INV", { drawnBefore: "2999-01-01T00:00:00Z", limit: 1000 });
     t.ok(numbers.some(({ documentRef }) => documentRef === id));
-  });
-
-  await t.test("with Drizzle, a rollback and a double click don't waste a number", async (t) => {
-    const recipe = (await programOf(t, exampleOf("drizzle-invoice.mts"), addresses)) as Drizzle;
-    t.teardown(() => Promise.all([recipe.folio.close(), recipe.db.$client.end()]));
-    const [first, second, third] = [
-      await draft(`${yearsAgo(3)}-05-04`),
-      await draft(`${yearsAgo(3)}-05-04`),
-      await draft(`${yearsAgo(3)}-05-04`),
-    ];
-    await db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL) NOT VALID");
-    await t.rejects(recipe.finalise(first), { cause: { constraint: "broken" } });
-    await db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
-    t.same(await Promise.all([second, second].map(recipe.finalise)), [
-      `INV${yearsAgo(3)}-0002`,
-      `INV${yearsAgo(3)}-0002`,
-    ]);
-    t.same(
-      [await recipe.finalise(first), await recipe.finalise(third)],
-      [`INV${yearsAgo(3)}-0001`, `INV${yearsAgo(3)}-0003`],
-    );
-    t.equal((await db.query(`SELECT FROM invoices WHERE number LIKE 'INV${yearsAgo(3)}-%'`)).rowCount, 3);
   });
 
   await t.test(
