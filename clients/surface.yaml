@@ -82,6 +82,8 @@ records:
   ImportedNumbers:
     { of: ImportNumbersResponse, fields: taken_over repeated series drawn_meanwhile, later: drawn_meanwhile }
   GivenUpImport: { of: GiveUpImportResponse, later: warning }
+  UnskippedCounter: { of: UnskippedCounter }
+  EndedSkipping: { of: EndSkippingResponse }
   Checkpoint: { of: Checkpoint }
   CheckpointPage: { of: ListCheckpointsResponse, later: earlier }
   CounterRange: { of: CounterRange }
@@ -161,6 +163,7 @@ options:
   GivenGrantedRange: { of: GrantedRange, fields: start! maximum! valid_from valid_until, in: typescript, plain: true }
   ImportOptions: { of: ImportNumbersRequest, fields: reason! dry_run who }
   GiveUpImportOptions: { of: GiveUpImportRequest, fields: reason! who }
+  EndSkippingOptions: { of: EndSkippingRequest, fields: reason! who }
   ExportOptions: { of: ExportRecordsRequest, fields: from_time to_time period }
   AuditOptions:
     of: AuditRequest
@@ -282,6 +285,7 @@ calls:
       gives: GivenUpImport,
       send: once,
     }
+  end_skipping: { rpc: EndSkipping, options: EndSkippingOptions, gives: EndedSkipping, send: once }
   closings: { rpc: ListClosings, takes: prefix, part: closings, gives: Closing, send: read }
   checkpoints:
     {

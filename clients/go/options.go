@@ -298,6 +298,14 @@ type GiveUpImportOptions struct {
 	GeneratedBy   string
 }
 
+// EndSkippingOptions are all optional but Reason. See Ptr.
+type EndSkippingOptions struct {
+	Reason        string
+	ClientID      string
+	CorrelationID string
+	GeneratedBy   string
+}
+
 // ExportOptions are all optional. See Ptr.
 type ExportOptions struct {
 	// RFC 3339, inclusive.

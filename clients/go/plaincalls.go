@@ -194,6 +194,13 @@ func (c *Client) GiveUpImport(ctx context.Context, prefix string, lastFullNumber
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.GiveUpImport, givenUpImportOf)
 }
 
+// EndSkipping turns off a restore's safety distance (administrators). Import every application's numbers first: a
+// series that is missing from those lists can then repeat numbers.
+func (c *Client) EndSkipping(ctx context.Context, options EndSkippingOptions) (EndedSkipping, error) {
+	request := endSkippingRequest(options)
+	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.EndSkipping, endedSkippingOf)
+}
+
 // Closings lists the closed days, ascending.
 func (c *Client) Closings(ctx context.Context, prefix string) ([]Closing, error) {
 	request := closingsRequest(prefix)

@@ -357,6 +357,15 @@ func giveUpImportRequest(prefix string, lastFullNumber string, options GiveUpImp
 	}
 }
 
+func endSkippingRequest(options EndSkippingOptions) *sequentialid.EndSkippingRequest {
+	return &sequentialid.EndSkippingRequest{
+		Reason:        options.Reason,
+		ClientId:      options.ClientID,
+		CorrelationId: options.CorrelationID,
+		GeneratedBy:   options.GeneratedBy,
+	}
+}
+
 func closingsRequest(prefix string) *sequentialid.ListClosingsRequest {
 	return &sequentialid.ListClosingsRequest{
 		Prefix: prefix,

@@ -788,6 +788,42 @@ func givenUpImportOf(message *sequentialid.GiveUpImportResponse) GivenUpImport {
 	}
 }
 
+// UnskippedCounter is part of an answer.
+type UnskippedCounter struct {
+	Prefix   string
+	Period   string
+	ScopeKey string
+}
+
+func unskippedCounterOf(message *sequentialid.UnskippedCounter) UnskippedCounter {
+	return UnskippedCounter{
+		Prefix:   message.GetPrefix(),
+		Period:   message.GetPeriod(),
+		ScopeKey: message.GetScopeKey(),
+	}
+}
+
+// EndedSkipping is what EndSkipping answers.
+type EndedSkipping struct {
+	Message string
+	// False if no safety distance was in effect.
+	WasSkipping bool
+	// The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless you
+	// import those before their next draw.
+	Counters []UnskippedCounter
+	// There may be more such counters.
+	More bool
+}
+
+func endedSkippingOf(message *sequentialid.EndSkippingResponse) EndedSkipping {
+	return EndedSkipping{
+		Message:     message.GetMessage(),
+		WasSkipping: message.GetWasSkipping(),
+		Counters:    each(message.GetCounters(), unskippedCounterOf),
+		More:        message.GetMore(),
+	}
+}
+
 // Checkpoint is part of an answer.
 type Checkpoint struct {
 	ClusterID string

@@ -50,6 +50,7 @@ const CALLS: Readonly<Record<string, readonly Parameter[]>> = {
   resumeTenant: ["text!", shapes.ChangeTenantOptions],
   closePeriod: ["text!", "text!", shapes.ClosingOptions],
   giveUpImport: ["text!", "text!", shapes.GiveUpImportOptions],
+  endSkipping: [shapes.EndSkippingOptions],
   explain: ["text!", shapes.ExplainOptions],
   correctDate: ["text!", "text!", shapes.CorrectDateOptions],
   closings: ["text!", shapes.CallOptions],

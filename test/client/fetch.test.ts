@@ -53,6 +53,7 @@ function script(prefix: string): readonly ((folio: Client, results: readonly nev
     (folio) => folio.correctDate(prefix, documentDate, { documentRef: "d", reason }),
     (folio) => folio.explain(prefix, { reason }),
     (folio) => folio.giveUpImport(prefix, `${prefix}000009`, { reason }),
+    (folio) => folio.endSkipping({ reason }),
     (folio) => folio.reset(prefix, 20_000, { reason }),
     (folio) => folio.reset(prefix, 1, { reason, period: "never" }),
     (folio) => folio.gaps(prefix, { limit: 2 }),
@@ -179,7 +180,7 @@ const GATEWAY_REPLIES = [
 
 t.test("no call mistakes a gateway's own 200 for Folio's response", async (t) => {
   const writes =
-    /folio\.(next|nextBatch|reserve|numberDocuments|(confirm|release|void)(Batch)?|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|giveUpImport|deleteSequence|\w+Tenant)\(/;
+    /folio\.(next|nextBatch|reserve|numberDocuments|(confirm|release|void)(Batch)?|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|giveUpImport|endSkipping|deleteSequence|\w+Tenant)\(/;
   const wrong: string[] = [];
   for (const [body, type] of [...GATEWAY_REPLIES, ['{"accepted":true,"id":7}', "application/json"]]) {
     const fetch = async () => new Response(body, { headers: { "content-type": type } });

@@ -37,7 +37,7 @@ const ADDED_CALLS = [
   { level: 11, calls: ["tenants", "addTenant", "suspendTenant", "resumeTenant"] },
   { level: 12, calls: ["giveUpImport"] },
   { level: 15, calls: ["confirmBatch"] },
-  { level: 16, calls: ["numberDocuments", "releaseBatch", "voidBatch"] },
+  { level: 16, calls: ["endSkipping", "numberDocuments", "releaseBatch", "voidBatch"] },
 ];
 
 function adapted(source: string, commit: string): string {

@@ -89,6 +89,9 @@ type SequentialIDServiceClient interface {
 	// Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
 	// It is rejected once a draw has skipped.
 	GiveUpImport(ctx context.Context, in *GiveUpImportRequest, opts ...grpc.CallOption) (*GiveUpImportResponse, error)
+	// Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
+	// missing from those lists can then repeat numbers.
+	EndSkipping(ctx context.Context, in *EndSkippingRequest, opts ...grpc.CallOption) (*EndSkippingResponse, error)
 	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
 	// resume on any node from the last `next`.
 	ExportRecords(ctx context.Context, in *ExportRecordsRequest, opts ...grpc.CallOption) (SequentialIDService_ExportRecordsClient, error)
@@ -419,6 +422,15 @@ func (c *sequentialIDServiceClient) GiveUpImport(ctx context.Context, in *GiveUp
 	return out, nil
 }
 
+func (c *sequentialIDServiceClient) EndSkipping(ctx context.Context, in *EndSkippingRequest, opts ...grpc.CallOption) (*EndSkippingResponse, error) {
+	out := new(EndSkippingResponse)
+	err := c.cc.Invoke(ctx, "/sequentialid.SequentialIDService/EndSkipping", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *sequentialIDServiceClient) ExportRecords(ctx context.Context, in *ExportRecordsRequest, opts ...grpc.CallOption) (SequentialIDService_ExportRecordsClient, error) {
 	stream, err := c.cc.NewStream(ctx, &_SequentialIDService_serviceDesc.Streams[1], "/sequentialid.SequentialIDService/ExportRecords", opts...)
 	if err != nil {
@@ -577,6 +589,9 @@ type SequentialIDServiceServer interface {
 	// Gives up the rest of an unfinished import in one series, so that draws don't skip to the end of its list (operators).
 	// It is rejected once a draw has skipped.
 	GiveUpImport(context.Context, *GiveUpImportRequest) (*GiveUpImportResponse, error)
+	// Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
+	// missing from those lists can then repeat numbers.
+	EndSkipping(context.Context, *EndSkippingRequest) (*EndSkippingResponse, error)
 	// Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
 	// resume on any node from the last `next`.
 	ExportRecords(*ExportRecordsRequest, SequentialIDService_ExportRecordsServer) error
@@ -689,6 +704,9 @@ func (UnimplementedSequentialIDServiceServer) ImportNumbers(context.Context, *Im
 }
 func (UnimplementedSequentialIDServiceServer) GiveUpImport(context.Context, *GiveUpImportRequest) (*GiveUpImportResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method GiveUpImport not implemented")
+}
+func (UnimplementedSequentialIDServiceServer) EndSkipping(context.Context, *EndSkippingRequest) (*EndSkippingResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method EndSkipping not implemented")
 }
 func (UnimplementedSequentialIDServiceServer) ExportRecords(*ExportRecordsRequest, SequentialIDService_ExportRecordsServer) error {
 	return status.Errorf(codes.Unimplemented, "method ExportRecords not implemented")
@@ -1299,6 +1317,24 @@ func _SequentialIDService_GiveUpImport_Handler(srv interface{}, ctx context.Cont
 	return interceptor(ctx, in, info, handler)
 }
 
+func _SequentialIDService_EndSkipping_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EndSkippingRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SequentialIDServiceServer).EndSkipping(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/sequentialid.SequentialIDService/EndSkipping",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SequentialIDServiceServer).EndSkipping(ctx, req.(*EndSkippingRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _SequentialIDService_ExportRecords_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(ExportRecordsRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -1504,6 +1540,10 @@ var _SequentialIDService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GiveUpImport",
 			Handler:    _SequentialIDService_GiveUpImport_Handler,
+		},
+		{
+			MethodName: "EndSkipping",
+			Handler:    _SequentialIDService_EndSkipping_Handler,
 		},
 		{
 			MethodName: "ListCheckpoints",

@@ -56,6 +56,7 @@ const ENDED = "new sequences, sites and periods no longer skip the safety distan
 
 export const END_SKIPPING = defineEndpoint({
   name: "endSkipping",
+  rpc: "endSkipping",
   route: "POST /cluster/end-skipping",
   access: "administrator",
   tag: "administration",

@@ -17,6 +17,7 @@ import {
   type CorrectDateOptions,
   type DeleteOptions,
   type DrawOptions,
+  type EndSkippingOptions,
   type ExplainOptions,
   type GapOptions,
   type GiveUpImportOptions,
@@ -55,6 +56,7 @@ import {
   type DeletedSequence,
   type DrawnBatch,
   type DrawnNumber,
+  type EndedSkipping,
   type ExplainedRecords,
   type GapPage,
   type GivenUpImport,
@@ -296,6 +298,15 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     lastFullNumber = checkText(lastFullNumber, "lastFullNumber");
     options = checkObject(options, shapes.GiveUpImportOptions);
     return runPlain(this.caller, "giveUpImport", { ...options, prefix: prefix, lastFullNumber: lastFullNumber }, onceCall(options));
+  }
+
+  /**
+   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is missing
+   * from those lists can then repeat numbers.
+   */
+  async endSkipping(options: EndSkippingOptions): Promise<EndedSkipping> {
+    options = checkObject(options, shapes.EndSkippingOptions);
+    return runPlain(this.caller, "endSkipping", { ...options }, onceCall(options));
   }
 
   /** Lists the closed days, ascending. */

@@ -322,6 +322,13 @@ export interface GiveUpImportOptions extends CallOptions {
   readonly generatedBy?: string;
 }
 
+export interface EndSkippingOptions extends CallOptions {
+  readonly reason: string;
+  readonly clientId?: string;
+  readonly correlationId?: string;
+  readonly generatedBy?: string;
+}
+
 export interface ExportOptions extends CallOptions {
   /** RFC 3339, inclusive. */
   readonly fromTime?: string;

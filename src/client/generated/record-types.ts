@@ -29,6 +29,8 @@ export type {
   DrawnMeanwhile,
   ImportedNumbers,
   GivenUpImport,
+  UnskippedCounter,
+  EndedSkipping,
   Checkpoint,
   CheckpointPage,
   CounterRange,

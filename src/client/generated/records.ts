@@ -506,6 +506,29 @@ export interface GivenUpImport {
 
 export const givenUpImportOf: (message: wire.GiveUpImportResponse) => GivenUpImport = toNumbers;
 
+export interface UnskippedCounter {
+  readonly prefix: string;
+  readonly period: string;
+  readonly scopeKey: string;
+}
+
+export const unskippedCounterOf: (message: wire.UnskippedCounter) => UnskippedCounter = toNumbers;
+
+export interface EndedSkipping {
+  readonly message: string;
+  /** False if no safety distance was in effect. */
+  readonly wasSkipping: boolean;
+  /**
+   * The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless you import
+   * those before their next draw.
+   */
+  readonly counters: readonly UnskippedCounter[];
+  /** There may be more such counters. */
+  readonly more: boolean;
+}
+
+export const endedSkippingOf: (message: wire.EndSkippingResponse) => EndedSkipping = toNumbers;
+
 export interface Checkpoint {
   readonly clusterId: string;
   readonly prefix: string;

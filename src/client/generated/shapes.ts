@@ -33,6 +33,7 @@ export const shapes = {
   GivenGrantedRange: { start: "number!", maximum: "number!", validFrom: "text", validUntil: "text" },
   ImportOptions: { reason: "text!", dryRun: "flag", clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },
   GiveUpImportOptions: { reason: "text!", clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },
+  EndSkippingOptions: { reason: "text!", clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },
   ExportOptions: { fromTime: "text", toTime: "text", period: "text", deadlineMs: "number", requestId: "text" },
   AuditOptions: { after: "text", limit: "number", newestFirst: "flag", prefix: "text", kind: "text", site: "text", documentRef: "text", clientId: "text", correlationId: "text", generatedBy: "text", fromTime: "text", toTime: "text", deadlineMs: "number", requestId: "text" },
   EventsOptions: { after: "text", prefix: "text", kind: "text", site: "text", documentRef: "text", clientId: "text", correlationId: "text", generatedBy: "text", expand: "flag", withDraw: "flag", signal: "signal", deadlineMs: "number", requestId: "text" },

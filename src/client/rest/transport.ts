@@ -188,6 +188,7 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
     return withLastNumbers(ends, send);
   },
   giveUpImport: same("giveUpImport"),
+  endSkipping: same("endSkipping"),
   resetCounter: ({ scope, ...request }, ask) =>
     ask("resetCounter", { ...request, ...toJson(scope) }).then(
       (done) => toMessage(omit(done, /^reset_id$/)),

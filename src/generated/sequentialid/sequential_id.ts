@@ -970,6 +970,32 @@ export interface GiveUpImportResponse {
   warning: string;
 }
 
+export interface EndSkippingRequest {
+  reason: string;
+  clientId: string;
+  correlationId: string;
+  generatedBy: string;
+}
+
+export interface EndSkippingResponse {
+  message: string;
+  /** False if no safety distance was in effect. */
+  wasSkipping: boolean;
+  /**
+   * The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless
+   * you import those before their next draw.
+   */
+  counters: UnskippedCounter[];
+  /** There may be more such counters. */
+  more: boolean;
+}
+
+export interface UnskippedCounter {
+  prefix: string;
+  period: string;
+  scopeKey: string;
+}
+
 export interface ExportRecordsRequest {
   prefix: string;
   /** RFC 3339, inclusive. */
@@ -10392,6 +10418,267 @@ export const GiveUpImportResponse: MessageFns<GiveUpImportResponse> = {
   },
 };
 
+function createBaseEndSkippingRequest(): EndSkippingRequest {
+  return { reason: "", clientId: "", correlationId: "", generatedBy: "" };
+}
+
+export const EndSkippingRequest: MessageFns<EndSkippingRequest> = {
+  encode(message: EndSkippingRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reason !== "") {
+      writer.uint32(10).string(message.reason);
+    }
+    if (message.clientId !== "") {
+      writer.uint32(18).string(message.clientId);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(26).string(message.correlationId);
+    }
+    if (message.generatedBy !== "") {
+      writer.uint32(34).string(message.generatedBy);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EndSkippingRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEndSkippingRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.clientId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.generatedBy = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EndSkippingRequest>): EndSkippingRequest {
+    return EndSkippingRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EndSkippingRequest>): EndSkippingRequest {
+    const message = createBaseEndSkippingRequest();
+    message.reason = object.reason ?? "";
+    message.clientId = object.clientId ?? "";
+    message.correlationId = object.correlationId ?? "";
+    message.generatedBy = object.generatedBy ?? "";
+    return message;
+  },
+};
+
+function createBaseEndSkippingResponse(): EndSkippingResponse {
+  return { message: "", wasSkipping: false, counters: [], more: false };
+}
+
+export const EndSkippingResponse: MessageFns<EndSkippingResponse> = {
+  encode(message: EndSkippingResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.message !== "") {
+      writer.uint32(10).string(message.message);
+    }
+    if (message.wasSkipping !== false) {
+      writer.uint32(16).bool(message.wasSkipping);
+    }
+    for (const v of message.counters) {
+      UnskippedCounter.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.more !== false) {
+      writer.uint32(32).bool(message.more);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): EndSkippingResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseEndSkippingResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.message = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.wasSkipping = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.counters.push(UnskippedCounter.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.more = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<EndSkippingResponse>): EndSkippingResponse {
+    return EndSkippingResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<EndSkippingResponse>): EndSkippingResponse {
+    const message = createBaseEndSkippingResponse();
+    message.message = object.message ?? "";
+    message.wasSkipping = object.wasSkipping ?? false;
+    message.counters = object.counters?.map((e) => UnskippedCounter.fromPartial(e)) || [];
+    message.more = object.more ?? false;
+    return message;
+  },
+};
+
+function createBaseUnskippedCounter(): UnskippedCounter {
+  return { prefix: "", period: "", scopeKey: "" };
+}
+
+export const UnskippedCounter: MessageFns<UnskippedCounter> = {
+  encode(message: UnskippedCounter, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.prefix !== "") {
+      writer.uint32(10).string(message.prefix);
+    }
+    if (message.period !== "") {
+      writer.uint32(18).string(message.period);
+    }
+    if (message.scopeKey !== "") {
+      writer.uint32(26).string(message.scopeKey);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnskippedCounter {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnskippedCounter();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.prefix = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.period = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scopeKey = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UnskippedCounter>): UnskippedCounter {
+    return UnskippedCounter.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UnskippedCounter>): UnskippedCounter {
+    const message = createBaseUnskippedCounter();
+    message.prefix = object.prefix ?? "";
+    message.period = object.period ?? "";
+    message.scopeKey = object.scopeKey ?? "";
+    return message;
+  },
+};
+
 function createBaseExportRecordsRequest(): ExportRecordsRequest {
   return { prefix: "", fromTime: "", toTime: "", period: "", after: "" };
 }
@@ -12524,6 +12811,19 @@ export const SequentialIDServiceService = {
     responseDeserialize: (value: Buffer): GiveUpImportResponse => GiveUpImportResponse.decode(value),
   },
   /**
+   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
+   * missing from those lists can then repeat numbers.
+   */
+  endSkipping: {
+    path: "/sequentialid.SequentialIDService/EndSkipping" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: EndSkippingRequest): Buffer => Buffer.from(EndSkippingRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): EndSkippingRequest => EndSkippingRequest.decode(value),
+    responseSerialize: (value: EndSkippingResponse): Buffer => Buffer.from(EndSkippingResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): EndSkippingResponse => EndSkippingResponse.decode(value),
+  },
+  /**
    * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
    * resume on any node from the last `next`.
    */
@@ -12661,6 +12961,11 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
    * It is rejected once a draw has skipped.
    */
   giveUpImport: handleUnaryCall<GiveUpImportRequest, GiveUpImportResponse>;
+  /**
+   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
+   * missing from those lists can then repeat numbers.
+   */
+  endSkipping: handleUnaryCall<EndSkippingRequest, EndSkippingResponse>;
   /**
    * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
    * resume on any node from the last `next`.
@@ -13202,6 +13507,25 @@ export interface SequentialIDServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GiveUpImportResponse) => void,
+  ): ClientUnaryCall;
+  /**
+   * Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
+   * missing from those lists can then repeat numbers.
+   */
+  endSkipping(
+    request: EndSkippingRequest,
+    callback: (error: ServiceError | null, response: EndSkippingResponse) => void,
+  ): ClientUnaryCall;
+  endSkipping(
+    request: EndSkippingRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: EndSkippingResponse) => void,
+  ): ClientUnaryCall;
+  endSkipping(
+    request: EndSkippingRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: EndSkippingResponse) => void,
   ): ClientUnaryCall;
   /**
    * Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,

@@ -113,6 +113,7 @@ CorrectDate {"prefix":"G","full_number":"G-2","document_date":"2026-11-17","reas
 Explain {"prefix":"G","reason":"test"}
 ResetCounter {"prefix":"G","new_value":100,"reason":"test"}
 ClosePeriod {"prefix":"G","period":"2026-01","mode":"soft","reason":"test"}
+EndSkipping {"reason":"test"}
 ? AddTenant {"tenant":"tyrell"}
 SuspendTenant {"tenant":"tyrell","reason":"test"}
 ResumeTenant {"tenant":"tyrell","reason":"test"}

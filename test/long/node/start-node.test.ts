@@ -10,6 +10,7 @@ import { newSigningKey } from "../../api/harness/signer.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { fetch, once, WAIT_MS } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
+import { yearsAgo } from "../../support/clock.js";
 
 const MODULE = JSON.stringify(new URL("../../../src/node/embedded/start-node.js", import.meta.url));
 
@@ -208,6 +209,34 @@ t.test(
     await t.resolves(runNode(path), "closing frees the folder");
   },
 );
+
+t.test("after the documented restore, no number repeats and a new period starts at 1", async (t) => {
+  const folder = t.testdir();
+  const [backup, dataDir] = [join(folder, "backup"), join(folder, "restored")];
+  const date = `${yearsAgo(0)}-01-01`;
+  const lost = await startNode({ dataDir: join(folder, "lost") });
+  await lost.updateConfig("INV", { template: "{YYYY}-{SEQ}", resetRule: "yearly" });
+  const invoices: object[] = [];
+  for (const id of ["a", "b", "c"]) {
+    invoices.push({ id, date, number: (await lost.next("INV", { documentRef: id, documentDate: date })).fullNumber });
+    if (id === "a") await lost.backup(backup);
+  }
+  await lost.close();
+  const options = ["--node-id", "1", "--address", "127.0.0.1:7070", "--safety-distance", "1000"];
+  await runNode(cliEntry, "restore", backup, "--data-dir", dataDir, ...options);
+
+  const folio = await startNode({ dataDir });
+  t.teardown(() => folio.close());
+  await t.rejects(folio.withRole("operator").endSkipping({ reason: "too early" }), { code: "FORBIDDEN" });
+  const recipe = blocksOf("docs/start.md", "js").find((block) => block.startsWith("// invoices:"));
+  const warnings: string[] = [];
+  const run = new Function("folio", "invoices", "console", `return (async () => {${recipe}})()`);
+  await run(folio, invoices, { warn: (...words: string[]) => warnings.push(words.join(" ").trim()) });
+  t.same(warnings, []);
+  t.has(await folio.next("INV", { documentRef: "c", documentDate: date }), { counter: 3, replayed: true });
+  t.ok((await folio.next("INV", { documentDate: date })).counter > 3);
+  t.has(await folio.next("INV", { documentDate: `${yearsAgo(-1)}-01-01` }), { counter: 1 }, "in the next year");
+});
 
 t.test("an embedded node writes a backup that folio restore reads", async (t) => {
   const folder = t.testdir({ backups: {} });

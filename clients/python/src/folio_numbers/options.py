@@ -322,6 +322,12 @@ class GiveUpImportOptions(CallOptions, total=False):
     generated_by: Optional[str]
 
 
+class EndSkippingOptions(CallOptions, total=False):
+    client_id: Optional[str]
+    correlation_id: Optional[str]
+    generated_by: Optional[str]
+
+
 class ExportOptions(CallOptions, total=False):
     #: RFC 3339, inclusive.
     from_time: Optional[Union[str, datetime]]

@@ -197,6 +197,13 @@ class PlainCalls:
         fields: dict[str, object] = {"prefix": prefix, "last_full_number": last_full_number, "reason": reason, **given}
         return self._run(calls.change("GiveUpImport", wire.GiveUpImportRequest(), fields, records.given_up_import_of))
 
+    def end_skipping(self, *, reason: str, **given: Unpack[options.EndSkippingOptions]) -> records.EndedSkipping:
+        """Turns off a restore's safety distance (administrators). Import every application's numbers first: a series
+        that is missing from those lists can then repeat numbers.
+        """
+        fields: dict[str, object] = {"reason": reason, **given}
+        return self._run(calls.change("EndSkipping", wire.EndSkippingRequest(), fields, records.ended_skipping_of))
+
     def closings(self, prefix: str, **given: Unpack[options.CallOptions]) -> tuple[records.Closing, ...]:
         """Lists the closed days, ascending."""
         fields: dict[str, object] = {"prefix": prefix, **given}
@@ -400,6 +407,13 @@ class AsyncPlainCalls:
         """
         fields: dict[str, object] = {"prefix": prefix, "last_full_number": last_full_number, "reason": reason, **given}
         return await self._run(calls.change("GiveUpImport", wire.GiveUpImportRequest(), fields, records.given_up_import_of))
+
+    async def end_skipping(self, *, reason: str, **given: Unpack[options.EndSkippingOptions]) -> records.EndedSkipping:
+        """Turns off a restore's safety distance (administrators). Import every application's numbers first: a series
+        that is missing from those lists can then repeat numbers.
+        """
+        fields: dict[str, object] = {"reason": reason, **given}
+        return await self._run(calls.change("EndSkipping", wire.EndSkippingRequest(), fields, records.ended_skipping_of))
 
     async def closings(self, prefix: str, **given: Unpack[options.CallOptions]) -> tuple[records.Closing, ...]:
         """Lists the closed days, ascending."""

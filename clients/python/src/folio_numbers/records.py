@@ -801,6 +801,42 @@ def given_up_import_of(message: wire.GiveUpImportResponse) -> GivenUpImport:
 
 
 @dataclass(frozen=True)
+class UnskippedCounter:
+    prefix: str
+    period: str
+    scope_key: str
+
+
+def unskipped_counter_of(message: wire.UnskippedCounter) -> UnskippedCounter:
+    return UnskippedCounter(
+        prefix=message.prefix,
+        period=message.period,
+        scope_key=message.scope_key,
+    )
+
+
+@dataclass(frozen=True)
+class EndedSkipping:
+    message: str
+    #: False if no safety distance was in effect.
+    was_skipping: bool
+    #: The counters that have neither skipped nor had an import since the restore. They can repeat lost numbers, unless
+    #: you import those before their next draw.
+    counters: tuple[UnskippedCounter, ...]
+    #: There may be more such counters.
+    more: bool
+
+
+def ended_skipping_of(message: wire.EndSkippingResponse) -> EndedSkipping:
+    return EndedSkipping(
+        message=message.message,
+        was_skipping=message.was_skipping,
+        counters=tuple(map(unskipped_counter_of, message.counters)),
+        more=message.more,
+    )
+
+
+@dataclass(frozen=True)
 class Checkpoint:
     cluster_id: str
     prefix: str

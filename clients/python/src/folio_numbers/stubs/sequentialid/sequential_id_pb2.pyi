@@ -348,6 +348,30 @@ class DrawnMeanwhile(_message.Message):
     listed_number: str
     def __init__(self, document_ref: _Optional[str] = ..., listed_number: _Optional[str] = ..., drawn_number: _Optional[str] = ...) -> None: ...
 
+class EndSkippingRequest(_message.Message):
+    __slots__ = ["client_id", "correlation_id", "generated_by", "reason"]
+    CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
+    GENERATED_BY_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    client_id: str
+    correlation_id: str
+    generated_by: str
+    reason: str
+    def __init__(self, reason: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., generated_by: _Optional[str] = ...) -> None: ...
+
+class EndSkippingResponse(_message.Message):
+    __slots__ = ["counters", "message", "more", "was_skipping"]
+    COUNTERS_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    MORE_FIELD_NUMBER: _ClassVar[int]
+    WAS_SKIPPING_FIELD_NUMBER: _ClassVar[int]
+    counters: _containers.RepeatedCompositeFieldContainer[UnskippedCounter]
+    message: str
+    more: bool
+    was_skipping: bool
+    def __init__(self, message: _Optional[str] = ..., was_skipping: bool = ..., counters: _Optional[_Iterable[_Union[UnskippedCounter, _Mapping]]] = ..., more: bool = ...) -> None: ...
+
 class Event(_message.Message):
     __slots__ = ["client_id", "correlation_id", "count", "cursor", "details", "document_date", "document_ref", "document_type", "epoch", "first_full_number", "generated_by", "kind", "last_full_number", "message_id", "numbers", "partition", "period", "prefix", "principal", "ranges", "request_id", "scope_key", "site", "time"]
     class DetailsEntry(_message.Message):
@@ -1318,6 +1342,16 @@ class UnfinishedImport(_message.Message):
     scope_key: str
     skipped: bool
     def __init__(self, prefix: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ..., last_counter: _Optional[int] = ..., last_full_number: _Optional[str] = ..., skipped: bool = ..., noted_by: _Optional[str] = ..., noted_at: _Optional[str] = ..., message_id: _Optional[str] = ...) -> None: ...
+
+class UnskippedCounter(_message.Message):
+    __slots__ = ["period", "prefix", "scope_key"]
+    PERIOD_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
+    period: str
+    prefix: str
+    scope_key: str
+    def __init__(self, prefix: _Optional[str] = ..., period: _Optional[str] = ..., scope_key: _Optional[str] = ...) -> None: ...
 
 class UpdateConfigRequest(_message.Message):
     __slots__ = ["allow_overlap", "client_id", "config", "correlation_id"]

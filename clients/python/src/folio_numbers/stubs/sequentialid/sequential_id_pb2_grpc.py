@@ -174,6 +174,11 @@ class SequentialIDServiceStub(object):
                 request_serializer=sequentialid_dot_sequential__id__pb2.GiveUpImportRequest.SerializeToString,
                 response_deserializer=sequentialid_dot_sequential__id__pb2.GiveUpImportResponse.FromString,
                 )
+        self.EndSkipping = channel.unary_unary(
+                '/sequentialid.SequentialIDService/EndSkipping',
+                request_serializer=sequentialid_dot_sequential__id__pb2.EndSkippingRequest.SerializeToString,
+                response_deserializer=sequentialid_dot_sequential__id__pb2.EndSkippingResponse.FromString,
+                )
         self.ExportRecords = channel.unary_stream(
                 '/sequentialid.SequentialIDService/ExportRecords',
                 request_serializer=sequentialid_dot_sequential__id__pb2.ExportRecordsRequest.SerializeToString,
@@ -431,6 +436,14 @@ class SequentialIDServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def EndSkipping(self, request, context):
+        """Turns off a restore's safety distance (administrators). Import every application's numbers first: a series that is
+        missing from those lists can then repeat numbers.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def ExportRecords(self, request, context):
         """Streams all records of a sequence so far, in the form that its hash chain covers. If the stream is interrupted,
         resume on any node from the last `next`.
@@ -623,6 +636,11 @@ def add_SequentialIDServiceServicer_to_server(servicer, server):
                     servicer.GiveUpImport,
                     request_deserializer=sequentialid_dot_sequential__id__pb2.GiveUpImportRequest.FromString,
                     response_serializer=sequentialid_dot_sequential__id__pb2.GiveUpImportResponse.SerializeToString,
+            ),
+            'EndSkipping': grpc.unary_unary_rpc_method_handler(
+                    servicer.EndSkipping,
+                    request_deserializer=sequentialid_dot_sequential__id__pb2.EndSkippingRequest.FromString,
+                    response_serializer=sequentialid_dot_sequential__id__pb2.EndSkippingResponse.SerializeToString,
             ),
             'ExportRecords': grpc.unary_stream_rpc_method_handler(
                     servicer.ExportRecords,
@@ -1195,6 +1213,23 @@ class SequentialIDService(object):
         return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/GiveUpImport',
             sequentialid_dot_sequential__id__pb2.GiveUpImportRequest.SerializeToString,
             sequentialid_dot_sequential__id__pb2.GiveUpImportResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def EndSkipping(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/sequentialid.SequentialIDService/EndSkipping',
+            sequentialid_dot_sequential__id__pb2.EndSkippingRequest.SerializeToString,
+            sequentialid_dot_sequential__id__pb2.EndSkippingResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
