@@ -1,0 +1,88 @@
+import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { configure } from "../world.js";
+import { ChangingSequence, PREFIX } from "./changing-sequence.js";
+
+// Worked examples of src/sequence/draws/carry-over.ts. change-properties.test.ts has its general properties.
+
+type Action = (sequence: ChangingSequence) => unknown;
+
+const YEARLY = { resetRule: "yearly" } as const;
+const NEW_FORM = { template: "RE{YYYY}-{SEQ:4}", ...YEARLY };
+
+/** Runs the first `oldCount` actions at level 15, and the others after an upgrade and a restart. */
+async function play(template: string, actions: readonly Action[], oldCount = 0): Promise<ChangingSequence> {
+  const sequence = await ChangingSequence.define({ template }, 15);
+  for (const action of actions.slice(0, oldCount)) await action(sequence);
+  sequence.world.level = NEWEST_LEVEL;
+  for (const action of actions.slice(oldCount)) {
+    await sequence.world.restart();
+    await action(sequence);
+  }
+  return sequence;
+}
+
+const restore: Action = (sequence) => sequence.restore(100);
+const endSkipping: Action = (sequence) => sequence.endSkipping();
+const drawAt =
+  (site: string): Action =>
+  (sequence) =>
+    sequence.number(site);
+const draw = drawAt("HQ");
+const resetTo =
+  (value: number): Action =>
+  (sequence) =>
+    sequence.reset(value);
+const change =
+  (settings: Parameters<ChangingSequence["change"]>[0]): Action =>
+  async (sequence) => {
+    if (!(await sequence.change(settings))) throw new Error(`rejected: ${JSON.stringify(settings)}`);
+  };
+
+t.test("a lost change of format and rule that is redone starts the distance above the reset", async (t) => {
+  const next = async (between: readonly Action[], oldCount = 0) =>
+    (await play("RE-{SEQ:4}", [resetTo(470), restore, ...between, change(NEW_FORM)], oldCount)).number();
+  t.equal(await next([]), "RE2026-0571");
+  t.equal(await next([draw]), "RE2026-0571", "also if a client has drawn in the meantime");
+  t.equal(await next([restore]), "RE2026-0671", "two distances add up");
+  t.equal(await next([endSkipping]), "RE2026-0471", "after the skipping, the reset still counts");
+  t.equal(await next([draw, endSkipping]), "RE2026-0001", "until a number beyond it was issued");
+  t.equal(await next([], 1), "RE2026-0571", "with a backup from level 15");
+  t.equal(await next([], 2), "RE2026-0571", "with a restore at level 15");
+  t.equal(await next([], 3), "RE2026-0671", "with the change redone at level 15, which carried the skip");
+});
+
+t.test("a counter that has skipped skips again if a redone change of format raises it", async (t) => {
+  const [old, other] = [{ template: "A{SEQ}" }, { template: "B{SEQ}" }];
+  const actions = [resetTo(500), draw, change(other), resetTo(0), draw, restore, change(old)];
+  const sequence = await play(old.template, actions);
+  t.match(await sequence.world.found({ kind: "pendingSkips" }), { counters: [{ prefix: PREFIX }] });
+  t.same([sequence.number(), sequence.number()], ["A602", "A603"]);
+});
+
+t.test("correcting a typo in a format doesn't make the counter jump", async (t) => {
+  const [right, typo] = [change({ template: "FA{YYYY}-{SEQ:4}" }), change({ template: "FAA{YYYY}-{SEQ:4}" })];
+  const start = [resetTo(4710), change(YEARLY), draw, right, resetTo(0), draw, draw];
+  const next = async (actions: readonly Action[], oldCount = 0) =>
+    (await play("RE{YYYY}-{SEQ:4}", [...start, ...actions], oldCount)).number();
+  t.equal(await next([typo, right]), "FA2026-0003");
+  t.equal(await next([typo, draw, right]), "FA2026-0004", "also after a draw with the typo");
+  t.equal(await next([typo, right], start.length), "FA2026-0003", "also in a series from level 15");
+  t.equal(await next([typo, right, typo, right], start.length + 2), "FA2026-4711", "but a jump at level 15 stays");
+  t.equal(await next([typo, right, draw, typo, right], start.length + 3), "FA2026-4712");
+});
+
+t.test("a restore's skip isn't carried into a new format, but still counts as issued", async (t) => {
+  const template = "A/{SITE}/{YYYY}-{SEQ:4}";
+  const start = [change({ scope: "site" }), draw, drawAt("NY"), restore, draw, endSkipping];
+  const other = change({ template: "B/{SITE}/{YYYY}-{SEQ:4}" });
+  for (const oldCount of [0, start.length, start.length + 1]) {
+    const sequence = await play(template, [...start, other, change(YEARLY)], oldCount);
+    t.same([sequence.number(), sequence.number("NY")], ["B/HQ/2026-0001", "B/NY/2026-0001"]);
+  }
+  const skipped = [draw, restore, endSkipping];
+  const sequence = await play(template, [...skipped, other, change(YEARLY), draw, change({ template })]);
+  t.equal(sequence.number(), "A/HQ/2026-0102", "for the earlier format's floor");
+  const { world } = await play(template, skipped);
+  t.match(world.refused(configure(PREFIX, { maximum: 100 })), { field: "maximum" }, "and for the maximum");
+});
