@@ -53,6 +53,7 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   importDryRun: false,
   otherText: false,
   correction: false,
+  portalWarnings: false,
   sharedNumbers: false,
   overlaps: true,
 };

@@ -42,6 +42,7 @@ import { authorProperties, deprecated, noExtraProperties, olderAuthorProperties 
 import { PUBLIC_NAMES, restName, toRanges, toSettingChange } from "../schema/setting-names.js";
 import { definitionJson, definitionResponse, settingProperties, toConfigInfo } from "./definition-schema.js";
 import { overlapField, proposeUnlessOverlap } from "./overlap-check.js";
+import { portalNotices } from "./portal-notices.js";
 import { droppedRanges, otherMessages, outsideOverlaps, protectionsField, removedProtections } from "./protections.js";
 import { ZoneCache } from "./zone-transitions.js";
 
@@ -111,7 +112,7 @@ const write = {
     notice: Type.Optional(
       Type.String({
         description:
-          "Set if the new format has a likely typo, the change affects a counter that was reset, or the sequence was deleted by force",
+          "Set if the new format has a likely typo, the profile's tax portal rejects or merges its numbers, the change affects a counter that was reset, or the sequence was deleted by force",
       }),
     ),
     removed_protections: Type.Optional(protectionsField),
@@ -239,7 +240,11 @@ async function configure(
   );
   const hint = await noticeOr("", startHint(context.backend, command, configured));
   const warning = planned ? await noticeOr("", changeWarning(context.backend, configured, planned)) : "";
-  const notice = await noticeOr("", changeNotice(context.backend, configured, planned));
+  const noticeOf = await noticeOr(() => "", portalNotices(context.backend, [configured.definition], context.caller));
+  const notice = joinWarnings([
+    await noticeOr("", changeNotice(context.backend, configured, planned)),
+    noticeOf(command.prefix),
+  ]);
   const message = joinWarnings([
     describeConfigured(configured, warning),
     notice,

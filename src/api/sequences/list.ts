@@ -16,9 +16,15 @@ import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { optional } from "../schema/purpose.js";
 import { nextPage, nullableText } from "../schema/responses.js";
 import { definitionJson, definitionResponse } from "./definition-schema.js";
+import { portalNotices } from "./portal-notices.js";
 
 const listed = Type.Object({
   ...definitionResponse.properties,
+  notice: Type.Optional(
+    Type.String({
+      description: "What the profile's tax portal rejects or merges; only present when with_notices=true",
+    }),
+  ),
   status: Type.Optional(
     Type.Object(
       { next_full_number: nullableText, ...refusalProperties, total_generated: Type.Integer() },
@@ -43,12 +49,13 @@ export const LIST_SEQUENCES = defineEndpoint({
       flagField,
       "Include each sequence's status, as for a draw without a site, partition or document type",
     ),
+    with_notices: optional(flagField, "Warn of numbers that the tax portal of a sequence's profile rejects or merges"),
   },
   response: Type.Object({ sequences: Type.Array(listed), next: nextPage }),
   example: { response: { sequences: [definitionExample], next: null } },
   handler: async (
-    { prefix: pattern, after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status },
-    { backend, caller },
+    { prefix: pattern, after = "", limit = PAGE_LIMIT_DEFAULT, starts_with: start = "", with_status, with_notices },
+    { backend, caller, readOptions },
   ) => {
     const { definitions, next } = await visibleDefinitions(
       caller,
@@ -56,7 +63,11 @@ export const LIST_SEQUENCES = defineEndpoint({
       { after, limit, start, pattern },
       "linearizable",
     );
-    const sequences = definitions.map((definition) => definitionJson(definition));
+    const noticeOf = await portalNotices(backend, with_notices ? definitions : [], caller, readOptions);
+    const sequences = definitions.map((definition) => {
+      const notice = noticeOf(definition.prefix);
+      return { ...definitionJson(definition), ...(notice && { notice }) };
+    });
     if (with_status !== true) return { sequences, next: next ?? null };
     const statuses = await Promise.all(definitions.map(({ prefix }) => shortStatus(backend, prefix)));
     return { sequences: sequences.map((one, index) => ({ ...one, ...statuses[index] })), next: next ?? null };

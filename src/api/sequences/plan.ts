@@ -33,6 +33,7 @@ import {
 } from "./configure.js";
 import { definitionJson, settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
+import { portalNotices } from "./portal-notices.js";
 import { otherMessages, outsideOverlaps, protectionsField, removedProtections } from "./protections.js";
 import { ZoneCache } from "./zone-transitions.js";
 
@@ -140,11 +141,13 @@ export const PLAN_SEQUENCES = defineEndpoint({
     });
     const mayOverlap = request.sequences.some((one) => one.allow_overlap);
     const overlaps = mayOverlap ? await outsideOverlaps(backend, definitions, caller) : undefined;
+    const portalNoticeOf = await portalNotices(backend, definitions, caller);
     for (const [index, outcome] of outcomes.entries()) {
       const { result } = outcome;
       const one = sequences[index];
       if (one === undefined || one.outcome === "refused" || result.kind === "refused") continue;
       const warnings = [await changeNotice(backend, result, outcome), await changeWarning(backend, result, outcome)];
+      warnings.push(portalNoticeOf(one.prefix));
       // An empty list tells the caller that this node has checked, unlike an older one.
       one.removed_protections = await removedProtections(backend, outcome, overlaps?.get(one.prefix));
       warnings.push(...otherMessages(one.removed_protections, joinWarnings(warnings)));

@@ -11,6 +11,7 @@ import { archiveNotes, diagnose, type Finding, formatFinding, slowdowns } from "
 import { unchecked } from "../../doctor/finding.js";
 import type { NodeReport } from "../../doctor/node-report.js";
 import { outageVerdict, readyAddresses } from "../../doctor/outage.js";
+import { portalNotes } from "../../doctor/portals.js";
 import { runtimeNotes } from "../../doctor/runtime.js";
 import { recheckOutage } from "../../doctor/second-look.js";
 import { formatSecurityReport, securityReport } from "../../doctor/security-report.js";
@@ -114,8 +115,9 @@ function connectUntil(options: ConnectionOptions, endsAt: number): Api {
 /** Runs the checks at once, so that a slow one doesn't use up the others' time. */
 async function checkNumbers(client: Api, reports: readonly NodeReport[]) {
   const notes: Record<"repeats" | "stops" | "typos", string[]> = { repeats: [], stops: [], typos: [] };
-  const [ofTenants, ...findings] = await Promise.all([
+  const [ofTenants, ofPortals, ...findings] = await Promise.all([
     tenantNotes(client),
+    portalNotes(client),
     numbersIssuedTwice(client, notes.repeats),
     // Sequences that will soon reject draws, because their numbers run out or their validity ends.
     readStops(client, reports, notes.stops),
@@ -126,7 +128,7 @@ async function checkNumbers(client: Api, reports: readonly NodeReport[]) {
     // Imports that were begun and never finished.
     readOpenEnds(client, FORBIDDEN),
   ]);
-  return { findings: findings.flat(), notes: [...ofTenants, ...Object.values(notes).flat()] };
+  return { findings: findings.flat(), notes: [...ofTenants, ...ofPortals, ...Object.values(notes).flat()] };
 }
 
 /**

@@ -8,7 +8,9 @@ import type { NodeConfig } from "../../config/config.js";
 import { ConfigError } from "../../config/parsers.js";
 import { systemPause } from "../../lib/system-clock.js";
 import type { Configure } from "../../sequence/command.js";
+import type { Definition } from "../../sequence/definition/definition.js";
 import { NumbersInUse } from "../../sequence/definition/overlap-index.js";
+import { initialPortalWarnings } from "../../sequence/format/portals.js";
 import { typoWarning } from "../../sequence/format/typos.js";
 import { NEWEST_RULES } from "../../sequence/levels.js";
 import { dryRun, NO_ROWS } from "../../sequence/machine/dry-run.js";
@@ -47,6 +49,7 @@ export async function readInitialSequences(
     const warnings = [...sequences.flatMap((sequence) => sequence.warnings), ...orderWarnings(sequences)];
     // Collects the definitions so far, to detect two sequences that could issue the same full number.
     const numbers = new NumbersInUse();
+    const defined: Definition[] = [];
     for (const [place, { prefix, result }] of dryRun(NO_ROWS, definitions, { time, rules: NEWEST_RULES }).entries()) {
       const { line } = sequences[place] ?? {};
       if (result.kind === "refused") {
@@ -56,8 +59,12 @@ export async function readInitialSequences(
       const shared = allowsOverlap ? undefined : await numbers.sharedBy(result.definition, systemPause);
       if (shared !== undefined) throw new SequencesFileError(overlapMessage(prefix, shared), line);
       numbers.add(result.definition);
+      defined.push(result.definition);
       const typo = typoWarning(result.definition);
       if (typo !== "") warnings.push(`line ${line}: ${typo}`);
+    }
+    for (const [place, warning] of (await initialPortalWarnings(defined, systemPause)).entries()) {
+      if (warning !== "") warnings.push(`line ${sequences[place]?.line}: ${warning}`);
     }
     return { definitions, hash, warnings };
   } catch (error) {

@@ -4,6 +4,7 @@ import type { Import, Imported } from "../commands/import.js";
 import type { Definition } from "../definition/definition.js";
 import type { SharedNumber } from "../definition/overlap-index.js";
 import type { ResetCounters } from "../draws/carried-counters.js";
+import type { PortalWarnings } from "../format/portals.js";
 import type { Absent, Kind } from "../query-kind.js";
 import type { Refused } from "../refusal.js";
 import type { DatedCounter, Floor } from "../state/ledger.js";
@@ -35,6 +36,15 @@ export interface DryRunQueries {
       passed: readonly FoundNumber[];
     },
     Absent
+  >;
+
+  /** What a tax portal would reject or merge if these definitions were in force. */
+  portalWarnings: Kind<
+    { definitions: readonly Definition[] },
+    {
+      /** One per definition. */
+      warnings: readonly PortalWarnings[];
+    }
   >;
 
   /**

@@ -45,6 +45,7 @@ import { OverlapSearch } from "./overlaps.js";
 import { listPendingSkips } from "./pending-skips.js";
 import { PeriodEntries } from "./period-entries.js";
 import { PeriodQueries } from "./period-report.js";
+import { PortalCheck } from "./portal-check.js";
 import { readResetCounters } from "./reset-counters.js";
 import { SlotHistory } from "./slot-history.js";
 import { StopScan } from "./stop-scan.js";
@@ -186,6 +187,10 @@ export class SequenceQueries {
       found: await this.#texts(pause).otherText(sequence, query, now),
     })),
     correction: this.#ofSequence((sequence, query, reading) => this.#correction(sequence, query, reading)),
+    portalWarnings: async ({ kind, definitions }, { now, pause }) => ({
+      kind,
+      warnings: await new PortalCheck(this.#state, this.#machine, pause).check(definitions, now),
+    }),
     sharedNumbers: (query) => new OverlapSearch(this.#machine, this.#node.pause).check(query),
     // At cluster levels without the rule `overlapRecords` (levels.ts), callers can't mark an overlap as intended. List
     // none, instead of reporting intended ones.

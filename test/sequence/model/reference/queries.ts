@@ -21,6 +21,7 @@ import { planImport } from "./imports.js";
 import { judgeIndexedReads } from "./indexed-reads.js";
 import { textsOf } from "./numbers.js";
 import { judgePendingSkips } from "./pending-skips.js";
+import { judgePortalWarnings } from "./portals.js";
 import { judgeFutureDate, judgePreview, judgeStatus, judgeStops } from "./predictions.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
@@ -46,6 +47,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   importDryRun: judgeImportDryRun,
   sharedNumbers: each(judgeSharedNumbers),
   overlaps: judgeOverlaps,
+  portalWarnings: judgePortalWarnings,
   otherText: judgeOtherText,
   correction: each(judgeCorrection),
   document: each(judgeDocuments),
