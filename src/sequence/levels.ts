@@ -201,6 +201,11 @@ const SINCE = {
   tiesCarriedCounters: 16,
   /** A reset reports the exact carried counter, and a draw that it leaves no number names the reset that helps. */
   namesCarriedCounters: 16,
+  /**
+   * A chronological series forgets the dates of released numbers, and may reuse those numbers in date order
+   * (slots/date-order.ts). A void number's date can be corrected.
+   */
+  reuseInOrder: 16,
 } as const;
 
 export type Rule = keyof typeof SINCE;

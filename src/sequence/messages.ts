@@ -160,7 +160,7 @@ export const MESSAGES = {
   invalidWord: "{name} must be one of {words}",
   invalidText: "{name} must be at most {lengthMax} printable characters, without invisible ones such as a soft hyphen or the joiner (U+200D) in a combined emoji",
   startAfterMaximum: "{field} is out of range: the first number ({start}) would be above the maximum ({maximum})",
-  reuseNotChronological: "a chronological sequence can't use the gap policy \"reuse\": a reused number would be out of order",
+  reuseNotChronological: "a chronological sequence can't use the gap policy \"reuse\" until the upgrade of all nodes is finished",
   invalidDay: "{name} must be empty or a valid date in the format YYYY-MM-DD",
   validityReversed: "the last valid date ({validUntil}) is before the first valid date ({validFrom})",
   tooManyRanges: "ranges can have at most {max} entries: remove some that are used up",

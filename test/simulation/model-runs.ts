@@ -55,6 +55,7 @@ function familyOf(seed: number) {
   if (seed % 8 === 4) return "focused";
   if (seed % 8 === 5) return "letters";
   if (seed % 16 === 11) return "resets";
+  if (seed % 16 === 3) return "order";
   if (seed % 16 === 10) return "rare";
   return seed % 16 === 2 ? "settings" : "general";
 }

@@ -290,9 +290,11 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
           />
           <div class="actions">
             <Explain found={found} onDone={onDone} />
-            {coversScope(shared, found.scope_key) && !found.closed && ["issued", "confirmed"].includes(found.state) && (
-              <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={onDone} />
-            )}
+            {coversScope(shared, found.scope_key) &&
+              !found.closed &&
+              ["issued", "confirmed", "void"].includes(found.state) && (
+                <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={onDone} />
+              )}
             {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found, kind)).map((kind) => (
               <NumberAction
                 key={kind}

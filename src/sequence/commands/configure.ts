@@ -88,7 +88,7 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
     initialDefinition(state, prefix, context.time),
   );
   if (isRefused(next)) return next;
-  const violation = context.rules.profiles ? profileRefusal(next, command.change, context.time) : undefined;
+  const violation = context.rules.profiles ? profileRefusal(next, command.change, context) : undefined;
   if (violation !== undefined) return violation;
   return define(state, command, next, context);
 }

@@ -13,13 +13,13 @@ import { describeLimit, farDateRefusal } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { type FoundSlot, findNumber, type NumberName, type NumberRef } from "../settlement/number.js";
-import { limitLastDay, recountDay } from "../slots/slot-dates.js";
+import { forgetExpired, limitLastDay, noteEarlierNumber, recountDay } from "../slots/date-order.js";
 import { FIRST_DRAW, isImportedSlot, type LastChange, markSlots, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
-/** Moves a number that is in use to another document date. The number itself doesn't change. */
+/** Moves a number that is in use or void to another document date. The number itself doesn't change. */
 export interface CorrectDate extends NumberRef {
   readonly kind: "correctDate";
   readonly provenance: Provenance;
@@ -35,6 +35,8 @@ export interface DateCorrected {
   readonly oldDocumentDate: string;
   /** The number's previous change. Empty if the number already had that date, so that nothing changed. */
   readonly earlier: readonly LastChange[];
+  /** The report of the new date needs this, because it doesn't read the records of the old one. */
+  readonly isVoid?: true;
 }
 
 function applyCorrectDate(
@@ -50,7 +52,7 @@ function applyCorrectDate(
   if (oldDay === undefined) return invalid("date", "dateMissing");
   const { mark, ...range } = slot;
   const status = stateOf(mark, context.steadyTime);
-  if (status !== "issued" && status !== "confirmed") {
+  if (status !== "issued" && status !== "confirmed" && !(status === "void" && context.rules.reuseInOrder)) {
     return refused("CONFLICT", "fullNumber", "notInUse", { name, status });
   }
   const day = daysFromCivil(date);
@@ -80,9 +82,10 @@ function applyCorrectDate(
   // File this command under both days, so that the reports of both periods list the correction.
   state.dates.touch(oldDay);
   state.dates.touch(day);
-  moveLastDay(state, found, { from: oldDay, to: day, today }, context.rules);
+  moveLastDay(state, found, { from: oldDay, to: day, today }, context);
   indexInAudit(state, sequence, context.index);
-  return { ...result, earlier: [{ first: range.first, last: range.last, ...(mark?.change ?? FIRST_DRAW) }] };
+  const earlier = [{ first: range.first, last: range.last, ...(mark?.change ?? FIRST_DRAW) }];
+  return { ...result, earlier, ...(status === "void" && { isVoid: true }) };
 }
 
 /**
@@ -111,11 +114,18 @@ function moveLastDay(
   state: SequenceState,
   { series: { prefix, period, scopeKey, hasEnded }, slot }: FoundSlot,
   { from, to, today }: { readonly from: number; readonly to: number; readonly today: number },
-  rules: Rules,
+  context: CommandContext,
 ): void {
+  const { rules } = context;
   const series = state.series(prefix, period, scopeKey);
   invariant(series !== undefined, "an existing number must belong to a series");
-  if (series.recentDays.length > 0) {
+  forgetExpired(state, series, context);
+  if (hasEnded !== true) noteEarlierNumber(series, slot.first, to);
+  if (slot.mark?.state === "void") {
+    // A void number never blocks a series with a future date.
+    if (to <= today) recountDay(series, to, 0, 1);
+    recountDay(series, from, 0, -1);
+  } else if (series.recentDays.length > 0) {
     recountDay(series, to, 1);
     recountDay(series, from, -1);
   } else {
@@ -162,6 +172,7 @@ const AUDIT_FIELDS = {
   oldDocumentDate: "text",
   documentDate: "text",
   reason: "text",
+  isVoid: "flag",
 } as const;
 
 export const CORRECT_DATE: CommandKind<CorrectDate, DateCorrected, typeof AUDIT_FIELDS> = {
@@ -176,16 +187,31 @@ export const CORRECT_DATE: CommandKind<CorrectDate, DateCorrected, typeof AUDIT_
     epoch: message.epoch,
   }),
   apply: applyCorrectDate,
-  toRecord: ({ epoch, oldDocumentDate, earlier }) => ({ epoch, oldDocumentDate, earlier: [...earlier] }),
-  fromRecord: (record) => ({ kind: "dateCorrected", ...record }),
+  toRecord: ({ epoch, oldDocumentDate, earlier, isVoid = false }) => ({
+    epoch,
+    oldDocumentDate,
+    earlier: [...earlier],
+    isVoid,
+  }),
+  fromRecord: ({ isVoid, ...record }) => ({ kind: "dateCorrected", ...record, ...(isVoid && { isVoid }) }),
   audit: {
     fields: AUDIT_FIELDS,
-    detailsOf: ({ epoch, oldDocumentDate, earlier }, command) => {
+    detailsOf: ({ epoch, oldDocumentDate, earlier, isVoid }, command) => {
       if (earlier.length === 0) return undefined;
       const { period, scopeKey, counter, fullNumber, documentDate, reason } = command;
       const texts = { firstFullNumber: fullNumber, lastFullNumber: fullNumber };
       const ranges = [{ first: counter, last: counter }];
-      return { period, epoch, scopeKey, ranges, ...texts, oldDocumentDate, documentDate, reason };
+      return {
+        period,
+        epoch,
+        scopeKey,
+        ranges,
+        ...texts,
+        oldDocumentDate,
+        documentDate,
+        reason,
+        isVoid: isVoid || undefined,
+      };
     },
   },
 };

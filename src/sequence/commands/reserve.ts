@@ -17,7 +17,8 @@ import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { type EarlierDraw, partlyEndedRefusal, replay, toIdempotencyRecord } from "../retries/earlier-draw.js";
 import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
-import { isPoolFull, POOL_RANGES_MAX, poolCounts, reuseLimits } from "../slots/pool.js";
+import { limitsOfDraw } from "../slots/date-order.js";
+import { isPoolFull, POOL_RANGES_MAX, poolCounts } from "../slots/pool.js";
 import { type Drawn, drawRefusal } from "../state/draw-request.js";
 import { type IdempotencyRecord, type KeyedCall, messageIdOf } from "../state/idempotency-record.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
@@ -135,14 +136,16 @@ function reservedLimitRefusal(
   state: SequenceState,
   { sequence, place, found }: Allocation,
   count: number,
-  { steadyTime, rules }: CommandContext,
+  context: CommandContext,
 ): Refused | undefined {
   if (found === undefined) return undefined;
+  const { steadyTime } = context;
   const { reserved } = poolCounts(state, found, steadyTime);
   if (reserved + count > RESERVED_MAX) {
     return refused("NOT_EXECUTED", "count", "tooManyReserved", { reserved, max: RESERVED_MAX });
   }
-  if (!isPoolFull(state, found, steadyTime, reuseLimits(sequence, found, place.date, rules))) return undefined;
+  if (!isPoolFull(state, found, steadyTime, limitsOfDraw(state, sequence, found, place.date, context)))
+    return undefined;
   return refused("NOT_EXECUTED", "", "noRoomToReserve", { max: POOL_RANGES_MAX });
 }
 

@@ -35,7 +35,7 @@ export interface Demand {
 
 export interface Profile {
   readonly demands: readonly Demand[];
-  /** Each number is the last one plus one: none is skipped or reused. */
+  /** Each number is the last one plus one: none is skipped. */
   readonly isConsecutive: boolean;
   /** The format of every full number. */
   readonly format: RequiredFormat;
@@ -121,13 +121,15 @@ const NO_LIST: Demand = { setting: "ranges", isMet: ({ ranges }) => ranges.lengt
 
 const PLAIN: RequiredFormat = { pattern: /^\S(.*\S)?$/, words: "lookPlain" };
 /** Numbers only go up, in steps of 1, and released ones aren't reused. */
-const RISING = [STEP, KEPT];
+export const RISING = [STEP, KEPT];
 /** A profile that allows no gaps. */
 const consecutive = (format: RequiredFormat, ...demands: readonly Demand[]): Profile => ({
   demands: [...RISING, ...demands, NO_LIST],
   isConsecutive: true,
   format,
 });
+/** A profile that allows no gaps, and wants numbers in date order. It allows reuse, which then keeps that order. */
+const byDate = (format: RequiredFormat): Profile => ({ demands: [STEP, DATES, NO_LIST], isConsecutive: true, format });
 const upTo = (last: number, profile: Profile): Profile => ({ ...profile, last });
 
 /** Each rule, and where it was read, is in profile-sources.md. */
@@ -147,9 +149,9 @@ export const PROFILES: Readonly<Record<ProfileName, Profile>> = {
     isConsecutive: false,
     format: { pattern: /^(?=.*\d)\S(.{0,18}\S)?$/, words: "lookItaly" },
   },
-  gapless: consecutive(PLAIN, DATES),
-  france: consecutive({ pattern: /^\S(.{0,33}\S)?$/, words: "lookFrance" }, DATES),
-  spain: consecutive({ pattern: /^(?! )[ !#-&(-;?-~]{1,60}$(?<! )/, words: "lookSpain" }, DATES),
+  gapless: byDate(PLAIN),
+  france: byDate({ pattern: /^\S(.{0,33}\S)?$/, words: "lookFrance" }),
+  spain: byDate({ pattern: /^(?! )[ !#-&(-;?-~]{1,60}$(?<! )/, words: "lookSpain" }),
   india: consecutive(
     {
       pattern: /^[A-Za-z1-9][A-Za-z0-9/-]{0,15}$/,

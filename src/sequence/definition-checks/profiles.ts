@@ -1,4 +1,5 @@
 import type { Message } from "../../lib/messages.js";
+import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import type { Definition, DefinitionChange, SettingName } from "../definition/definition.js";
 import { PROFILE_NAMES, profileNamed } from "../definition/definition.js";
@@ -9,7 +10,7 @@ import { NumberRenderers } from "../format/render.js";
 import { NEWEST_RULES, type Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused, refusedWith } from "../refusal.js";
 import type { NumberRange, Series } from "../state/series.js";
-import { PROFILES, type Profile } from "./profile-table.js";
+import { PROFILES, type Profile, RISING } from "./profile-table.js";
 
 /** Caches the renderers of frequently used definitions. */
 const renderers = new NumberRenderers();
@@ -24,11 +25,12 @@ function profileOf({ profile }: Definition): Profile | undefined {
   return name && PROFILES[name];
 }
 
-/**
- * Checks a definition against its profile.
- * @param time decides today's date, ms
- */
-export function profileRefusal(definition: Definition, change: DefinitionChange, time: number): Refused | undefined {
+/** Checks a definition against its profile. */
+export function profileRefusal(
+  definition: Definition,
+  change: DefinitionChange,
+  { time, rules }: Pick<CommandContext, "time" | "rules">,
+): Refused | undefined {
   if (change.profile !== undefined && change.profile !== "" && profileNamed(change.profile) === undefined) {
     return invalid("profile", "unknownProfile", { names: PROFILE_NAMES });
   }
@@ -37,7 +39,8 @@ export function profileRefusal(definition: Definition, change: DefinitionChange,
   // The field that a rejection names: preferably one that this change has set.
   const blamed = (setting: SettingName) =>
     [setting, "profile" as const, "ranges" as const].find((name) => change[name] !== undefined) ?? "profile";
-  const unmet = profile.demands.find(({ isMet }) => !isMet(definition));
+  const demands = profile.isConsecutive && !rules.reuseInOrder ? [...RISING, ...profile.demands] : profile.demands;
+  const unmet = demands.find(({ isMet }) => !isMet(definition));
   if (unmet !== undefined) {
     return invalid(blamed(unmet.setting), "profileNeeds", { profile: definition.profile, demand: phrase(unmet.needs) });
   }

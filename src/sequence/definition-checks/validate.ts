@@ -112,7 +112,7 @@ export function changeDefinition(
   const limit = (change.ranges ?? base.ranges).length === 0 && { maximum: maximumAfter(base, change) };
   const next = withSpan(base, { ...base, ...settings, ...format, ...limit, explicit: true }, change);
   if (isRefused(next)) return next;
-  const conflict = wholeRefusal(next, change);
+  const conflict = wholeRefusal(next, change, rules);
   if (conflict !== undefined) return conflict;
   if (current === undefined) return next;
   if (JSON.stringify(next) === JSON.stringify(current)) return current;
@@ -178,7 +178,7 @@ function valueRefusal(name: SettingName, value: SettingValue, rules: Rules): Ref
 }
 
 /** Checks the settings against each other. */
-function wholeRefusal(next: Definition, change: DefinitionChange): Refused | undefined {
+function wholeRefusal(next: Definition, change: DefinitionChange, rules: Rules): Refused | undefined {
   if (next.start > next.maximum) {
     const field = change.start === undefined ? "maximum" : "start";
     return invalid(field, "startAfterMaximum", { field, start: next.start, maximum: next.maximum });
@@ -191,7 +191,7 @@ function wholeRefusal(next: Definition, change: DefinitionChange): Refused | und
   }
   const validity = validityRefusal(next, change);
   if (validity !== undefined) return validity;
-  if (next.chronological && next.gapPolicy === "reuse") {
+  if (next.chronological && next.gapPolicy === "reuse" && !rules.reuseInOrder) {
     return invalid(change.chronological === undefined ? "gapPolicy" : "chronological", "reuseNotChronological");
   }
   const template = readTemplate(next);

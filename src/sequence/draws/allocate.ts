@@ -9,16 +9,9 @@ import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
-import {
-  freezePool,
-  lowestFree,
-  pooledDay,
-  putIntoPool,
-  type Reuse,
-  reuseLimits,
-  takeFromPool,
-} from "../slots/pool.js";
-import { dateSkipped, recordDay } from "../slots/slot-dates.js";
+import { beginDatedDraw, limitsOfDraw, recordDay, withoutExpired } from "../slots/date-order.js";
+import { freezePool, lowestFree, pooledDay, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
+import { dateSkipped } from "../slots/slot-dates.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixRefusal } from "../state/draw-request.js";
 import { messageIdOf } from "../state/idempotency-record.js";
@@ -114,7 +107,10 @@ export function planInSequence(
   const { count, scope } = wanted;
   const position = locate("draw", state, sequence, { place, scope, given }, context);
   const { found, issued, floor, pending } = position;
-  const backdated = backdatingRefusal(definition, found, place.day);
+  // Looking for expired reservations takes a scan of the pool, so only a draw that seems backdated pays for it.
+  const backdated =
+    backdatingRefusal(definition, found, place.day) &&
+    backdatingRefusal(definition, withoutExpired(state, found, context), place.day);
   if (backdated !== undefined) return backdated;
   const mayReuse = !wanted.contiguous && definition.gapPolicy === "reuse" && pending === undefined;
   const reuse =
@@ -124,7 +120,7 @@ export function planInSequence(
           count,
           step: definition.step,
           steadyTime: context.steadyTime,
-          limits: reuseLimits(sequence, found, place.date, context.rules),
+          limits: limitsOfDraw(state, sequence, found, place.date, context),
         });
   // Completed in place below: spreading it into another object would take as long as everything above.
   const allocation: Draft = {
@@ -209,6 +205,7 @@ export function takeNumbers(
   const { sequence, place, pending, skipped, reuse } = allocation;
   if (allocation.created) createSequence(state, sequence, context.rules);
   const series = openSeries(state, sequence, place, allocation, context.rules);
+  const highestBefore = beginDatedDraw(state, series, allocation, context);
   if (pending !== undefined) skipPending(state, allocation, series, context);
   if (allocation.fresh !== undefined && !allocation.isImport)
     assertSkipped(state, sequence.definition, series, allocation.fresh);
@@ -219,7 +216,7 @@ export function takeNumbers(
   takeFresh(state, allocation, series, wanted.count - (reuse?.count ?? 0), context, initialState);
   // `recordDay` notes the document's date for chronological sequences. It reads `series.issued`, which `takeReused`
   // raises, so swapping the two would change the results of old logs.
-  recordDay(series, sequence.definition, place.day, wanted.count, context.rules);
+  recordDay(series, sequence.definition, place.day, wanted.count, highestBefore, context.rules);
   if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, initialState);
   const drawn = toDrawn(allocation, series, wanted, context);
   storeDraw(state, allocation, series, drawn, context);

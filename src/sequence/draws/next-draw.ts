@@ -7,7 +7,8 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { numberRenderer } from "../format/render.js";
 import { isRefused, type Refused } from "../refusal.js";
-import { countFree, lowestFree, NO_REUSE, reuseLimits } from "../slots/pool.js";
+import { limitsOfDraw } from "../slots/date-order.js";
+import { countFree, lowestFree, NO_REUSE } from "../slots/pool.js";
 import type { Sequence } from "../state/ledger.js";
 import { normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
@@ -60,7 +61,7 @@ export function standingOf(state: SequenceState, prospect: Prospect, context: Co
   const { found: series, carried, floor, pending } = position;
   const fresh = firstFresh(definition, position);
   const mayReuse = pending === undefined && series !== undefined && mayReuseOn(definition, series, date);
-  const limits = mayReuse ? reuseLimits(sequence, series, date, rules) : NO_REUSE;
+  const limits = mayReuse ? limitsOfDraw(state, sequence, series, date, context) : NO_REUSE;
   const granted = fresh === undefined ? fresh : nextGranted(definition, fresh, date, time);
   const pooled = definition.gapPolicy === "reuse" ? series : undefined;
   const released = pooled && lowestFree(state, pooled, { count: 1, step, steadyTime, limits });

@@ -64,14 +64,13 @@ export class NumbersByDate {
     if (group !== undefined && !this.series.has(id)) this.series.set(id, { name: seriesName(record), numbers: [] });
     const numbers = this.series.get(id)?.numbers;
     if (numbers === undefined) return [];
-    const { state, freeAt, cause } = record["kind"] === "reserved" ? this.#reserved(record) : IN_USE;
+    const status = this.#statusAfter(record);
     const changed: DatedNumbers[] = [];
     for (const { first, last, step } of ranges) {
-      // A date correction keeps the number's `isUnconfirmed`. If the number comes from an untracked group, that is
-      // unknown, so false.
+      // A date correction keeps what is known about the number.
       const before = record["kind"] === "dateCorrected" ? numbers[indexFrom(numbers, first)] : undefined;
-      const isUnconfirmed =
-        record["kind"] === "drawn" ? this.#keepsCauses : before?.isUnconfirmed === true && before.first <= first;
+      const { state, freeAt, cause, isUnconfirmed } =
+        before?.state === status.state && before.first <= first ? before : status;
       const added = group === undefined ? undefined : { first, last, step, group, state, freeAt, cause, isUnconfirmed };
       changed.push(...replaceSlots(numbers, { first, last }, added, areAlike));
       if (added !== undefined) changed.push(added);
@@ -79,7 +78,14 @@ export class NumbersByDate {
     return changed;
   }
 
-  #reserved(record: ExportedRecord): Status {
+  /**
+   * The status of numbers that a record adds. If a correction brings one from an untracked group, it is unknown whether
+   * it was confirmed, and the correction stands in for the record that voided it.
+   */
+  #statusAfter(record: ExportedRecord): Status {
+    if (record["is_void"] === true) return { ...IN_USE, state: "void", cause: this.#cause(record) };
+    if (record["kind"] === "drawn" && this.#keepsCauses) return { ...IN_USE, isUnconfirmed: true };
+    if (record["kind"] !== "reserved") return IN_USE;
     const freeAt = Date.parse(String(record["time"])) + Number(record["limit_ms"] ?? 0);
     return { ...IN_USE, state: "reserved", freeAt, cause: this.#cause(record) };
   }

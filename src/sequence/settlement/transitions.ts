@@ -6,6 +6,7 @@ import { dayOfPeriod } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
 import { phrase, type Refused, refused } from "../refusal.js";
+import { areCounted, limitLastDay, limitsInOrder, recountDay } from "../slots/date-order.js";
 import {
   isClosedDay,
   isPoolFull,
@@ -18,7 +19,7 @@ import {
   takeFromPool,
   tidyPool,
 } from "../slots/pool.js";
-import { frozenSlotRefusal, limitLastDay, recountDay } from "../slots/slot-dates.js";
+import { frozenSlotRefusal } from "../slots/slot-dates.js";
 import { FIRST_DRAW, isImportedSlot, type LastChange, markSlots, type Stretch, stateOf } from "../slots/slots.js";
 import type { Sequence } from "../state/ledger.js";
 import type { Series } from "../state/series.js";
@@ -43,9 +44,10 @@ export function settlingRefusal(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
   to: SettledState,
-  { steadyTime, rules }: CommandContext,
+  context: CommandContext,
   nameOf: (counter: number) => string | Message,
 ): Refused | undefined {
+  const { steadyTime, rules } = context;
   for (const { first, mark } of stretches) {
     const from = stateOf(mark, steadyTime);
     if (!mayBecome(from, to)) return refused("CONFLICT", "counter", REASONS[from], { number: nameOf(first) });
@@ -56,7 +58,8 @@ export function settlingRefusal(
     const frozen = frozenSlotRefusal(sequence, series, day, { field: "counter", change, rules });
     if (frozen !== undefined) return frozen;
   }
-  if (to !== "released" || !isPoolFull(state, series, steadyTime, limitsOf(sequence, series, rules))) return undefined;
+  if (to !== "released" || series.pooled < POOL_RANGES_MAX) return undefined;
+  if (!isPoolFull(state, series, steadyTime, limitsForTidying(state, sequence, series, context))) return undefined;
   return refused("NOT_EXECUTED", "", "poolFull", { max: POOL_RANGES_MAX });
 }
 
@@ -73,15 +76,18 @@ export function settleSlots(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
   to: SettledState,
-  { index, ordinal, time, steadyTime, rules }: CommandContext,
+  context: CommandContext,
 ): Pick<Settlement, "earlier" | "isClosed"> {
+  const { index, ordinal, steadyTime, rules } = context;
   // File this command under the numbers' document date, so that the report of that period finds it.
   state.dates.touch(day);
   const change = { index, ordinal };
   const earlier: LastChange[] = [];
   const limits = limitsOf(sequence, series, rules);
   const isReusable = to === "released" && sequence.definition.gapPolicy === "reuse";
-  if (series.pooled >= POOL_RANGES_MAX) tidyPool(state, series, steadyTime, limits);
+  if (series.pooled >= POOL_RANGES_MAX) {
+    tidyPool(state, series, steadyTime, limitsForTidying(state, sequence, series, context));
+  }
   for (const { mark, ...slots } of stretches) {
     const { first, last } = slots;
     earlier.push({ first, last, ...(mark?.change ?? FIRST_DRAW) });
@@ -102,26 +108,35 @@ export function settleSlots(
   // `endedIndex` tells retries of earlier draws to check whether their numbers are still theirs.
   if (to !== "confirmed") {
     series.endedIndex = index;
-    forgetFutureDay(state, { sequence, series, stretches, day }, time, rules);
+    forgetDay(state, { sequence, series, stretches, day }, to, context);
   }
   state.putSeries(series);
   return isReusable && isClosedDay(limits, day) ? { earlier, isClosed: true } : { earlier };
 }
 
-/** A number that was dated ahead by mistake, and is then released or voided, must not block a chronological series until that day. */
-function forgetFutureDay(
+/**
+ * A released number no longer blocks earlier dates in a chronological series. A void one may be a cancelled invoice,
+ * so it still does, unless it was dated ahead: that is a typo, and would block the series until that day.
+ */
+function forgetDay(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
-  time: number,
-  rules: Rules,
+  to: "released" | "void",
+  { time, steadyTime, rules }: CommandContext,
 ): void {
   const newest = state.series(series.prefix, series.period, series.scopeKey);
   if (!rules.correctionChecks || newest === undefined || day === undefined) return;
   const today = daysFromCivil(localDate(time, sequence.definition.zoneTransitions));
-  if (day <= today) return;
+  const isAhead = day > today;
+  if (!isAhead && !rules.reuseInOrder) return;
   for (const stretch of stretches) {
-    if (stretch.mark?.state !== "released") recountDay(newest, day, -sizeOf(stretch));
-    if (series.hasEnded !== true) limitLastDay(newest, stretch.last, today);
+    const { mark } = stretch;
+    const isForgotten = mark?.state === "released" || (mark?.state === "reserved" && mark.freeAt === 0);
+    if (!isForgotten && (isAhead || areCounted(newest, stretch))) {
+      const stillBlocks = to === "void" && !isAhead && stateOf(mark, steadyTime) !== "released";
+      recountDay(newest, day, -sizeOf(stretch), stillBlocks ? sizeOf(stretch) : 0);
+    }
+    if (isAhead && series.hasEnded !== true) limitLastDay(newest, stretch.last, today);
   }
   state.putSeries(newest);
 }
@@ -135,6 +150,13 @@ function precedesRestore(state: SequenceState, series: Series, counter: number, 
   const { firstAfterRestore } = series;
   if (!rules.restoreEndsReuse || firstAfterRestore === undefined) return false;
   return counter < firstAfterRestore || isImportedSlot(state, series, counter);
+}
+
+/** A full pool also gives up the numbers that don't fit a chronological series' latest date. */
+function limitsForTidying(state: SequenceState, sequence: Sequence, series: Series, context: CommandContext) {
+  const { steadyTime, rules } = context;
+  const limits = limitsOf(sequence, series, rules);
+  return limitsInOrder(state, sequence, series, limits, { day: series.lastDay ?? 0, steadyTime });
 }
 
 function limitsOf(sequence: Sequence, series: Series, rules: Rules): ReuseLimits {

@@ -93,7 +93,9 @@ function* freeRanges(
 ): Generator<SlotRange, void, undefined> {
   const { ranges } = pool;
   const { floor } = limits;
-  for (let place = firstFree(pool, steadyTime, limits); place < ranges.length; place++) {
+  // A chronological series may have thousands of free ranges below its floor.
+  const begin = Math.max(firstFree(pool, steadyTime, limits), indexFrom(ranges, floor + 1));
+  for (let place = begin; place < ranges.length; place++) {
     const range = ranges[place] as PoolRange;
     if (range.stays || range.freeAt > steadyTime || range.last <= floor || isClosedDay(limits, range.day)) continue;
     if (limits.rules.offStepChecks && isTorn(range)) continue;
@@ -266,7 +268,7 @@ export function poolCounts(state: Pick<SequenceState, "pool">, series: Series, s
 
 /** Which released numbers of a series are not drawn again. */
 export interface ReuseLimits {
-  /** Counters up to this one (sequence/definition-checks/uniqueness.ts). */
+  /** Counters up to this one (sequence/definition-checks/uniqueness.ts and date-order.ts). */
   readonly floor: number;
   /** Numbers dated in these closed periods. */
   readonly closings: readonly Closing[];

@@ -8,8 +8,8 @@ import { ungrantedParts } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
 import { isRefused, phrase, type Refused } from "../refusal.js";
-import { BEFORE_ALL_DAYS, reuseFloor, type Sequence } from "../state/ledger.js";
-import { NO_DAYS, type NumberRange, planReset, type Series } from "../state/series.js";
+import { reuseFloor, type Sequence } from "../state/ledger.js";
+import { type NumberRange, planReset, type Series } from "../state/series.js";
 import type { SkippedDay, SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceSlots } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
@@ -163,53 +163,4 @@ export function openDay(
   const closing = closingIn(sequence.closings, { first: nearest, last: nearest }, "hard");
   const day = closing === undefined ? nearest : closing.last < days.last ? closing.last + 1 : closing.first - 1;
   return day === nearest ? { day } : { day, documentDate: dayText(day) };
-}
-
-/**
- * How many of its latest document dates a chronological series remembers. If a number with a mistyped future date is
- * voided or corrected, the series' `lastDay` can then go back to the date before it.
- */
-const RECENT_DAYS_MAX = 8;
-
-/** Records the document date of a draw. */
-export function recordDay(
-  series: Series,
-  { chronological }: Definition,
-  day: number,
-  count: number,
-  rules: Rules,
-): void {
-  if (!rules.dateRules) return;
-  if (!chronological || !rules.correctionChecks) {
-    series.recentDays = NO_DAYS;
-    series.lastDay = day;
-    return;
-  }
-  if (series.recentDays.length === 0) {
-    const isFirst = series.issued === count;
-    series.recentDays = [{ day: series.lastDay ?? (isFirst ? BEFORE_ALL_DAYS : day), count: 0 }];
-  }
-  recountDay(series, day, count);
-}
-
-/**
- * Changes how many numbers are dated on a day, and moves `lastDay` to the latest that has any. The first entry of
- * `recentDays` is a lower bound for all older numbers, so it is never recounted.
- */
-export function recountDay(series: Series, day: number, change: number): void {
-  const [earliest, ...later] = series.recentDays;
-  if (earliest === undefined || day <= earliest.day) return;
-  const count = (later.find((other) => other.day === day)?.count ?? 0) + change;
-  const days = [earliest, ...later.filter((other) => other.day !== day), ...(count > 0 ? [{ day, count }] : [])];
-  series.recentDays = days.sort((a, b) => a.day - b.day).slice(-RECENT_DAYS_MAX - 1);
-  series.lastDay = days.at(-1)?.day;
-}
-
-/**
- * Lowers `lastDay` to today when the series' last number loses its future date. This is the fallback for a series
- * without `recentDays`: the dates of its other numbers are unknown, so today is the best available bound.
- */
-export function limitLastDay(series: Series, counter: number, today: number): void {
-  const isLast = series.recentDays.length === 0 && counter === series.run?.last;
-  if (isLast && series.lastDay !== undefined) series.lastDay = Math.min(series.lastDay, today);
 }

@@ -56,7 +56,7 @@ export interface Series extends SeriesRef {
    * `dateRules` (levels.ts).
    */
   lastDay: number | undefined;
-  /** For a chronological series: its latest document dates, so that `lastDay` can go back (slots/slot-dates.ts). */
+  /** For a chronological series: its latest document dates, so that `lastDay` can go back (slots/date-order.ts). */
   recentDays: readonly DayCount[];
   /** The generation of the last floor that the series has moved above (ledger.ts). */
   floorGeneration: number;
@@ -140,7 +140,12 @@ export interface DrawSkip extends NumberRange {
 /** How many numbers are dated on a day. */
 export interface DayCount {
   readonly day: number;
+  /** The numbers in use. Before the rule `reuseInOrder`, numbers still counted after a release or a void. */
   readonly count: number;
+  /** The void numbers, which may be cancelled invoices; undefined: none. */
+  readonly voids?: number | undefined;
+  /** No number above this counter is dated before the day; undefined if that is unknown. */
+  readonly highestBefore?: number | undefined;
 }
 
 export const NO_DAYS: readonly DayCount[] = [];

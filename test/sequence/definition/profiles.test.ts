@@ -67,6 +67,7 @@ const REFUSED: readonly (readonly [ProfileName, string, DefinitionChange])[] = [
   ["italy", "resetRule", { template: "{YYYY}{MM}-{SEQ}", resetRule: "monthly" }],
   ["italy", "template", { template: "FATTURA/VENDITE/2026/{SEQ}" }],
   ["gapless", "profile", {}],
+  ["chained", "gapPolicy", { gapPolicy: "reuse", ...DATED }],
   ["france", "template", { template: `${"F".repeat(35)}{SEQ}`, ...DATED }],
   ["spain", "template", { template: "F={SEQ}", ...DATED }],
   ["spain", "template", { template: "Ñ{SEQ}", ...DATED }],
@@ -125,7 +126,7 @@ t.test("a draw is rejected if its number would exceed the country profile's limi
   t.end();
 });
 
-t.test("gap-free country profiles don't allow numbers to be skipped, repeated, reused or reserved in advance", (t) => {
+t.test("gap-free country profiles don't allow numbers to be skipped, repeated or reserved in advance", (t) => {
   const world = new NumberingWorld();
   world.configured("F", { profile: "france", ...DATED });
   t.match(world.apply(reset("F", 12)), { kind: "reset" }, "a reset can continue from a previous system's numbers");
@@ -138,7 +139,6 @@ t.test("gap-free country profiles don't allow numbers to be skipped, repeated, r
   t.match(world.refused(draw("F", { documentDate: "2026-11-04" })), { code: "CONFLICT", field: "documentDate" });
   const deletion = { kind: "delete", provenance: NOBODY, prefix: "F", reason: "slip", force: true } as const;
   t.match(world.refused(deletion), { code: "CONFLICT", field: "force" });
-  t.match(world.refused(configure("F", { gapPolicy: "reuse" })), { field: "gapPolicy" });
   t.equal(world.number("F"), "F000014");
   t.end();
 });
@@ -204,6 +204,7 @@ t.test("a gap-free series issues consecutive numbers under any sequence of comma
     fc.property(fc.array(command, { maxLength: 40 }), (commands) => {
       const world = new NumberingWorld();
       world.configured("P", { template: "{YYYY}/{SEQ:3}", resetRule: "yearly", profile: "gapless", ...DATED });
+      // Only contiguous batches are drawn, so a change to `reuse` gives no number again.
       const numbers = new Set<string>();
       const last = new Map<string, number>();
       for (const command of commands) {

@@ -98,7 +98,6 @@ t.test("a validation error for a definition names the invalid field", (t) => {
     [{ resetRule: "weekly" }, "resetRule"],
     [{ scope: "planet" }, "scope"],
     [{ gapPolicy: "fill" }, "gapPolicy"],
-    [{ gapPolicy: "reuse", chronological: true }, "chronological"],
     [{ fiscalYearStart: 13 }, "fiscalYearStart"],
     [{ separator: "12345678901" }, "separator"],
     [{ separator: "\n" }, "separator"],

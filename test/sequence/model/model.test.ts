@@ -19,6 +19,7 @@ const RARE_LIVES = 12;
 const LETTER_LIVES = 12;
 const RESET_LIVES = 24;
 const REDONE_LIVES = 10;
+const ORDER_LIVES = 24;
 const LIVES_MAX = 500;
 
 /** The kinds of commands and queries that succeeded in any life (random history), plus "REST" and "direct". */
@@ -83,6 +84,10 @@ t.test("no number that a reset skipped is issued after a change of the reset rul
 
 t.test("no lost number is issued again once a lost change of format, reset rule or scope is redone", async (t) => {
   t.equal(await playLives({ seed: 1, count: REDONE_LIVES, family: "redone", shrinks: true }), undefined);
+});
+
+t.test("a chronological series keeps its numbers in date order when it reuses them", async (t) => {
+  t.equal(await playLives({ seed: 1, count: ORDER_LIVES, family: "order", shrinks: true }), undefined);
 });
 
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {

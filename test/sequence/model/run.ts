@@ -4,6 +4,7 @@ import { focusedLives } from "./focused-lives.js";
 import { lives } from "./generator.js";
 import { letterLives } from "./letter-lives.js";
 import { LifeRun } from "./life.js";
+import { orderLives } from "./order-lives.js";
 import { rangeLives } from "./range-lives.js";
 import { rareLives } from "./rare-lives.js";
 import { resetLives } from "./reset-lives.js";
@@ -30,6 +31,7 @@ const FAMILIES = {
   rare: rareLives,
   letters: letterLives,
   resets: resetLives,
+  order: orderLives,
   redone: redoneLives,
 };
 export type Family = keyof typeof FAMILIES;

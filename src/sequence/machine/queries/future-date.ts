@@ -8,6 +8,7 @@ import type { NumberSlot } from "../../format/parse.js";
 import type { Rules } from "../../levels.js";
 import type { FoundNumber } from "../../queries/numbers.js";
 import type { Found, Query } from "../../query.js";
+import { withoutExpired } from "../../slots/date-order.js";
 import { normalForms, normalizedScope } from "../../state/normalize.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import type { SequenceState } from "../../state/state.js";
@@ -18,6 +19,7 @@ const NUMBERS_SEARCHED_MAX = 100;
 
 interface Reading {
   readonly now: number;
+  readonly steadyTime: number;
   readonly rules: Rules;
   readonly pause: Pause;
   readonly numbersAt: (slot: NumberSlot) => Promise<readonly FoundNumber[]>;
@@ -28,14 +30,14 @@ export async function findFutureDate(
   state: SequenceState,
   definition: Definition,
   { kind, prefix, ...query }: Query<"futureDate">,
-  { now, rules, pause, numbersAt }: Reading,
+  { now, steadyTime, rules, pause, numbersAt }: Reading,
 ): Promise<Found<"futureDate">> {
   const today = localDate(now, definition.zoneTransitions);
   const period = periodOf(today, definition);
   const scope = (query.reservation ? state.reservation(query.reservation) : query)?.scope ?? EMPTY_SCOPE;
   const scopeKey =
     query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }, rules));
-  const series = state.series(prefix, period, scopeKey);
+  const series = withoutExpired(state, state.series(prefix, period, scopeKey), { steadyTime, rules });
   const date = futureDateLimit(definition, series, today)?.date;
   if (date === undefined || series?.run === undefined) return { kind, date };
   const { first, last, step } = series.run;

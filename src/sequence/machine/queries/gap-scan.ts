@@ -141,10 +141,12 @@ export class GapScan {
     const use = await (mark === undefined ? this.#importAfter(series, first) : this.latestUse(series, first));
     if (use === undefined) return withoutTexts;
     const render = this.#machine.history.renderers.renderer(use.definition, use.date, use.scope);
+    // The last change must be the gap's cause, and a void number's date may have been corrected since.
+    const changes = use.changes.slice(0, use.changes.findLastIndex(({ kind }) => kind !== "dateCorrected") + 1);
     return {
       ...withoutTexts,
       numbers: { first: render(first), last: render(last) },
-      ...(mark !== undefined && { draw: use.draw, changes: use.changes }),
+      ...(mark !== undefined && { draw: use.draw, changes }),
       ...(isDeclared && use.draw.kind === "takenOver" && { listedOn: use.date }),
     };
   }

@@ -151,6 +151,7 @@ export class SequenceQueries {
     futureDate: this.#ofSequence(({ definition }, query, reading) =>
       findFutureDate(this.#tables, definition, query, {
         ...reading,
+        steadyTime: this.#steadyTime(reading.now),
         numbersAt: (slot) =>
           this.#numbers.findSlot(
             { prefix: query.prefix, maxDraws: 1 },

@@ -8,6 +8,7 @@ import { localDate } from "../../definition/time-zone.js";
 import { type Prospect, type Standing, standingOf } from "../../draws/next-draw.js";
 import { futureDateLimit, mayStop, rangeLimit, validityLimit } from "../../draws/stops.js";
 import type { Found } from "../../query.js";
+import { withoutExpired } from "../../slots/date-order.js";
 import type { Sequence } from "../../state/ledger.js";
 import type { SeriesRef } from "../../state/series.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
@@ -86,7 +87,7 @@ class Scan {
   /** The version of `ChangedSequences` when the scan began. */
   readonly #version: number;
   #findings = new StopFindings();
-  /** The sequences with reusable numbers. Reservations expire without a log entry, so these can change at any time. */
+  /** The sequences whose pool matters. Reservations expire without a log entry, so these can change at any time. */
   readonly #pooled = new Set<string>();
 
   constructor(state: StateStore, { tables, changed }: ScannedMachine, context: CommandContext, last: Scan | undefined) {
@@ -172,7 +173,7 @@ class Scan {
   #checkSequence(tables: SequenceTables, sequence: Sequence): void {
     const { definition } = sequence;
     const standing = this.#standing(tables, { sequence, scope: EMPTY_SCOPE });
-    if (definition.scope === "global") this.#noteFutureDate(definition, standing);
+    if (definition.scope === "global") this.#noteFutureDate(tables, definition, standing);
     this.#findings.add(validityLimit(definition, standing, this.#today(definition)));
     this.#findings.add(rangeLimit(definition, standing, { laterPeriod: "", scopeKey: "" }, this.#context.time));
   }
@@ -186,7 +187,7 @@ class Scan {
     const standing = this.#standing(tables, { sequence, scope, date: isLater ? first : undefined });
     // The row may be from an earlier reset rule, or from a deleted sequence of this name.
     if (standing.period !== period || standing.series === undefined) return;
-    if (!isLater) this.#noteFutureDate(definition, standing);
+    if (!isLater) this.#noteFutureDate(tables, definition, standing);
     this.#findings.add(
       rangeLimit(definition, standing, { laterPeriod: isLater ? period : "", scopeKey }, this.#context.time),
     );
@@ -194,8 +195,9 @@ class Scan {
 
   #standing(tables: SequenceTables, prospect: Prospect): Standing {
     const standing = standingOf(tables, prospect, this.#context);
-    const { prefix, gapPolicy } = prospect.sequence.definition;
-    if (gapPolicy === "reuse" && standing.series?.pooled && this.#pooled.size < CHANGED_MAX) this.#pooled.add(prefix);
+    const { prefix, gapPolicy, chronological } = prospect.sequence.definition;
+    const changesOnExpiry = gapPolicy === "reuse" || chronological;
+    if (changesOnExpiry && standing.series?.pooled && this.#pooled.size < CHANGED_MAX) this.#pooled.add(prefix);
     return standing;
   }
 
@@ -203,7 +205,8 @@ class Scan {
     return localDate(this.#context.time, zoneTransitions);
   }
 
-  #noteFutureDate(definition: Definition, { series }: Standing): void {
+  #noteFutureDate(tables: SequenceTables, definition: Definition, standing: Standing): void {
+    const series = withoutExpired(tables, standing.series, this.#context);
     this.#findings.add(futureDateLimit(definition, series, this.#today(definition)));
   }
 }

@@ -65,6 +65,8 @@ export interface Holding {
   readonly expiresAt: number;
   /** Whether a later draw may get this number after it has been released. */
   isReusable: boolean;
+  /** For an expired reservation: whether its series has forgotten its date, or never will (date-order.ts). */
+  expiry?: "forgotten" | "overlooked";
   /** The call that last changed its state. */
   changedBy: Call;
 }
@@ -139,6 +141,12 @@ export interface CounterMemory {
    * The dates of the latest numbers, kept individually so that a correction can remove one; undefined if none are kept.
    */
   recentDates: string[] | undefined;
+  /** The dates of void numbers, which block like `recentDates`. */
+  voidDates: string[];
+  /** For each date that is kept: a counter above which no number is dated earlier, if one is known. */
+  highestBefore: Map<string, number>;
+  /** The series has always been chronological, and has had neither a correction nor an import. */
+  isInOrder: boolean;
   /** The version of the definition under which the series last issued a number. Only recorded from level 9 on. */
   lastVersion: number;
 }
@@ -513,7 +521,14 @@ export function startSeries(sequence: Sequence, { period, scopeKey }: Pick<Serie
     hasDrawn: false,
     guard: -1,
     floor: undefined,
-    memory: previous?.memory ?? { lastDate: "", recentDates: undefined, lastVersion: 0 },
+    memory: previous?.memory ?? {
+      lastDate: "",
+      recentDates: undefined,
+      voidDates: [],
+      highestBefore: new Map(),
+      isInOrder: true,
+      lastVersion: 0,
+    },
     isForgotten: false,
     precedesForce: false,
     restoredAt: 0,

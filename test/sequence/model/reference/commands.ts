@@ -26,6 +26,7 @@ import {
 } from "./books.js";
 import { ALL_DAYS, addDays, type Days, datesOf, daysOfPeriod, includes, periodName } from "./calendar.js";
 import { noteReset, noteSkip, resetNotes, resetToRemember, TIES_LEVEL } from "./carried.js";
+import { endReuse } from "./date-order.js";
 import { judgeConfigure } from "./definitions.js";
 import { judgeDraw, judgeReserve, keysInUse } from "./draws.js";
 import { forbidsGaps, lacksCentury, tenantPart } from "./formats.js";
@@ -277,7 +278,7 @@ function judgeReset(books: Books, call: Call<Reset>): void {
     skipped.filter((counter) => counter > oldValue),
   );
   if (mayBeIssued) {
-    noteSafetyDistance(call, series, oldCounter, days);
+    noteSafetyDistance(books, call, series, oldCounter, days);
     noteSkip(books, series, remembered, days);
   } else if (call.level >= TIES_LEVEL) resetNotes(sequence).resetSettings = settings;
 }
@@ -291,7 +292,7 @@ function judgeUndoValue(call: Call<Reset>, result: ResetDone, { carried, sequenc
   expectSame(call, "the exact counter", exactValue, isExact ? Math.max(before, carried) : before);
 }
 
-function noteSafetyDistance(call: Call<Reset>, series: Series, oldCounter: number, days: Days): void {
+function noteSafetyDistance(books: Books, call: Call<Reset>, series: Series, oldCounter: number, days: Days): void {
   const { newValue } = call.command;
   const { settings } = series.sequence;
   if (call.level >= 9) series.firstAfterRestore = Math.min(oldCounter, newValue) + 1;
@@ -299,7 +300,7 @@ function noteSafetyDistance(call: Call<Reset>, series: Series, oldCounter: numbe
   series.restoredAt = call.level;
   if (call.level >= 9 && newValue + settings.step <= settings.maximum) series.restoredIndex = entryIndex(call);
   noteReach(series, call.level, newValue, days.last);
-  for (const holding of series.slots.values()) holding.isReusable = false;
+  endReuse(books, series);
 }
 
 /**

@@ -18,10 +18,12 @@ import {
 } from "./books.js";
 import { dateAt, dateTokens, daysOfPeriod, fiscalStart } from "./calendar.js";
 import { carryOver, isDoubtful, issuedExtent, type LastUse, resetNotes, TIES_LEVEL } from "./carried.js";
+import { REUSE_IN_ORDER_LEVEL } from "./date-order.js";
 import {
   COUNTER_DIGITS_MAX,
   localName,
   type Pattern,
+  PROFILES,
   patternOf,
   profileAllowsSettings,
   shareText,
@@ -175,7 +177,8 @@ export function configureReasons(books: Books, command: Configure): Reasons {
     "PRECONDITION_FAILED: the version differs":
       expectedVersion !== undefined && expectedVersion !== (existing?.version ?? 0),
     "VALIDATION_ERROR: the maximum is below the start": next.maximum < next.start,
-    "VALIDATION_ERROR: reused numbers can't be chronological": next.chronological && next.gapPolicy === "reuse",
+    "VALIDATION_ERROR: reused numbers can't be chronological":
+      next.chronological && next.gapPolicy === "reuse" && books.level < REUSE_IN_ORDER_LEVEL,
     "VALIDATION_ERROR: it would never be valid": next.validUntil !== "" && next.validFrom > next.validUntil,
     "VALIDATION_ERROR: the format doesn't show the period or scope": !showsSeries(next),
     "VALIDATION_ERROR: a tenant's sequence has no tenants": next.perTenant && tenantPart(prefix) !== "",
@@ -183,7 +186,9 @@ export function configureReasons(books: Books, command: Configure): Reasons {
     "NOT_FOUND: there is nothing to copy": onlyCopy && !books.existsOrIsCopied(prefix),
     "CONFLICT: it was deleted, and must stay so":
       command.keepsDeleted === true && books.level >= 11 && existing === undefined && books.history(prefix).length > 0,
-    "VALIDATION_ERROR: the profile forbids it": !profileAllowsSettings(prefix, next, today),
+    "VALIDATION_ERROR: the profile forbids it":
+      !profileAllowsSettings(prefix, next, today) ||
+      (books.level < REUSE_IN_ORDER_LEVEL && PROFILES[next.profile]?.order === "by date" && next.gapPolicy === "reuse"),
     "CONFLICT: the maximum is below an issued number": next.maximum < highestInUse(books, sequence, next),
     ...letterReasons(books, prefix, next),
     ...rangeListReasons(books, sequence, next, change),

@@ -233,7 +233,7 @@ export function profileAllowsNumbers(
 export function profileAllowsSettings(prefix: string, settings: Settings, today: string): boolean {
   const { order, allowsSettings = () => true } = PROFILES[settings.profile] ?? {};
   return (
-    (order === undefined || (settings.step === 1 && settings.gapPolicy === "keep")) &&
+    (order === undefined || (settings.step === 1 && (settings.gapPolicy === "keep" || order === "by date"))) &&
     (order !== "by date" || settings.chronological) &&
     allowsSettings(settings) &&
     (lacksScope(settings, NO_SCOPE) ||

@@ -22,6 +22,7 @@ import {
 } from "./books.js";
 import { datesOf } from "./calendar.js";
 import { noteIssued, resetNotes } from "./carried.js";
+import { keepOnlyDate, latestKeptDate } from "./date-order.js";
 import { keptSpelling, spellings } from "./documents.js";
 import { lacksCentury, lacksScope, numberFormat, profileAllowsNumbers } from "./formats.js";
 import { hasText } from "./letters.js";
@@ -31,7 +32,6 @@ import {
   dateReasons,
   enterNumbers,
   findTarget,
-  latestDate,
   listEndOf,
   malformedReasons,
   nextCounter,
@@ -249,8 +249,8 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   series.wasRelisted ||= series.hasUnlistedUndo && target.sequence.largestStep > 1;
   series.hasKnownGaps &&= !series.hasOldGaps && !series.wasRelisted;
   series.hasOldImports ||= call.level < MANUAL_LEVEL;
-  const dates = [latestDate(series), !command.isDateAssumed || call.level < 4 ? target.date : ""];
-  Object.assign(series.memory, { lastDate: dates.sort().at(-1), recentDates: undefined });
+  const dates = [latestKeptDate(series.memory), !command.isDateAssumed || call.level < 4 ? target.date : ""];
+  keepOnlyDate(series, dates.sort().at(-1) ?? "");
   const grant = { holdings: [...known, ...holdings], scope: scopeText(command.scope) };
   books.giveToDocument(command.prefix, command.documentRef, grant);
 }

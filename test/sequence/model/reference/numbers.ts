@@ -12,7 +12,6 @@ import {
   insist,
   MANUAL_LEVEL,
   mayBeOffStep,
-  NEW_SERIES_LEVEL,
   noteReach,
   periodOf,
   type Reasons,
@@ -22,6 +21,7 @@ import {
 } from "./books.js";
 import { type Days, daysBetween, daysOfPeriod, includes, isDate } from "./calendar.js";
 import { carriedTo, doubtfulCounter, insistNotSkipped, noteIssued, resetNotes } from "./carried.js";
+import { endReuse, forgetExpired, latestDate, latestKeptDate, noteDraw, orderFloor } from "./date-order.js";
 import {
   lacksCentury,
   lacksScope,
@@ -140,7 +140,7 @@ export function drawReasons(books: Books, command: Pick<Draw, "provenance">, tar
     "VALIDATION_ERROR: a site, partition or type is missing": lacksScope(settings, wanted.scope),
     "VALIDATION_ERROR: the format can't show its year": lacksCentury(settings, date),
     "VALIDATION_ERROR: its date is too far back": isBackdated(books, sequence, date),
-    "CONFLICT: it is dated before the last number": settings.chronological && date < latestDate(series),
+    "CONFLICT: it is dated before the last number": settings.chronological && date < latestDate(books, series),
     "EXHAUSTED: the maximum is reached": fresh.some((counter) => counter > settings.maximum),
     "EXHAUSTED: its range has too few numbers": rangeOf(settings, first) !== rangeOf(settings, counters.at(-1)),
     "CONFLICT: its range is not valid on its date": first <= settings.maximum && !isGrantedOn(settings, first, date),
@@ -185,8 +185,9 @@ export function isReuseOpen({ sequence, series }: Target, { contiguous }: Pick<W
 
 /** The lowest released numbers, if they are reused, and then new ones. */
 export function nextCounters(books: Books, target: Target, wanted: Pick<Wanted, "count" | "contiguous">): number[] {
-  const { sequence, series, floor, days } = target;
-  const { gapPolicy, step } = sequence.settings;
+  const { sequence, series, days } = target;
+  const { gapPolicy, step, chronological } = sequence.settings;
+  const floor = Math.max(target.floor, chronological ? orderFloor(books, series, target.date) : -1);
   // Numbers released below level 6 have no stored date, so any closed day in their period prevents their reuse.
   const isClosed = ({ date, changedBy }: Holding) =>
     changedBy.level < 6
@@ -321,7 +322,11 @@ export function issueNext(
   const isRestored = restoreDistance(books, target) !== undefined;
   const wasOwed = firstOwedDistance(books, target) !== undefined;
   if (isRestored) target.sequence.skipPoints = target.sequence.skipPoints.filter((point) => point > (fresh[0] ?? 0));
-  if (isRestored) for (const holding of target.series?.slots.values() ?? []) holding.isReusable = false;
+  const floor = orderFloor(books, target.series, target.date);
+  const isPlain =
+    fresh.length === counters.length && target.series && latestKeptDate(target.series.memory) === target.date;
+  if (target.series !== undefined && !isPlain) forgetExpired(books, target.series);
+  if (isRestored) endReuse(books, target.series);
   const { series, holdings } = enterNumbers(books, call, target, initial);
   skipCounters(series, skipped);
   passOver(series, call, next, skipped.at(-1) ?? -1, target.date);
@@ -329,11 +334,7 @@ export function issueNext(
   if (wasOwed) noteRestored(series, call, next);
   const lost = holdings.find((holding) => lostNames(holding).some((name) => books.lostTexts.has(name)));
   insist(lost === undefined, `${lost?.text} was issued before the restore, and again`);
-  const { memory } = series;
-  if (target.sequence.settings.chronological && call.level >= NEW_SERIES_LEVEL) {
-    memory.recentDates ??= [];
-    for (const _ of counters) rememberDate(series, target.date);
-  } else Object.assign(memory, { lastDate: target.date, recentDates: undefined });
+  noteDraw(books, holdings, floor);
   series.hasDrawn ||= fresh.length > 0;
   series.runEnd = fresh.at(-1) ?? series.runEnd;
   return holdings;
@@ -343,23 +344,6 @@ export function issueNext(
 export function lostNames({ series, text }: Holding): readonly [withoutArchive: string, withArchive: string] {
   const { prefix } = series.sequence;
   return [tenantPart(prefix) + text, `${prefix} ${text}`];
-}
-
-/** A chronological series accepts no date before this one. */
-export function latestDate(series: Series | undefined): string {
-  const { lastDate = "", recentDates = [] } = series?.memory ?? {};
-  return [lastDate, ...recentDates].sort().at(-1) ?? "";
-}
-
-/** Records a number's date. Only the eight latest days stay correctable; older ones are merged into `lastDate`. */
-export function rememberDate({ memory }: Series, date: string): void {
-  const dates = [...(memory.recentDates ?? []), date].filter((candidate) => candidate > memory.lastDate);
-  memory.lastDate = [...new Set(dates)].sort().at(-9) ?? memory.lastDate;
-  memory.recentDates = dates.filter((date) => date > memory.lastDate);
-}
-
-export function forgetDate({ memory: { recentDates = [] } }: Series, date: string): void {
-  if (recentDates.includes(date)) recentDates.splice(recentDates.indexOf(date), 1);
 }
 
 /** Records the result's numbers, after checking their formatting and that none of them is already in use. */

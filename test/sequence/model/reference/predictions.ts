@@ -6,6 +6,7 @@ import type { ScopeValues } from "../../../../src/sequence/command.js";
 import type { NextRefusal } from "../../../../src/sequence/queries/sequences.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
 import { daysBetween } from "./calendar.js";
+import { latestDate } from "./date-order.js";
 import { lacksCentury, lacksScope, NO_SCOPE, numberFormat, profileAllowsNumbers, tenantPart } from "./formats.js";
 import {
   activeSkipPoints,
@@ -13,7 +14,6 @@ import {
   findTarget,
   firstAbove,
   isReuseOpen,
-  latestDate,
   nextCounters,
   type Target,
 } from "./numbers.js";
@@ -189,7 +189,7 @@ export async function judgeFutureDate(books: Books, folio: Folio, sequence: Sequ
   const { prefix, settings, holdings } = sequence;
   for (const scope of new Set([HQ, holdings.at(-1)?.scope ?? HQ])) {
     if (lacksScope(settings, scope)) continue;
-    const latest = latestDate(findTarget(books, { prefix, scope, documentDate: "" }).series);
+    const latest = latestDate(books, findTarget(books, { prefix, scope, documentDate: "" }).series);
     const { date, fullNumber } = await read(folio, { kind: "futureDate", prefix, scope });
     const isBlocked = settings.chronological && latest > books.today(sequence);
     same(`future date of ${prefix}`, [date], [isBlocked ? latest : undefined]);

@@ -19,10 +19,11 @@ import {
   type Ticket,
 } from "./books.js";
 import { daysBetween, daysOfPeriod, fiscalStart, includes, isDate } from "./calendar.js";
+import { forgetDate, forgetExpired, isRemembered, REUSE_IN_ORDER_LEVEL, rememberDate } from "./date-order.js";
 import { isSameDocument } from "./documents.js";
 import { Key } from "./draws.js";
 import { hasText } from "./letters.js";
-import { admit, dateReasons, forgetDate, issueNext, rememberDate, scopeText, textsOf } from "./numbers.js";
+import { admit, dateReasons, issueNext, scopeText, textsOf } from "./numbers.js";
 import { isGrantedOn, isInRangeInUse } from "./ranges.js";
 
 type Settling = Call<Confirm | Release | Void>;
@@ -100,16 +101,25 @@ function settle(books: Books, call: Settling, holdings: readonly Holding[], tick
   for (const holding of changed) {
     insist(CAN_BECOME[books.stateOf(holding)].includes(to), `${holding.text} went from ${holding.state} to ${to}`);
     holding.series.sequence.changes.push({ date: holding.date, call });
-    // A number that was dated ahead and is then released or voided no longer blocks a chronological series.
-    const isAhead = holding.date > books.today(holding.series.sequence);
-    if (to !== "confirmed" && holding.state !== "released" && isAhead) forgetDate(holding.series, holding.date);
-    if (to !== "confirmed" && isAhead) limitLastDate(books, holding);
+    if (to !== "confirmed") endDate(books, holding, to);
     holding.state = to;
     holding.changedBy = call;
     holding.isReusable = isReusable(holding) && isInRangeInUse(holding.series, holding.counter);
   }
   if (ticket === undefined || changed.length === 0) return;
   books.giveToDocument(ticket.request.prefix, documentOf(call), { holdings, scope: scopeText(ticket.request.scope) });
+}
+
+/** A released number no longer blocks a chronological series. A void one does, unless it was dated ahead. */
+function endDate(books: Books, holding: Holding, to: "released" | "void"): void {
+  const { series, date } = holding;
+  const isAhead = date > books.today(series.sequence);
+  const isKept = holding.state !== "released" && holding.expiry !== "forgotten";
+  if (isKept && (isAhead || (books.level >= REUSE_IN_ORDER_LEVEL && isRemembered(holding)))) {
+    if (to === "void" && !isAhead && books.stateOf(holding) !== "released") rememberDate(series, date, "voidDates");
+    forgetDate(series, date);
+  }
+  if (isAhead) limitLastDate(books, holding);
 }
 
 function judgeNumber(books: Books, call: Settling): void {
@@ -203,7 +213,10 @@ export function planCorrection(books: Books, call: Pick<Call<CorrectDate>, "comm
     ...named.must,
     "VALIDATION_ERROR: its date doesn't exist": !isDate(date),
     "CONFLICT: the number is not in use":
-      holding !== undefined && !["issued", "confirmed"].includes(books.stateOf(holding)),
+      holding !== undefined &&
+      !["issued", "confirmed", ...(call.level >= REUSE_IN_ORDER_LEVEL ? ["void"] : [])].includes(
+        books.stateOf(holding),
+      ),
     ...(holding !== undefined &&
       holding.date !== date &&
       isDate(date) && {
@@ -232,7 +245,16 @@ export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
   sequence.changes.push({ date, call }, { date: holding.date, call });
   const { series } = holding;
   const { memory } = series;
-  if (memory.recentDates !== undefined) {
+  const newest = findSeries(sequence, series.period, series.scopeKey) ?? series;
+  forgetExpired(books, newest);
+  memory.isInOrder = false;
+  for (const [day, counter] of series === newest ? memory.highestBefore : []) {
+    if (day > date) memory.highestBefore.set(day, Math.max(counter, holding.counter));
+  }
+  if (holding.state === "void") {
+    if (date <= books.today(sequence)) rememberDate(series, date, "voidDates");
+    forgetDate(series, holding.date, "voidDates");
+  } else if (memory.recentDates !== undefined) {
     rememberDate(series, date);
     forgetDate(series, holding.date);
   } else {

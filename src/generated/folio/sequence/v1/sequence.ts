@@ -745,6 +745,8 @@ export interface DateCorrected {
   oldDocumentDate: string;
   /** Empty: nothing changed. */
   earlier: LastChange[];
+  /** Level 16: the number is void. */
+  isVoid: boolean;
 }
 
 export interface StoredCorrectedDate {
@@ -1238,6 +1240,12 @@ export interface DayCount {
   /** Days since 1970-01-01. */
   day: number;
   count: number;
+  /** Level 16: the day's void numbers, which `count` leaves out. */
+  voids?:
+    | number
+    | undefined;
+  /** Level 16: no number above this counter is dated before the day. */
+  highestBefore?: number | undefined;
 }
 
 /** How many formats were defined so far. */
@@ -7369,7 +7377,7 @@ export const PeriodClosed: MessageFns<PeriodClosed> = {
 };
 
 function createBaseDateCorrected(): DateCorrected {
-  return { epoch: 0, oldDocumentDate: "", earlier: [] };
+  return { epoch: 0, oldDocumentDate: "", earlier: [], isVoid: false };
 }
 
 export const DateCorrected: MessageFns<DateCorrected> = {
@@ -7382,6 +7390,9 @@ export const DateCorrected: MessageFns<DateCorrected> = {
     }
     for (const v of message.earlier) {
       LastChange.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.isVoid !== false) {
+      writer.uint32(32).bool(message.isVoid);
     }
     return writer;
   },
@@ -7421,6 +7432,14 @@ export const DateCorrected: MessageFns<DateCorrected> = {
             }
 
             message.earlier.push(LastChange.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isVoid = reader.bool();
             continue;
           }
         }
@@ -11698,7 +11717,7 @@ export const Explained: MessageFns<Explained> = {
 };
 
 function createBaseDayCount(): DayCount {
-  return { day: 0, count: 0 };
+  return { day: 0, count: 0, voids: undefined, highestBefore: undefined };
 }
 
 export const DayCount: MessageFns<DayCount> = {
@@ -11708,6 +11727,12 @@ export const DayCount: MessageFns<DayCount> = {
     }
     if (message.count !== 0) {
       writer.uint32(16).uint64(message.count);
+    }
+    if (message.voids !== undefined) {
+      writer.uint32(24).uint64(message.voids);
+    }
+    if (message.highestBefore !== undefined) {
+      writer.uint32(32).sint64(message.highestBefore);
     }
     return writer;
   },
@@ -11739,6 +11764,22 @@ export const DayCount: MessageFns<DayCount> = {
             }
 
             message.count = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.voids = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.highestBefore = longToNumber(reader.sint64());
             continue;
           }
         }
