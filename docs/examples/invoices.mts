@@ -1,12 +1,21 @@
 // An invoicing service for several companies, on PostgreSQL. Each company is a tenant with its own numbers.
-// Create the tables with invoices.sql. pg reads PGHOST, PGUSER and so on, and FOLIO_API_KEY must be an operator's key.
-import { FolioClient, type UnconfirmedNumbers, type UnconfirmedPage } from "folio-numbers";
+// Create the tables with invoices.sql. pg reads PGHOST, PGUSER and so on.
+// FOLIO_API_KEY must be an operator's key for `setUp` and `signUp`. For the rest, a drawer's key is enough.
+import {
+  FolioClient,
+  FolioTransactions,
+  type ReplayReason,
+  type SettleOptions,
+  type UnsettledNumber,
+} from "folio-numbers";
 import pg from "pg";
 
 export const folio = new FolioClient({
   addresses: ["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"],
   apiKey: process.env.FOLIO_API_KEY,
 });
+// The deadline limits how long an invoice's row stays locked if Folio doesn't answer.
+const transactions = new FolioTransactions(folio, { clientId: "invoicing", deadlineMs: 5000 });
 export const db = new pg.Pool();
 // An idle connection was lost: the pool opens another one.
 db.on("error", (error) => console.error(error.message));
@@ -61,64 +70,29 @@ export async function saveDraft(company: string, { id, amount, dated }: Draft): 
 }
 
 /** Gives a saved draft its number; undefined if there is no such invoice. After an error, call it again. */
-export function issue(company: string, id: string): Promise<string | undefined> {
-  return inTransaction(async (transaction) => {
-    const select = "SELECT number, dated::text FROM invoices WHERE company = $1 AND id = $2 AND NOT dropped FOR UPDATE";
-    const [invoice] = (await transaction.query<{ number: string | null; dated: string }>(select, [company, id])).rows;
-    if (invoice === undefined) return undefined;
-    if (invoice.number !== null) return invoice.number;
+export function issue(company: string, id: string, accept: ReplayReason[] = []): Promise<string | undefined> {
+  const select = "SELECT number, dated::text FROM invoices WHERE company = $1 AND id = $2 AND NOT dropped FOR UPDATE";
+  return transactions.run((withDraws) =>
+    inTransaction(
+      withDraws(async (draws, transaction) => {
+        const [invoice] = (await transaction.query(select, [company, id])).rows;
+        if (invoice === undefined) return undefined;
+        if (invoice.number !== null) return invoice.number;
 
-    // Here: bookings, stock, and all else that can fail.
+        // Here: bookings, stock, and all else that can fail.
 
-    const fullNumber = await numberFor(`${company}:INV`, id, invoice.dated);
-    await transaction.query("UPDATE invoices SET number = $2 WHERE id = $1", [id, fullNumber]);
-    return fullNumber;
-  });
-}
-
-/** Draws an invoice's number. If the draft drew before and was redated since, Folio returns the earlier date too. */
-async function numberFor(prefix: string, id: string, dated: string): Promise<string> {
-  const options = { documentRef: id, documentDate: dated, deadlineMs: 5000 };
-  const { fullNumber, documentDate, period, messageId, generatedAt } = await folio.next(prefix, options);
-  if (documentDate === undefined) return fullNumber;
-  // After a restore of this database, a draft may be an invoice that was already sent.
-  if (!(await isUnconfirmed(prefix, messageId, generatedAt))) {
-    throw new Error(
-      `this invoice was already issued as ${fullNumber}, dated ${documentDate}: give the draft that date`,
-    );
-  }
-  const change = { reason: `the draft was redated from ${documentDate} to ${dated}`, deadlineMs: 5000 };
-  // The sequence restarts yearly, so its period is a year.
-  if (dated.startsWith(period)) {
-    await folio.correctDate(prefix, dated, { ...change, fullNumber });
-    return fullNumber;
-  }
-  await folio.void({ prefix, fullNumber, messageId }, change);
-  return (await folio.next(prefix, options)).fullNumber;
-}
-
-/** Looks for a draw among the unconfirmed ones of its millisecond. Imported numbers are never among them. */
-async function isUnconfirmed(prefix: string, messageId: string, drawnSince: string): Promise<boolean> {
-  const drawnBefore = new Date(Date.parse(drawnSince) + 1).toISOString();
-  for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: UnconfirmedPage = await folio.unconfirmed(prefix, { drawnSince, drawnBefore, after, deadlineMs: 5000 });
-    if (page.numbers.some((entry) => entry.messageId === messageId)) return true;
-    after = page.next;
-  }
-  return false;
-}
-
-/** Issues an invoice, and tells Folio once it is committed. After an error, call it again. */
-export async function issueAndConfirm(company: string, id: string): Promise<string | undefined> {
-  const fullNumber = await issue(company, id);
-  if (fullNumber !== undefined) await folio.confirm({ prefix: `${company}:INV`, fullNumber });
-  return fullNumber;
+        const drawn = await draws.next(`${company}:INV`, { documentRef: id, documentDate: invoice.dated, accept });
+        await transaction.query("UPDATE invoices SET number = $2 WHERE id = $1", [id, drawn.fullNumber]);
+        return drawn.fullNumber;
+      }),
+    ),
+  );
 }
 
 /** Handles the form. */
 export async function submitted(company: string, form: Draft): Promise<string | undefined> {
   await saveDraft(company, form);
-  return issueAndConfirm(company, form.id);
+  return issue(company, form.id);
 }
 
 /** Drops a draft, and releases the number that a failed `issue` may have drawn for it. After an error, call it again. */
@@ -139,7 +113,7 @@ export async function drop(company: string, id: string, reason: string): Promise
 export async function issueAll(company: string, day: string): Promise<number> {
   const drafts = "SELECT id FROM invoices WHERE company = $1 AND number IS NULL AND NOT dropped AND dated = $2";
   const { rows } = await db.query<{ id: string }>(drafts, [company, day]);
-  const outcomes = await Promise.allSettled(rows.map(({ id }) => issueAndConfirm(company, id)));
+  const outcomes = await Promise.allSettled(rows.map(({ id }) => issue(company, id)));
   const reasons = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [outcome.reason] : []));
   if (reasons.length > 0) throw new AggregateError(reasons, `${reasons.length} invoices of ${day} are unfinished`);
   return rows.length;
@@ -147,54 +121,18 @@ export async function issueAll(company: string, day: string): Promise<number> {
 
 // The nightly job
 
-const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
-const HOUR_MS = 3_600_000;
-
-/** Confirms or voids a number that was drawn and never confirmed. */
-async function settle(entry: UnconfirmedNumbers): Promise<"confirmed" | "voided"> {
-  const { prefix, documentRef: id, firstFullNumber: fullNumber, messageId } = entry;
-  const company = prefix.slice(0, prefix.indexOf(":"));
-  // Such a number may be on paper, and no row can prove otherwise.
-  if (!UUID.test(id) || entry.count > 1) throw new Error("this service didn't draw it: confirm or void it yourself");
-  // If the row is gone, a dropped one takes its place, so that a resubmitted form can't use the number.
-  const block =
-    "INSERT INTO invoices (id, company, amount, dropped) VALUES ($1, $2, 0, true) ON CONFLICT (id) DO NOTHING";
-  await db.query(block, [id, company]);
-  // This waits for a running `issue`. An invoice keeps its number, and a draft gets the one that was drawn for it.
-  const number = await issueAndConfirm(company, id);
-  if (number === fullNumber) return "confirmed";
-  const reason = number ? `the invoice has ${number}` : "the draft was deleted before it was issued";
-  await folio.void({ prefix, fullNumber, messageId }, { reason });
-  return "voided";
+/** A number stays with its draft until the draft is issued or dropped, however long that takes. */
+async function lookUp({ fullNumber, documentRef }: UnsettledNumber) {
+  const [invoice] = (await db.query("SELECT number, dropped FROM invoices WHERE id = $1", [documentRef])).rows;
+  // This service never deletes a row, so the number may be on an invoice that a restore lost.
+  if (invoice === undefined) throw new Error(`there is no invoice ${documentRef}: was the database restored?`);
+  if (invoice.number === fullNumber) return "saved";
+  return invoice.number === null && !invoice.dropped ? "pending" : "abandoned";
 }
 
-export interface Settled {
-  confirmed: number;
-  voided: number;
-  /** The numbers that are still unconfirmed, and why. Alert on these: the next run tries them again. */
-  readonly problems: string[];
-}
-
-/**
- * Settles the unconfirmed numbers of all companies. Run it every night, and before you close a month.
- * It is safe to interrupt, and to run beside `issue`, `drop` or itself.
- */
-export async function settleAll(drawnBefore = new Date(Date.now() - HOUR_MS).toISOString()): Promise<Settled> {
-  const settled: Settled = { confirmed: 0, voided: 0, problems: [] };
-  // A page can be empty and still have a `next`.
-  for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: UnconfirmedPage = await folio.unconfirmed("*:INV", { drawnBefore, after });
-    for (const entry of page.numbers) {
-      try {
-        const outcome = await settle(entry);
-        settled[outcome] += 1;
-      } catch (error) {
-        settled.problems.push(`${entry.firstFullNumber} of ${entry.prefix}: ${(error as Error).message}`);
-      }
-    }
-    after = page.next;
-  }
-  return settled;
+/** Settles all companies' numbers. Run it every night, and before you close a month. Alert on its `problems`. */
+export function settleInvoices(options?: SettleOptions) {
+  return transactions.settle("*:INV", lookUp, options);
 }
 
 /** Lists the issued invoices as CSV, for `folio reconcile '*:INV' FILE --tenant-column company`. */

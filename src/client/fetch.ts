@@ -10,6 +10,13 @@ export type { RetryLimits } from "./failover.js";
 export type * from "./generated/options.js";
 export type * from "./generated/records.js";
 export type { Token } from "./token.js";
+export type { TransactionCalls } from "./transactions/calls.js";
+export type { NumberProblem } from "./transactions/changes.js";
+export type { Draws, TransactionDrawOptions } from "./transactions/draws.js";
+export { FolioTransactions, type FolioTransactionsOptions } from "./transactions/folio-transactions.js";
+export { ReplayError, type ReplayReason } from "./transactions/replays.js";
+export type { WithDraws } from "./transactions/run.js";
+export type { LookUp, NumberFate, Settlement, SettleOptions, UnsettledNumber } from "./transactions/settle.js";
 export type { CallOptions } from "./transport.js";
 export type { FolioClientOptions };
 

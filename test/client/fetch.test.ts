@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
@@ -271,11 +272,15 @@ t.test(
   },
 );
 
-t.test("the fetch client bundles for a browser in at most 15 kB gzipped", async (t) => {
-  const entryPoints = [fileURLToPath(import.meta.resolve("folio-numbers/fetch"))];
-  const { outputFiles } = await build({ entryPoints, bundle: true, minify: true, write: false, format: "esm" });
-  const { text = "" } = outputFiles[0] ?? {};
-  const { length } = gzipSync(text);
-  t.ok(length <= 15_000, `${length} bytes`);
-  t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "the bundle uses no Node APIs");
+t.test("the fetch client bundles for a browser in at most 15 kB gzipped, or 18 kB with transactions", async (t) => {
+  const entry = fileURLToPath(import.meta.resolve("folio-numbers/fetch"));
+  const limits = { "{ FolioClient, FolioError }": 15_000, "*": 18_000 };
+  for (const [names, bytesMax] of Object.entries(limits)) {
+    const stdin = { contents: `export ${names} from ${JSON.stringify(entry)};`, resolveDir: dirname(entry) };
+    const { outputFiles } = await build({ stdin, bundle: true, minify: true, write: false, format: "esm" });
+    const { text = "" } = outputFiles[0] ?? {};
+    const { length } = gzipSync(text);
+    t.ok(length <= bytesMax, `${names}: ${length} bytes`);
+    t.notOk(/\b(process|Buffer|require)\b|"node:/.test(text), "the bundle uses no Node APIs");
+  }
 });

@@ -1,5 +1,5 @@
 import type pg from "pg";
-import type { FolioClient } from "../../src/client/folio-client.js";
+import type { FolioClient, ReplayReason, Settlement, SettleOptions } from "../../src/client/index.js";
 
 export interface Draft {
   readonly id: string;
@@ -15,11 +15,10 @@ export interface InvoiceService {
   setUp(): Promise<void>;
   signUp(company: string, name: string): Promise<void>;
   saveDraft(company: string, draft: Draft): Promise<void>;
-  issue(company: string, id: string): Promise<string | undefined>;
-  issueAndConfirm(company: string, id: string): Promise<string | undefined>;
+  issue(company: string, id: string, accept?: ReplayReason[]): Promise<string | undefined>;
   submitted(company: string, form: Draft): Promise<string | undefined>;
   drop(company: string, id: string, reason: string): Promise<void>;
   issueAll(company: string, day: string): Promise<number>;
-  settleAll(drawnBefore?: string): Promise<{ confirmed: number; voided: number; problems: string[] }>;
+  settleInvoices(options?: SettleOptions): Promise<Settlement>;
   invoiceList(): Promise<string>;
 }

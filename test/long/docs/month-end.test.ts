@@ -4,14 +4,14 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { folio as command } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, realCluster } from "../../cluster/harness/real-cluster.js";
-import { until, within } from "../../cluster/harness/wait.js";
+import { within } from "../../cluster/harness/wait.js";
 import type { InvoiceService } from "../../docs/invoice-service.js";
 import { compiledProgram, exampleOf } from "../../docs/page.js";
 import { Random } from "../../simulation/engine/random.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 
 // Runs the manual's example invoice service (invoices.mts) against PostgreSQL and a real cluster, through a month of
-// failures. `settleAll` is its nightly job, which confirms or voids the numbers that those failures left unconfirmed.
+// failures. `settleInvoices` is its nightly job, which confirms or voids the numbers that those failures left unconfirmed.
 
 const SEED = Number(process.env["FOLIO_MONTH_SEED"] ?? 1);
 const COMPANIES = ["acme", "globex", "initech"];
@@ -24,21 +24,27 @@ const MONTH = new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - 1, 15)
 const FAILING = "13.00";
 
 /** Runs one of the service's functions in a process that is killed as soon as Folio has answered `call`, or just before it is sent. */
-async function killedAt(program: string, when: "before" | "after", call: string, ...run: readonly string[]) {
-  const source = `const [program, when, call, name, ...values] = process.argv.slice(1);
+async function killedAt(
+  program: string,
+  when: "before" | "after",
+  call: string,
+  name: string,
+  ...values: readonly unknown[]
+) {
+  const source = `const [program, when, call, name, values] = process.argv.slice(1);
     const service = await import(program);
     const send = service.folio[call].bind(service.folio);
     service.folio[call] = async (...request) => {
       if (when === "after") await send(...request);
       process.kill(process.pid, "SIGKILL");
     };
-    await service[name](...values);
+    await service[name](...JSON.parse(values));
     process.exit(1);`;
-  const parameters = ["--input-type=module", "-e", source, program, when, call, ...run];
+  const parameters = ["--input-type=module", "-e", source, program, when, call, name, JSON.stringify(values)];
   const child = spawn(process.execPath, parameters, { stdio: ["ignore", "ignore", "inherit"] });
   const ended = new Promise((resolve) => child.once("exit", (_, signal) => resolve(signal)));
   const signal = await within("the service to be killed", ended).finally(() => child.kill("SIGKILL"));
-  if (signal !== "SIGKILL") throw new Error(`${run[0]} never reached ${call}`);
+  if (signal !== "SIGKILL") throw new Error(`${name} never reached ${call}`);
 }
 
 async function start(t: Test) {
@@ -77,36 +83,37 @@ t.test(
     // Leaves a draft whose number was drawn, but not saved because the transaction rolled back.
     const rolledBack = async (company: string, dated?: string) => {
       const id = await draft(company, FAILING, dated);
-      await t.rejects(service.issueAndConfirm(company, id), { message: /constraint "broken"/ });
+      await t.rejects(service.issue(company, id), { message: /constraint "broken"/ });
       await db.query("UPDATE invoices SET amount = 10 WHERE id = $1", [id]);
       return id;
     };
     const killed = async (company: string, when: "before" | "after", call: string) => {
       const id = await draft(company);
-      await killedAt(program, when, call, "issueAndConfirm", company, id);
+      await killedAt(program, when, call, "issue", company, id);
       return id;
     };
-    const remove = (id: string) => db.query("DELETE FROM invoices WHERE id = $1", [id]);
+    const abandon = (id: string) => db.query("UPDATE invoices SET dropped = true WHERE id = $1", [id]);
+    const settle = () => service.settleInvoices({ drawnBefore: ANY_TIME });
+    const nothing = { confirmed: [], voided: [], pending: [], problems: [] };
     const numberOf = async (id: string) =>
       (await db.query("SELECT number FROM invoices WHERE id = $1", [id])).rows[0]?.number;
     const unconfirmed = async () => JSON.parse((await run(`unconfirmed *:INV --before ${ANY_TIME}`)).stdout);
 
-    await t.test("a month of rollbacks, killed processes, deleted drafts and a killed leader", async (t) => {
+    await t.test("a month of rollbacks, killed processes, dropped drafts and a killed leader", async (t) => {
       const mishaps: readonly ((company: string) => Promise<unknown>)[] = [
         rolledBack,
-        async (company) => service.issueAndConfirm(company, await rolledBack(company)),
-        async (company) => remove(await rolledBack(company)),
+        async (company) => service.issue(company, await rolledBack(company)),
+        async (company) => abandon(await rolledBack(company)),
         async (company) => service.drop(company, await rolledBack(company), "the order was cancelled"),
         (company) => killed(company, "after", "next"),
-        (company) => killed(company, "before", "confirm"),
-        async (company) => remove(await killed(company, "after", "next")),
+        (company) => killed(company, "before", "confirmBatch"),
+        async (company) => abandon(await killed(company, "after", "next")),
         async (company) =>
           killedAt(program, "before", "release", "drop", company, await rolledBack(company), "cancelled"),
       ];
       const plan = COMPANIES.flatMap((company) => mishaps.map((mishap) => ({ company, mishap, place: random.unit() })));
       for (const { company, mishap } of plan.sort((a, b) => a.place - b.place)) {
-        for (let count = random.integer(1, 4); count > 0; count--)
-          await service.issueAndConfirm(company, await draft(company));
+        for (let count = random.integer(1, 4); count > 0; count--) await service.issue(company, await draft(company));
         await mishap(company);
       }
       t.equal((await unconfirmed()).numbers.length, 6 * COMPANIES.length, "six of the mishaps leave a number behind");
@@ -120,7 +127,7 @@ t.test(
         const company = random.pick(COMPANIES);
         busy.push([company, await draft(company)]);
       }
-      const issuing = busy.map(([company, id]) => service.issueAndConfirm(company, id));
+      const issuing = busy.map(([company, id]) => service.issue(company, id));
       const outcomes = Promise.allSettled(issuing);
       await issuing[random.integer(0, 10)];
       await cluster.kill(leader);
@@ -128,70 +135,58 @@ t.test(
       await cluster.restart(leader);
     });
 
-    await t.test("the nightly job leaves recent numbers alone, and survives being killed", async (t) => {
-      t.same(await service.settleAll(), { confirmed: 0, voided: 0, problems: [] });
-      await killedAt(program, "after", "void", "settleAll", ANY_TIME);
-      const settled = await service.settleAll(ANY_TIME);
-      t.match(settled, { voided: 3 * COMPANIES.length - 1, problems: [] });
-      t.match(await unconfirmed(), { numbers: [], next: null });
-    });
+    await t.test(
+      "the nightly job leaves recent numbers and live drafts alone, and survives being killed",
+      async (t) => {
+        t.same(await service.settleInvoices(), nothing);
+        await killedAt(program, "after", "void", "settleInvoices", { drawnBefore: ANY_TIME });
+        const { voided, pending, problems } = await settle();
+        t.same([voided.length, problems], [3 * COMPANIES.length - 1, []]);
+        t.ok(pending.length >= 2 * COMPANIES.length, "two of the mishaps leave a live draft");
+        for (const { prefix, documentRef = "", fullNumber } of pending) {
+          t.equal(await service.issue(prefix.replace(":INV", ""), documentRef), fullNumber);
+        }
+        t.match(await unconfirmed(), { numbers: [], next: null });
+      },
+    );
 
-    await t.test("the job waits for an invoice that is being issued, and confirms its number", async (t) => {
+    await t.test("the job leaves the number of an invoice that is being issued", async (t) => {
       const id = await draft("acme");
       const { next } = folio;
-      let job: ReturnType<InvoiceService["settleAll"]> | undefined;
       folio.next = async (...call) => {
         folio.next = next;
         const drawn = await folio.next(...call);
-        job = service.settleAll(ANY_TIME);
-        const isWaiting = async () => (await db.query("SELECT FROM pg_locks WHERE NOT granted")).rowCount === 1;
-        await until(isWaiting, { what: () => "the job to wait for the row" });
+        t.match(await settle(), { ...nothing, pending: [{ documentRef: id }] });
         return drawn;
       };
       const number = await service.issue("acme", id);
-      t.same(await job, { confirmed: 1, voided: 0, problems: [] });
-      t.match(await folio.find("acme:INV", id), { fullNumbers: [number] });
+      t.match(await folio.find("acme:INV", id), { fullNumbers: [number], state: "confirmed" });
     });
 
     await t.test("a form that is resubmitted while its number is being voided doesn't get that number", async (t) => {
       const id = await rolledBack("globex");
-      await remove(id);
+      await abandon(id);
       const { void: send } = folio;
       folio.void = async (...call) => {
         folio.void = send;
         await service.submitted("globex", { id, amount: "10.00" });
         return folio.void(...call);
       };
-      t.same(await service.settleAll(ANY_TIME), { confirmed: 0, voided: 1, problems: [] });
+      t.match(await settle(), { ...nothing, voided: [{ documentRef: id }] });
       t.equal(await numberOf(id), null);
     });
 
-    await t.test("redated drafts keep their numbers, unless they move to another year", async (t) => {
-      const year = Number(MONTH.slice(0, 4));
-      const redated = async (company: string, from: string) => {
-        const id = await rolledBack(company, from);
-        const drawn = (await folio.find(`${company}:INV`, id))?.fullNumbers[0];
-        await db.query("UPDATE invoices SET dated = $2 WHERE id = $1", [id, `${MONTH}-0${random.integer(1, 9)}`]);
-        return { id, drawn };
-      };
-      // What happens after the date changed: a retry with the id in capitals, a retry that is killed halfway, or
-      // nothing until the nightly job runs.
-      const finishes: readonly ((company: string, id: string, call: string) => Promise<unknown>)[] = [
-        (company, id) => service.issueAndConfirm(company, id.toUpperCase()),
-        (company, id, call) => killedAt(program, random.pick(["before", "after"] as const), call, "issue", company, id),
-        async () => undefined,
-      ];
-      for (const finish of finishes) {
-        const company = random.pick(COMPANIES);
-        const [kept, moved] = [await redated(company, `${MONTH}-20`), await redated(company, `${year - 1}-12-31`)];
-        await finish(company, kept.id, "correctDate");
-        await finish(company, moved.id, "void");
-        t.match(await service.settleAll(ANY_TIME), { problems: [] });
-        await service.issueAndConfirm(company, moved.id);
-        t.equal(await numberOf(kept.id), kept.drawn);
-        t.match([moved.drawn, await numberOf(moved.id)], [`INV${year - 1}-`, `INV${year}-`]);
-      }
-      t.match(await service.settleAll(ANY_TIME), { voided: 0, problems: [] });
+    await t.test("a redated draft stops, and keeps its number once an operator corrects the date", async (t) => {
+      const company = random.pick(COMPANIES);
+      const id = await rolledBack(company, `${MONTH}-20`);
+      const drawn = (await folio.find(`${company}:INV`, id))?.fullNumbers[0];
+      await db.query("UPDATE invoices SET dated = $2 WHERE id = $1", [id, `${MONTH}-09`]);
+      await t.rejects(service.issue(company, id.toUpperCase()), {
+        reason: "other_date",
+        message: RegExp(`${MONTH}-20`),
+      });
+      t.match(await run(`correct-date ${company}:INV ${drawn} ${MONTH}-09 --reason redated`), { code: 0 });
+      t.equal(await service.issue(company, id), drawn);
     });
 
     await t.test("after a restore of the database, confirmed numbers are neither redated nor voided", async (t) => {
@@ -206,7 +201,7 @@ t.test(
       await db.query("CREATE TABLE backup AS TABLE invoices");
       invoices.push(...(await drafts()));
       const numbers = new Map<string, string | undefined>();
-      for (const { company, id } of invoices) numbers.set(id, await service.issueAndConfirm(company, id));
+      for (const { company, id } of invoices) numbers.set(id, await service.issue(company, id));
       await db.query("TRUNCATE invoices; INSERT INTO invoices TABLE backup");
 
       const newestRecord = async () => (await folio.audit({ newestFirst: true, limit: 1 })).records;
@@ -215,12 +210,11 @@ t.test(
       for (const { company, id, dated } of invoices) {
         const form = { id, amount: "10.00", dated: `${MONTH}-${random.integer(16, 28)}` };
         await redate(id, form.dated);
-        await t.rejects(service.submitted(company, form), {
-          message: new RegExp(`${numbers.get(id)}, dated ${dated}`),
-        });
-        t.same(await service.settleAll(ANY_TIME), { confirmed: 0, voided: 0, problems: [] });
+        await t.rejects(service.submitted(company, form), { code: "CONFLICT", reason: "confirmed" });
+        await t.rejects(service.issue(company, id, ["confirmed"]), { reason: "other_date", message: RegExp(dated) });
+        t.same(await settle(), nothing);
         await redate(id, dated);
-        t.equal(await service.issueAndConfirm(company, id), numbers.get(id));
+        t.equal(await service.issue(company, id, ["confirmed"]), numbers.get(id));
       }
       t.same(await newestRecord(), before, "nothing changed in Folio");
     });
@@ -231,7 +225,7 @@ t.test(
       writeFileSync(list, await service.invoiceList());
       t.match(await run(["reconcile", "*:INV", list, "--tenant-column", "company"]), { code: 0 });
       const { gaps } = JSON.parse((await run("gaps *:INV")).stdout) as { gaps: { reason: string }[] };
-      t.same([gaps.length, gaps.filter(({ reason }) => reason === "")], [4 * COMPANIES.length + 4, []]);
+      t.same([gaps.length, gaps.filter(({ reason }) => reason === "")], [4 * COMPANIES.length + 1, []]);
       const closed = await run(["close", "*:INV", MONTH, "--hard", "--yes", "--folder", folder]);
       t.equal(closed.code, 0);
       t.notMatch(closed.stderr, /confirmed/);
@@ -249,12 +243,10 @@ t.test(
       }
     });
 
-    await t.test("the job reports numbers that this service didn't draw, and never voids them", async (t) => {
-      await folio.updateConfig("acme:INV", { documentRequired: false });
-      await folio.next("acme:INV");
-      await folio.next("acme:INV", { documentRef: "paper-7" });
-      const problem = /^INV.* of acme:INV: this service didn't draw it/;
-      t.match(await service.settleAll(ANY_TIME), { confirmed: 0, voided: 0, problems: [problem, problem] });
+    await t.test("the job voids neither another system's numbers nor those whose rows are lost", async (t) => {
+      await folio.next("acme:INV", { documentRef: "paper-7", clientId: "shop" });
+      await db.query("DELETE FROM invoices WHERE id = $1", [await rolledBack("acme", now.toISOString().slice(0, 10))]);
+      t.match(await settle(), { ...nothing, problems: [{ message: /was the database restored/ }] });
       t.equal((await unconfirmed()).numbers.length, 2);
     });
   },

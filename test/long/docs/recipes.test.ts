@@ -70,7 +70,7 @@ t.test("the recipes page matches the example source code exactly", async (t) => 
     blocksOf(PAGE, "ts").map((block) =>
       ["invoices.mts", "billing-run.mts"].some((name) => exampleOf(name).includes(block)),
     ),
-    [true, true, true, true, true, true],
+    [true, true, true, true],
   );
 });
 
@@ -200,7 +200,7 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
 
   await t.test("a number whose draft was deleted is listed as unconfirmed", async (t) => {
     const drawnSince = (await folio.next("acme:INV", { documentRef: "deleted" })).generatedAt;
-    await service.issueAndConfirm("acme", await draft());
+    await issue(await draft());
     const { numbers } = await folio.unconfirmed("acme:INV", { drawnSince, drawnBefore: "2999-01-01T00:00:00Z" });
     t.same(
       numbers.map(({ documentRef }) => documentRef),
