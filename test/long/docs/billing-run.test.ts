@@ -1,9 +1,14 @@
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import t from "tap";
 import type { FolioClient } from "../../../src/client/folio-client.js";
+import { succeeds } from "../../clients/language.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { exampleOf, programOf } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 interface Invoice {
   readonly id: string;
@@ -18,6 +23,11 @@ interface Recipe {
 }
 
 const DAY_MS = 86_400_000;
+
+function withoutPhp(): string | false {
+  const isNeeded = process.env["FOLIO_TEST_ALL"] === "1";
+  return !isNeeded && !succeeds("php --ri curl") && "left out: PHP is not installed (Debian: php-cli php-curl)";
+}
 
 t.test(
   "the billing run of the recipes numbers every invoice by date, through a killed leader and a rerun",
@@ -39,9 +49,9 @@ t.test(
     const save: Save = async (invoice, number) => {
       if ((saved.get(invoice) ?? Number(number)) !== Number(number)) changed.push(invoice);
       saved.set(invoice, Number(number));
-      // This is the first number of the second date, so others are still in flight.
+      // The first list is numbered but not confirmed, and the second is still to come.
       if (++saves === 301) await cluster.kill(leader);
-      else if (saves === 1000) throw new Error("the database is down");
+      else if (saves === 1200) throw new Error("the database is down");
     };
     await t.rejects(billingRun(folio, invoices, save), { message: "the database is down" });
     await billingRun(folio, invoices, save);
@@ -55,5 +65,36 @@ t.test(
     t.same(changed, [], "the rerun returned the same numbers");
     const unconfirmed = await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z" });
     t.same(unconfirmed.numbers, []);
+
+    await t.test("a rerun gives a voided invoice a new number, unless a later date has been numbered", async (t) => {
+      const [[early], [late]] = [byNumber[0], byNumber[1499]] as [[Invoice, number], [Invoice, number]];
+      const numbers = ["000001", "001500"].map((fullNumber) => ({ prefix: "INV", fullNumber }));
+      await folio.voidBatch(numbers, { reason: "the wrong prices" });
+      await t.rejects(billingRun(folio, [early, late], save), { code: "CONFLICT", rejected: [0, 1] });
+      await billingRun(folio, [late], save);
+      t.same([changed, saved.get(late)], [[late], 1501]);
+    });
+
+    await t.test("the PHP program does the same, while a node is down", { skip: withoutPhp() }, async (t) => {
+      const program = join(temporaryFolder(t), "billing-run.php");
+      const nodes = [leader, ...cluster.ids.filter((id) => id !== leader)].map((id) => cluster.rest(id));
+      const source = exampleOf("billing-run.php");
+      writeFileSync(
+        program,
+        source.replace(/http:\/\/127\.0\.0\.1:808(\d)/g, (_, at: string) => String(nodes[Number(at)])),
+      );
+      const day = (ago: number) => new Date(now - ago * DAY_MS).toISOString().slice(0, 10);
+      const run = (input: string) =>
+        execFileSync("php", [program], {
+          input,
+          encoding: "utf8",
+          env: { ...process.env, FOLIO_API_KEY: ADMIN_KEY },
+          timeout: WAIT_MS,
+        });
+      for (const round of ["a run", "its rerun"]) {
+        t.equal(run(`b,${day(0)}\r\na,${day(1)}\n`), "a,001502\nb,001503\n", round);
+      }
+      t.same((await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z" })).numbers, []);
+    });
   },
 );
