@@ -46,6 +46,19 @@ const FILES = {
   "empty.zip": zipSync({}),
   "waybills.csv": "Number\nWB-CA001\nWB-CA003\n",
   "copies.yaml": "sequences:\n  SALE: { description: receipts }\n",
+  "capitals.csv": "Invoice\nRG.0001\n",
+  "site-header.csv": "Belegfeld 1\nMUC-0001\n",
+  "site-footer.csv": "Invoice\nMUC-0001\nPage 1\n",
+  "years.csv": "Invoice\n2025-0001\n2025–2026\n",
+  "other-array.json": '{"invoices":[{"number":"1001"}],"cancelled":["1500"]}',
+  "other-dash.csv": "Invoice\nDA-0001\nDA–0007\n",
+  // An entry as folio config export writes it, for a sequence that a draw created.
+  "overlap.yaml": `sequences:
+  AB: { format_template: "", separator: "", step: 1, reset_rule: never, time_zone: UTC, fiscal_year_start: 1,
+    fiscal_year_start_day: 1, scope: global, gap_policy: keep, profile: "", description: "", any_date: false,
+    days_ahead: 366, days_back: 3653, chronological: false, suppressed_seconds: 1800, document_required: false,
+    per_tenant: false, tenant_required: false, allow_overlap: true }
+`,
   "granted.csv": "Invoice\nFG1\nFG2\nFG12\n",
 };
 
@@ -521,6 +534,27 @@ POST sequences/plan {"sequences":[{"prefix":"TC"}]}
 POST sequences/TC {"format_template":"TC-%Y-{SEQ}"}
 `;
 
+// These come late, because their last formats overlap most others.
+const LOOK_ALIKES = `
+POST sequences/ABOLD {"format_template":"AB{SEQ:6}"}
+folio next AB -o json
+folio apply overlap.yaml --check -o json
+POST sequences/RG {"format_template":"Rg.{SEQ:4}"}
+folio next RG -o json
+! folio reconcile RG capitals.csv --skip-others -o json
+POST sequences/DA {"format_template":"DA-{SEQ:4}"}
+POST sequences/DB {"format_template":"DA–{SEQ:4}"}
+! folio import DA other-dash.csv -o json
+POST sequences/YEARS {"format_template":"{YYYY}-{SEQ:4}","reset_rule":"yearly","allow_overlap":true}
+! folio import YEARS years.csv -o json
+POST sequences/DIGITS {"format_template":"{SEQ}","allow_overlap":true}
+! folio import DIGITS other-array.json -o json
+POST sequences/SITES {"format_template":"{SITE}-{SEQ:4}","scope":"site","allow_overlap":true}
+folio import SITES site-header.csv -o json
+folio next SITES --site MUC -o json
+folio reconcile SITES site-footer.csv --skip-others -o json
+`;
+
 const LINES = [
   LISTS,
   DOCUMENT_IDS,
@@ -539,6 +573,7 @@ const LINES = [
   MULTI_SITE,
   SETTINGS,
   RPC_LINES,
+  LOOK_ALIKES,
   CLUSTER,
 ]
   .flatMap((block) => block.trim().split("\n"))
