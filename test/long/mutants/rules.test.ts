@@ -102,6 +102,7 @@ function familyOf(bug: string): Family {
   if (bug.startsWith("settings-")) return "settings";
   if (bug.startsWith("letters-")) return "letters";
   if (bug.startsWith("resets-")) return "resets";
+  if (bug.startsWith("redone-")) return "redone";
   if (RARE.includes(bug)) return "rare";
   return FOCUSED.includes(bug) ? "focused" : "general";
 }

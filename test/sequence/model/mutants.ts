@@ -32,6 +32,15 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "carriedValue > oldValue",
     "false",
   ),
+  {
+    bug: "redone-too-low",
+    name: "a restore's skip counts as issued beyond a reset, and the reference expects that",
+    patches: [
+      { file: "src/sequence/levels.js", find: "tiesCarriedCounters: 16", replace: "tiesCarriedCounters: 99" },
+      { file: "src/sequence/levels.js", find: "namesCarriedCounters: 16", replace: "namesCarriedCounters: 99" },
+      { file: "test/sequence/model/reference/carried.js", find: "TIES_LEVEL = 16", replace: "TIES_LEVEL = 99" },
+    ],
+  },
   mutant("resets-twice", "a resent reset is applied again", "commands/reset", "!context.rules.resetKeys", "true"),
   mutant(
     "settings-no-room",
