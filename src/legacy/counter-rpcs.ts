@@ -29,7 +29,7 @@ import { ZoneCache } from "../api/sequences/zone-transitions.js";
 import * as wire from "../generated/sequential_id/sequential_id.js";
 import { HealthResponse_Status } from "../generated/sequentialid/sequential_id.js";
 import type { Definition } from "../sequence/definition/definition.js";
-import { resetWarning } from "../sequence/definition/warnings.js";
+import { movedWarning, resetWarning } from "../sequence/definition/warnings.js";
 import { snakeCase } from "../sequence/text.js";
 
 export const OLDER_SERVICE = "sequential_id.SequentialIDService";
@@ -129,7 +129,11 @@ async function updateConfig(request: Fields<typeof configRequest>, context: Endp
   const { configured, planned } = await planAndPropose(command, context, fieldName, (proposal) =>
     propose(proposal, "configured", fieldName),
   );
-  const message = joinWarnings([describeConfigured(configured), resetWarning(configured.definition, planned?.reset)]);
+  const message = joinWarnings([
+    describeConfigured(configured),
+    movedWarning(configured.definition, planned?.moved),
+    resetWarning(configured.definition, planned?.reset),
+  ]);
   return {
     success: true,
     message,

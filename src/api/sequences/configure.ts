@@ -10,15 +10,15 @@ import {
   definitionWarning,
   expiredRangeWarning,
   floorWarning,
+  movedWarning,
   passedRangeWarning,
   resetWarning,
 } from "../../sequence/definition/warnings.js";
 import { typoWarning } from "../../sequence/format/typos.js";
 import { rulesAt } from "../../sequence/levels.js";
-import type { ConfigureDryRun } from "../../sequence/queries/dry-runs.js";
+import { type ConfigureDryRun, MOVING_SETTINGS } from "../../sequence/queries/dry-runs.js";
 import type { Found } from "../../sequence/query.js";
 import type { Configured } from "../../sequence/result.js";
-import { IDENTITY_SETTINGS } from "../../sequence/state/series-identity.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
@@ -112,7 +112,7 @@ const write = {
     notice: Type.Optional(
       Type.String({
         description:
-          "Set if the new format has a likely typo, the profile's tax portal rejects or merges its numbers, the change affects a counter that was reset, or the sequence was deleted by force",
+          "Set if the new format has a likely typo, the profile's tax portal rejects or merges its numbers, the change moves the next number or affects a counter that was reset, or the sequence was deleted by force",
       }),
     ),
     removed_protections: Type.Optional(protectionsField),
@@ -218,15 +218,7 @@ export function configureCommand(
 /**
  * Changing one of these settings may need a warning that depends on the previous state, so a dry run reads that first.
  */
-const WARNED_SETTINGS = [
-  "start",
-  "maximum",
-  "isActive",
-  "ranges",
-  ...IDENTITY_SETTINGS,
-  "template",
-  "separator",
-] as const;
+const WARNED_SETTINGS = [...MOVING_SETTINGS, "isActive"] as const;
 
 async function configure(
   command: ConfigureCommand,
@@ -300,14 +292,16 @@ export function joinWarnings(warnings: readonly string[]): string {
 }
 
 /**
- * Warns about a deleted sequence, a reset counter or a likely typo; otherwise "". A change's response keeps this out of `warning`, because
- * that optional field shifts the later columns of `folio config set -o csv`, which scripts read by position.
+ * Warns about a deleted sequence, a moved or reset counter, or a likely typo; otherwise "". A change's response keeps
+ * this out of `warning`, because that optional field shifts the later columns of `folio config set -o csv`, which
+ * scripts read by position.
  */
 export async function changeNotice(backend: Backend, configured: Configured, planned: ConfigureDryRun | undefined) {
   const { definition } = configured;
   const isRestart = await repeatsNumbers(backend, configured);
   return joinWarnings([
     isRestart ? `${definition.prefix} was deleted, and can repeat its earlier numbers` : "",
+    movedWarning(definition, planned?.moved),
     resetWarning(definition, planned?.reset),
     planned ? typoWarning(definition, planned.before, planned.nextNumbers[0]) : "",
   ]);

@@ -86,6 +86,17 @@ export function floorWarning(definition: Definition, floor?: { counter: number; 
   return `counters of ${prefix}${until} won't start at ${start}: they continue above ${floor.counter}, so that no number is issued twice`;
 }
 
+/** Says that a change moves the next number, or leaves none; "" if it does neither. */
+export function movedWarning(
+  { prefix }: Definition,
+  moved?: { from: string; to?: string; refusal?: string | undefined },
+): string {
+  if (moved === undefined) return "";
+  const { from, to, refusal = "none is left" } = moved;
+  if (to === undefined) return `after this change, ${prefix} can't issue ${from} or any other new number: ${refusal}`;
+  return `this change moves the next number of ${prefix} from ${from} to ${to}`;
+}
+
 /** Says what a change of reset rule or scope does to a counter that a reset has moved; "" if there is none. */
 export function resetWarning(
   definition: Definition,

@@ -5,7 +5,7 @@ import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/
 import { IMPORT, type Import, type Imported } from "../commands/import.js";
 import { covering, readingPoint } from "../draws/carried-counters.js";
 import type { Rules } from "../levels.js";
-import type { ConfigureDryRun } from "../queries/dry-runs.js";
+import type { ConfigureDryRun, MovedNumber } from "../queries/dry-runs.js";
 import { type Refused, refused } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
 import { identityText } from "../state/series-identity.js";
@@ -20,12 +20,14 @@ export const NO_ROWS: Pick<Rows, "get"> = { get: () => undefined };
  * Applies the commands in order to scratch rows, by the same rules as apply, and discards the changes.
  * @param state the current state, with its caches written back
  * @param nextNumbers previews a sequence's next numbers after a command
+ * @param watch is called before each command, and the function that it returns afterwards
  */
 export function dryRun(
   state: Pick<Rows, "get">,
   commands: readonly Configure[],
   context: Moment,
   nextNumbers: (tables: SequenceTables, sequence: Sequence) => readonly string[] = () => [],
+  watch?: (tables: SequenceTables, prefix: string, ordinal: number) => () => MovedNumber | undefined,
 ): readonly ConfigureDryRun[] {
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
@@ -36,16 +38,19 @@ export function dryRun(
     // A real change would read outdated counters again, so they are no reason to predict a rejection.
     const counters = resetCounters && { ...resetCounters, ...readingPoint(tables.sequence(prefix)) };
     const read = { prefix, before, ...(resetCounters && { resetCounters }) };
+    const findMoved = watch?.(tables, prefix, ordinal);
     const result = CONFIGURE.apply(tables, { ...command, resetCounters: counters }, { ...entry, ordinal });
     const after = result.kind === "refused" ? undefined : tables.sequence(prefix);
     if (after === undefined) return { ...read, result, nextNumbers: [] };
     const { floor } = after.ledger;
     const isNewFloor = generation !== undefined && floor.generation > generation;
-    const outcome = { ...read, result, nextNumbers: nextNumbers(tables, after), ...(isNewFloor && { floor }) };
+    const moved = findMoved?.();
+    const effects = { ...(isNewFloor && { floor }), ...(moved && { moved }) };
+    const outcome = { ...read, result, nextNumbers: nextNumbers(tables, after), ...effects };
     if (before === undefined || identityText(before) === identityText(after.definition)) return outcome;
     const isCarried = context.rules.carriesResets;
-    const moved = isCarried ? after.ledger.carried.filter(({ isDormant }) => !isDormant) : (counters?.counters ?? []);
-    const beyondFloor = moved.filter(({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay);
+    const reset = isCarried ? after.ledger.carried.filter(({ isDormant }) => !isDormant) : (counters?.counters ?? []);
+    const beyondFloor = reset.filter(({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay);
     return beyondFloor.length === 0 ? outcome : { ...outcome, reset: { ...beyondFloor.reduce(covering), isCarried } };
   });
 }

@@ -8,6 +8,7 @@ import type { PortalWarnings } from "../format/portals.js";
 import type { Absent, Kind } from "../query-kind.js";
 import type { Refused } from "../refusal.js";
 import type { DatedCounter, Floor } from "../state/ledger.js";
+import { IDENTITY_SETTINGS } from "../state/series-identity.js";
 import type { FoundNumber } from "./numbers.js";
 
 /** What a command would do, without proposing it. */
@@ -66,6 +67,27 @@ export interface DryRunQueries {
   >;
 }
 
+/** The settings that can change which counter comes next. */
+export const MOVING_SETTINGS = [
+  ...IDENTITY_SETTINGS,
+  "template",
+  "separator",
+  "start",
+  "step",
+  "maximum",
+  "ranges",
+  "gapPolicy",
+  "timeZone",
+] as const;
+
+/** A next number that a change replaces with another counter. */
+export interface MovedNumber {
+  readonly from: string;
+  /** Absent if no number is left. `refusal` is then the error of a draw. */
+  readonly to?: string;
+  readonly refusal?: string | undefined;
+}
+
 export interface ConfigureDryRun {
   readonly prefix: string;
   /** undefined if the sequence doesn't exist yet. */
@@ -73,6 +95,8 @@ export interface ConfigureDryRun {
   readonly result: Configured | Refused;
   /** The first numbers that would be drawn afterwards; empty after a rejection. */
   readonly nextNumbers: readonly string[];
+  /** Present if the change would move today's next number. */
+  readonly moved?: MovedNumber;
   /** Present if the change would set a new floor. */
   readonly floor?: Floor;
   /** For the real command, if it names the reset rule, the scope or the fiscal year. */

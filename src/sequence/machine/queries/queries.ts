@@ -9,6 +9,7 @@ import {
 import type { CommandContext } from "../../apply-context.js";
 import type { Configure } from "../../command.js";
 import { periodOf } from "../../definition/period.js";
+import type { ScopeValues } from "../../definition/template/template.js";
 import { localDate } from "../../definition/time-zone.js";
 import { tenantCopy, unusedCopy } from "../../definition-checks/validate.js";
 import { type Prospect, standingOf, upcomingNumbers } from "../../draws/next-draw.js";
@@ -39,6 +40,7 @@ import { EventPages } from "./events.js";
 import { findFutureDate } from "./future-date.js";
 import { GapPage } from "./gap-page.js";
 import { GapScan } from "./gap-scan.js";
+import { scopesToWatch, watchNextNumbers } from "./moved-numbers.js";
 import { NumberSearch } from "./number-search.js";
 import { findOtherDate } from "./other-date.js";
 import { OverlapSearch } from "./overlaps.js";
@@ -364,7 +366,9 @@ export class SequenceQueries {
   async #dryRun(query: Query<"dryRun">, reading: Reading): Promise<Found<"dryRun">> {
     const [rules, time] = [rulesAt(query.level), reading.now];
     const commands: Configure[] = [];
+    const watched: (readonly ScopeValues[])[] = [];
     for (const command of query.commands) {
+      watched.push(await scopesToWatch(this.#state, this.#tables, command, reading));
       commands.push({
         ...command,
         resetCounters: await readResetCounters(this.#state, this.#tables, command, reading),
@@ -374,12 +378,13 @@ export class SequenceQueries {
     this.#tables.writeBack();
     const steadyTime = this.#steadyTime(time);
     const sample = { count: PREVIEWED_NUMBERS, isSample: true };
+    const entry = this.#entry({ now: time, rules });
     const outcomes = dryRun(
       this.#state,
       commands,
       { time, steadyTime, rules },
-      (tables, sequence) =>
-        upcomingNumbers(tables, { sequence, scope: SOME_SCOPE }, sample, this.#entry({ now: time, rules })).fullNumbers,
+      (tables, sequence) => upcomingNumbers(tables, { sequence, scope: SOME_SCOPE }, sample, entry).fullNumbers,
+      (tables, prefix, ordinal) => watchNextNumbers(tables, prefix, watched[ordinal] ?? [], entry),
     );
     return { kind: "dryRun", outcomes };
   }
