@@ -51,8 +51,9 @@ export class Process {
       this.#die = resolve;
     });
     const folio = intercepted(setting.folio, async (name, send) => {
-      // A delay lets other processes overtake this one.
-      await sleep(random.integer(0, 8));
+      // A delay lets other processes overtake this one. A release waits longer, so that the next attempt for the same
+      // draft can draw before it.
+      await sleep(random.integer(0, name === "release" ? 60 : 8));
       return this.#step(name, send);
     });
     this.#transactions = new FolioTransactions(folio, { clientId: setting.clientId, onProblem: ignore });
