@@ -175,6 +175,70 @@ t.test("a change of the reset rule or scope continues from a reset", async (t) =
   });
 });
 
+t.test("a change that moves the next number says so, and so does its dry run", async (t) => {
+  const { post, define } = await start(t);
+  const other = { format_template: "N{SITE}/{YYYY}-{SEQ:4}" };
+  const cases = [
+    { change: { step: 5 }, moved: "from M0/SITE/202611-0004 to M0/SITE/202611-0008" },
+    { change: { ...other, ...YEARLY }, moved: "from M1/SITE/202611-0004 to NSITE/2026-0001" },
+    { settings: { scope: "site" }, change: YEARLY, moved: "from M2/NY/202611-0002 to M2/NY/202611-0003" },
+    {
+      change: {
+        ranges: [
+          { start: 1, maximum: 3 },
+          { start: 50, maximum: 60 },
+        ],
+      },
+      moved: "to M3/SITE/202611-0050",
+    },
+    { change: { format_template: "O{SEQ:4}" } },
+    { change: YEARLY },
+  ];
+  for (const [index, { settings, change, moved }] of cases.entries()) {
+    const prefix = `M${index}`;
+    const { set, next } = await define(prefix, settings);
+    for (const site of ["HQ", "HQ", "NY"]) await next({ site });
+    const { sequences } = await post("/sequences/plan", { sequences: [{ prefix, ...change }] });
+    const done = await set(change);
+    t.equal(done["version"], 2);
+    for (const text of [Object(sequences)[0].warning, done["notice"]]) {
+      if (moved === undefined) t.notMatch(text ?? "", "moves the next number");
+      else t.match(text, new RegExp(`moves the next number of ${prefix} .*${moved}`));
+    }
+  }
+});
+
+t.test(
+  "if a carried counter is beyond the new ranges, the change and the draw name the reset that helps",
+  async (t) => {
+    const { post, define } = await start(t);
+    const { set, reset, next } = await define("R", YEARLY);
+    await reset(9998);
+    const advice = /no numbers left above 9998.*reset the counter to 0/;
+    const change = { format_template: "G{SEQ:4}", reset_rule: "never", ranges: [{ start: 1, maximum: 5000 }] };
+    t.match(await set(change), { notice: advice });
+    t.match(await post("/next", { prefix: "R" }), { code: "EXHAUSTED", detail: advice });
+    await reset(0);
+    t.equal(await next(), 1);
+  },
+);
+
+t.test("the advice for an import after an early draw works with the profile gapless", async (t) => {
+  const { post, define } = await start(t);
+  const { set, reset, next } = await define("Q", { format_template: "Q-{SEQ}", profile: "gapless", chronological: true });
+  const list = () => post("/import/Q", { numbers: [{ full_number: "Q-2" }, { full_number: "Q-3" }], reason: "old" });
+  await next();
+  t.match(await list(), {
+    detail: /reset the counter to the last of them.*remove the profile until the import is done/,
+  });
+  t.match(await reset(3), { detail: "allows no gaps" });
+  await set({ profile: "" });
+  await reset(3);
+  t.has(await list(), { taken_over: 2 });
+  t.has(await set({ profile: "gapless" }), { profile: "gapless" });
+  t.equal(await next(), 4);
+});
+
 t.test("level 14 warns and has no reset keys, and its resets count after the upgrade", async (t) => {
   const { world, define } = await start(t, 14);
   const [early, late] = [await define("EARLY"), await define("LATE")];
