@@ -14,6 +14,7 @@
 #   kill: leader               kills the leader, which restarts when the behaviour ends
 #   firewalls: forget          silently drops all traffic on the existing connections
 #   firewalls: { refuse_ms }   cuts the connections, and refuses new ones for that long
+#   firewalls: close           cuts the connections, and refuses new ones for good
 #   http_proxy: nobody         sets that variable to a dead address in the client's process
 #
 # `tokens` gives the client a token function that returns each of them in turn, and fails for null.
@@ -782,6 +783,20 @@
     - firewalls: { refuse_ms: 1500 }
     - next: { prefix: "${prefix}" }
       gives: { counter: 2 }
+
+- name: during an outage, a client that was connected doesn't advise starting a new cluster
+  steps:
+    - client: { at: [firewalls], attempts_max: 6 }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 1 }
+    - firewalls: close
+    # A client may only notice the closed connections during its next call.
+    - get_config: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED }
+    - get_config: { prefix: "${prefix}" }
+      fails:
+        code: NOT_EXECUTED
+        message: '/^No Folio node answers at [0-9.:, ]+ This client has reached the cluster before, so check [a-z ]+\.\n/'
 
 - name: a deadline of 90 days works, although it overflows a timer
   steps:

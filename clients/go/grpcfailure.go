@@ -108,14 +108,17 @@ func (departures) HandleConn(context.Context, stats.ConnStats)                  
 var networkFailure = regexp.MustCompile(`no such host|lookup |resolver|unreachable|no route|timeout|deadline exceeded`)
 
 // explained names the likely cause when no node could be reached. gRPC's own message becomes the second line.
-func (e *Error) explained(options Options) *Error {
+func (e *Error) explained(options Options, hasReachedNode bool) *Error {
 	const wrongPort = "Either this is not the gRPC port (9090 by default; 8080 is REST), or the node "
 	hint := wrongPort + "requires TLS: set the TLS option."
 	switch proxy := proxyVariable(options.Addresses); {
+	case hasReachedNode && !strings.Contains(e.Message, "certificate"):
+		// The addresses and options worked before, but a certificate can expire.
+		hint = "This client has reached the cluster before, so check that its nodes are running and that the network is up."
 	case proxy != "":
 		hint = "gRPC uses the proxy in " + proxy + ": to connect directly, add the host to NO_PROXY."
 	case strings.Contains(e.Message, "refused"):
-		hint = `To start one, run "npx folio-numbers cluster".`
+		hint = `If you have a cluster, check that it is running. To start one for development, run "npx folio-numbers cluster".`
 	case networkFailure.MatchString(e.Message):
 		hint = "Check the address and the network."
 	case strings.Contains(e.Message, "certificate"):

@@ -152,7 +152,7 @@ func tryNodes[Response any](
 			continue
 		}
 		if !attempts.reachedNode && !c.balancer.isClosed() {
-			return response, failure.explained(c.connections.options)
+			return response, failure.explained(c.connections.options, c.hasReachedNode.Load())
 		}
 		return response, attempts.outcome(failure)
 	}

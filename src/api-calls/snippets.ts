@@ -97,7 +97,7 @@ folio.close();`;
 
 function python(addresses: readonly string[], prefix: string, scope: string, date: string, usesTls: boolean): string {
   const scopeArgument = scope === "global" ? "" : `, ${scope}="Berlin"`;
-  return `# pip install /path/to/folio/clients/python
+  return `# In a virtual environment: pip install /path/to/folio/clients/python
 import os
 from folio_numbers import FolioClient
 

@@ -1,3 +1,5 @@
+import type { Unreached } from "./error.js";
+
 /** How long a node that failed is skipped while others are available. */
 const SKIP_MS = 1000;
 /** A node that completes no call for this long is silent. Replacing a frozen leader takes about as long. */
@@ -14,7 +16,7 @@ export interface Turn<Node> {
  */
 export class LoadBalancer<Node> {
   /** Turns the transport's error message into advice when no node could be reached. Absent for an embedded node. */
-  readonly explain: ((message: string) => string) | undefined;
+  readonly explain: ((message: string) => Unreached) | undefined;
   hasReachedNode = false;
   readonly #nodes: readonly Node[];
   /** For each node, the performance.now() until which it is skipped. */
@@ -30,7 +32,7 @@ export class LoadBalancer<Node> {
   #leaderServesUntil = 0;
   #closed = false;
 
-  constructor(nodes: readonly Node[], explain?: (message: string) => string) {
+  constructor(nodes: readonly Node[], explain?: (message: string) => Unreached) {
     if (nodes.length === 0) throw new TypeError("at least one address is needed");
     this.#nodes = nodes;
     this.#skippedUntil = nodes.map(() => 0);

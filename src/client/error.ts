@@ -120,6 +120,13 @@ function withAdvice(error: unknown, guard: string, details: FolioErrorDetails): 
   return new FolioError(error.code, error.message + advice, { requestId, field, ...details, cause: error });
 }
 
-export function startHint(addresses: readonly string[]): string {
-  return `No Folio node answers at ${addresses.join(", ")}. To start one, run "npx folio-numbers cluster".`;
+/** Why no node could be reached. */
+export interface Unreached {
+  readonly summary: string;
+  /** Advice about the addresses and options. It doesn't apply to a client that has reached a node with them. */
+  readonly setupHint?: string;
 }
+
+/** A program may also be started during an outage, when a new cluster would issue the same numbers again. */
+export const START_HINT =
+  'If you have a cluster, check that it is running. To start one for development, run "npx folio-numbers cluster".';

@@ -163,10 +163,15 @@ export function atLeaderOf(response: unknown): boolean | undefined {
   return (response as { readonly atLeader?: boolean } | undefined)?.atLeader;
 }
 
-function unreachedError(last: FolioError, { explain, closed }: LoadBalancer<unknown>): FolioError {
+const OUTAGE_HINT =
+  "This client has reached the cluster before, so check that its nodes are running and that the network is up.";
+
+function unreachedError(last: FolioError, { explain, closed, hasReachedNode }: LoadBalancer<unknown>): FolioError {
   if (closed || explain === undefined) return last;
   const { code, message, requestId, cause } = last;
-  return new FolioError(code, `${explain(message)}\n${message}`, { requestId, isUnreached: true, cause });
+  const { summary, setupHint } = explain(message);
+  const advice = setupHint === undefined ? summary : `${summary} ${hasReachedNode ? OUTAGE_HINT : setupHint}`;
+  return new FolioError(code, `${advice}\n${message}`, { requestId, isUnreached: true, cause });
 }
 
 /**

@@ -136,6 +136,7 @@ export class Run {
 
   #disturb(fault: unknown): void {
     if (fault === "forget") for (const firewall of this.#firewalls) firewall.forget();
+    else if (fault === "close") for (const firewall of this.#firewalls) firewall.close();
     else this.#outage = Promise.all(this.#firewalls.map((one) => one.outage(Number(Object(fault).refuse_ms))));
   }
 

@@ -1,7 +1,7 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { ErrorInfo, RetryInfo, Status } from "../../generated/folio_client/status_details.js";
 import { parsePositions } from "../../lib/rejected-positions.js";
-import { FolioError, type FolioErrorCode, isFolioErrorCode, startHint } from "../error.js";
+import { FolioError, type FolioErrorCode, isFolioErrorCode, START_HINT, type Unreached } from "../error.js";
 
 /**
  * grpc-js's messages for a call that never left this process, or that the node certainly didn't read. After any other
@@ -56,16 +56,20 @@ export function folioErrorOf(
 }
 
 /** Names the likely cause when no node could be reached. @param message gRPC's message for the last attempt */
-export function explainUnreached(addresses: readonly string[], usesTls: boolean, message: string): string {
+export function explainUnreached(addresses: readonly string[], usesTls: boolean, message: string): Unreached {
   const summary = `No Folio node answers at ${addresses.join(", ")}.`;
+  // This can also happen to a client that was connected, because certificates expire.
+  if (/certificate/i.test(message)) return { summary: `${summary} A certificate was rejected: check the tls option.` };
+  return { summary, setupHint: setupHintFor(addresses, usesTls, message) };
+}
+
+function setupHintFor(addresses: readonly string[], usesTls: boolean, message: string): string {
   const proxy = proxyVariable(addresses);
-  if (proxy !== undefined)
-    return `${summary} gRPC uses the proxy in ${proxy}: to connect directly, add the host to no_proxy.`;
-  if (/ECONNREFUSED/.test(message)) return startHint(addresses);
-  if (/Name resolution|UNREACH|ETIMEDOUT/.test(message)) return `${summary} Check the address and the network.`;
-  if (/certificate/i.test(message)) return `${summary} A certificate was rejected: check the tls option.`;
+  if (proxy !== undefined) return `gRPC uses the proxy in ${proxy}: to connect directly, add the host to no_proxy.`;
+  if (/ECONNREFUSED/.test(message)) return START_HINT;
+  if (/Name resolution|UNREACH|ETIMEDOUT/.test(message)) return "Check the address and the network.";
   const cause = usesTls ? "does not use TLS: remove the tls option" : "requires TLS: set the tls option";
-  return `${summary} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node ${cause}.`;
+  return `Either this is not the gRPC port (9090 by default; 8080 is REST), or the node ${cause}.`;
 }
 
 /** The environment variable that makes gRPC use a proxy for one of the addresses, if any. */

@@ -1,7 +1,14 @@
 import { propertiesOf } from "../../lib/properties.js";
 import { rejectedPositions } from "../../lib/rejected-positions.js";
 import { invalid, rejection } from "../arguments.js";
-import { FolioError, type FolioErrorCode, type FolioErrorDetails, isFolioErrorCode, startHint } from "../error.js";
+import {
+  FolioError,
+  type FolioErrorCode,
+  type FolioErrorDetails,
+  isFolioErrorCode,
+  START_HINT,
+  type Unreached,
+} from "../error.js";
 import { isFromFolio } from "./own-responses.js";
 
 // One HTTP request to a node, and what its failure means. Every REST caller is built on this, so it uses only web standards.
@@ -247,11 +254,11 @@ function rootCause(error: unknown): { readonly code?: unknown; readonly message?
 }
 
 /** Says what to do when no node could be reached, unless the message already names the cause. */
-export function explainUnreached(origins: readonly URL[], message: string): string {
-  const hosts = origins.map(({ host }) => host);
-  if (message.startsWith(CERTIFICATE)) return "A certificate was rejected.";
+export function explainUnreached(origins: readonly URL[], message: string): Unreached {
+  const summary = `No Folio node answers at ${origins.map(({ host }) => host).join(", ")}.`;
+  if (message.startsWith(CERTIFICATE)) return { summary: "A certificate was rejected." };
   const isWrongPort = message.endsWith(GRPC_PORT) || message.endsWith(PLAIN_PORT);
-  return isWrongPort ? `No Folio node answers at ${hosts.join(", ")}.` : startHint(hosts);
+  return isWrongPort ? { summary } : { summary, setupHint: START_HINT };
 }
 
 /**

@@ -184,5 +184,5 @@ class Invocation(Generic[Result]):
 
     def _explained(self, error: FolioError) -> FolioError:
         """For a call that reached no node. gRPC's own message becomes the second line."""
-        hint = explain_unreached(self._balancer.addresses, self._uses_tls, error.message)
+        hint = explain_unreached(self._balancer.addresses, self._uses_tls, error.message, self._balancer.has_reached_node)
         return FolioError(error.code, f"{hint}\n{error.message}", request_id=error.request_id, is_unreached=True)

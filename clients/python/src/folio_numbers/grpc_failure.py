@@ -94,17 +94,23 @@ def _status_details(trailers: Any) -> Optional[tuple[ErrorInfo, Optional[float]]
     return (info, retry_after_ms) if info.domain == "folio" and info.reason in FOLIO_ERROR_CODES else None
 
 
-def explain_unreached(addresses: Sequence[str], uses_tls: bool, message: str) -> str:
+def explain_unreached(addresses: Sequence[str], uses_tls: bool, message: str, has_reached_node: bool) -> str:
     """Names the likely cause when no node could be reached, from gRPC's message for the last attempt."""
     summary = f"No Folio node answers at {', '.join(addresses)}."
+    is_certificate = re.search("certificate|peer name|hostname", message, re.IGNORECASE)
+    # The addresses and options worked before, but a certificate can expire.
+    if has_reached_node and not is_certificate:
+        advice = "check that its nodes are running and that the network is up"
+        return f"{summary} This client has reached the cluster before, so {advice}."
     proxy = _proxy_variable(addresses)
     if proxy is not None:
         return f"{summary} gRPC uses the proxy in {proxy}: to connect directly, add the host to no_proxy."
     if re.search("connection refused", message, re.IGNORECASE):
-        return f'{summary} To start one, run "npx folio-numbers cluster".'
+        start = 'To start one for development, run "npx folio-numbers cluster".'
+        return f"{summary} If you have a cluster, check that it is running. {start}"
     if re.search("resol|address list|unreachable|no route|timed out|timeout", message, re.IGNORECASE):
         return f"{summary} Check the address and the network."
-    if re.search("certificate|peer name|hostname", message, re.IGNORECASE):
+    if is_certificate:
         return f"{summary} A certificate was rejected: check the tls option."
     cause = "does not use TLS: remove the tls option" if uses_tls else "requires TLS: set the tls option"
     return f"{summary} Either this is not the gRPC port (9090 by default; 8080 is REST), or the node {cause}."
