@@ -175,6 +175,18 @@ const HANDWRITTEN = {
   failover: ["RetryLimits"],
   tls: ["Pem", "TlsOptions"],
   tokens: ["Token"],
+  transactions: [
+    "AsyncDraws",
+    "AsyncFolioTransactions",
+    "Draws",
+    "FolioTransactions",
+    "NumberFate",
+    "NumberProblem",
+    "ReplayError",
+    "ReplayReason",
+    "Settlement",
+    "UnsettledNumber",
+  ],
 };
 
 function packageLines() {

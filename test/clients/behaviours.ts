@@ -8,6 +8,7 @@ import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
 import { inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
 import { WAIT_MS } from "../cluster/harness/wait.js";
+import { clusterOfRelease, skipWithout } from "../long/upgrade/release-cluster.js";
 import { yearsAgo } from "../support/clock.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { testAnyLanguage } from "./any-language.js";
@@ -22,6 +23,7 @@ import { type Behaviour, CLIENT_KEY, Run } from "./run.js";
 import { testSettling } from "./settling.js";
 import { testSparseDraws } from "./sparse-draws.js";
 import { testTokens } from "./tokens.js";
+import { testTransactions } from "./transactions.js";
 import { overRest, typescriptDriver } from "./typescript.js";
 
 /** With FOLIO_TEST_ALL=1, a missing toolchain fails the test instead of skipping that language. */
@@ -51,6 +53,9 @@ const OUTDATED: readonly string[] = [
   "periods are closed, softly and for good",
   "over REST, the error names a wrong port or scheme",
 ];
+
+/** The last release whose nodes send no state with a document's numbers. */
+const STATELESS_FIND = "a4c1f07f";
 
 const RELEASES = [
   "a4c1f07f",
@@ -94,6 +99,15 @@ t.test("all clients behave the same", async (t) => {
   const certificate = selfSigned(temporaryFolder(t));
   let clients = 0;
 
+  const skipOlder = skipWithout(STATELESS_FIND);
+  const older = skipOlder ? undefined : (await clusterOfRelease(t, STATELESS_FIND, { nodes: 1 })).cluster;
+  const followsTransactions = async (t: Test, driver: Driver): Promise<void> => {
+    await t.test("numbers follow a transaction", (t) => testTransactions(t, driver, open.grpc(1)));
+    await t.test("also with a node of 0.17.0", { skip: skipOlder }, (t) =>
+      testTransactions(t, driver, older?.grpc(1) ?? ""),
+    );
+  };
+
   const behaves = async (t: Test, language: string, driver: Driver, variant = language): Promise<void> => {
     clients += 1;
     const usesRest = language === "fetch";
@@ -102,6 +116,7 @@ t.test("all clients behave the same", async (t) => {
     if (!usesRest) await testOverload(t, driver);
     if (!usesRest) await testDenials(t, driver);
     if (!usesRest) await testSettling(t, driver);
+    if (!usesRest) await followsTransactions(t, driver);
     await t.test("tokens", (t) => testTokens(t, driver, usesRest));
     for (const [number, { name, steps, not_in = "", only_in = language }] of behaviours.entries()) {
       if (not_in.split(" ").some((one) => one === language || one === variant) || only_in !== language) continue;

@@ -49,7 +49,7 @@ export interface GrpcProxy extends FaultyProxy {
 
 export interface ProxyOptions {
   /** The faults for the first call, the second, and so on. Later calls are forwarded normally. */
-  readonly faults?: readonly Fault[];
+  readonly faults?: readonly (Fault | undefined)[];
   /** A fault for every call. Overrides `faults`. */
   readonly always?: Fault;
   /** A fault for every draw stream. Overrides `always` and `faults`. */

@@ -56,13 +56,13 @@ export interface Language {
 }
 
 /** Runs a command and returns its output. If the command fails, rejects with that output in the error. */
-export async function outputOf({ program, parameters, cwd, env }: Command): Promise<string> {
+export async function outputOf({ program, parameters, cwd, env }: Command, limitMs = BUILD_MS): Promise<string> {
   const options = { cwd, env: { ...process.env, ...env }, encoding: "utf8" as const };
   const line = `${program} ${parameters.join(" ")}`;
   const running = promisify(execFile)(program, parameters, options).catch((error) => {
     throw new Error(`${line}: ${error.stdout ?? ""}${error.stderr ?? ""}`, { cause: error });
   });
-  const { stdout, stderr } = await within(`${line} to exit`, running, BUILD_MS);
+  const { stdout, stderr } = await within(`${line} to exit`, running, limitMs);
   return stdout + stderr;
 }
 

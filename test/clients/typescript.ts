@@ -6,6 +6,7 @@ import type { FolioClientOptions } from "../../src/client/grpc/transport.js";
 import type { AuditOptions, CheckpointOptions, EventsOptions, ExportOptions } from "../../src/client/index.js";
 import { trustedFetch } from "../../src/client/rest/fetch.js";
 import type { Driver, Fields } from "./language.js";
+import { TransactionCalls } from "./typescript-transactions.js";
 
 function renamed(value: unknown, rename: (name: string) => string): unknown {
   if (Array.isArray(value)) return value.map((item) => renamed(item, rename));
@@ -68,8 +69,16 @@ export function typescriptDriver(t: Test, open = overGrpc): Driver {
   let client: FolioClient | undefined;
   t.teardown(() => client?.close());
   const environment = { ...process.env };
+  let transactions: TransactionCalls | undefined;
+  const inTransactions = async (call: string, fields: Fields): Promise<unknown> => {
+    if (call !== "open") return renamed(await transactions?.call(call, fields), snakeCase);
+    transactions = new TransactionCalls(client as FolioClient, fields);
+    return null;
+  };
   const run = async (call: string, fields: Fields): Promise<unknown> => {
     if (call === "environment") return setEnvironment(environment, fields);
+    const [group, name = ""] = call.split(".");
+    if (group === "transactions") return inTransactions(name, renamed(fields, camelCase) as Fields);
     if (SETTLING.includes(call)) return settle(client, call, renamed(fields, camelCase) as Fields);
     const { prefix, change, new_value, ...rest } = fields;
     const { count, ...others } = call === "reserve" ? { ...rest, count: undefined } : rest;

@@ -14,9 +14,11 @@ from itertools import cycle, islice
 from typing import Any
 
 from folio_numbers import AsyncFolioClient, FolioClient, FolioError, RetryLimits, TlsOptions
+from transaction_calls import TransactionCalls
 
 environment = dict(os.environ)
 with_asyncio = sys.argv[1:] == ["asyncio"]
+transaction_calls = TransactionCalls()
 
 
 def token_function(tokens: list[Any]) -> Any:
@@ -77,11 +79,15 @@ async def run(client: Any, number: int, call: str, fields: dict[str, Any]) -> No
         if call == "export_records":
             tell(number, {"answer": await exported(client, **fields)})
             return
+        if call.startswith("transactions."):
+            method = getattr(transaction_calls, call.partition(".")[2])
+            tell(number, {"answer": plain(await (method(client, **fields) if call.endswith(".open") else method(**fields)))})
+            return
         method = getattr(client, call)
         answer = await (method(**fields) if with_asyncio else asyncio.to_thread(method, **fields))
         tell(number, {"answer": plain(answer)})
     except FolioError as error:
-        tell(number, {"error": vars(error)})
+        tell(number, {"error": {name: plain(value) for name, value in vars(error).items()}})
     except BaseException:
         # A client raises FolioError only. Without this line, the test would wait for an outcome forever.
         tell(number, {"error": {"code": "not a FolioError", "message": traceback.format_exc()}})

@@ -37,7 +37,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "", line: /^(npm install|folio cluster|npx tsx) /, test: "test/package/installed.ts", word: "install" },
   { page: "docs/any-language.md", line: /^npx nswag /, test: "test/clients/generators.ts", word: "npx nswag " },
   { page: "clients/go/", line: /^go mod /, test: "test/clients/go.ts", word: "GOPATH" },
-  { page: "clients/python/", line: /^pip install /, test: "test/clients/python.ts", word: '"pip", "install"' },
+  { page: "clients/python/", line: /\bvenv\b/, test: "test/clients/python.ts", word: '"pip", "install"' },
   { page: "test/simulation/", line: /^npm run simulate/, test: "test/simulation/mutants.test.ts", word: "README.md" },
   // These form one story across two pages.
   { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/taking-over.md" },

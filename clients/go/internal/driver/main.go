@@ -121,6 +121,9 @@ func numberName(prefix string, given arguments) folio.NumberName {
 
 func do(client *folio.Client, call string, given arguments) (any, error) {
 	ctx := context.Background()
+	if group, name, _ := strings.Cut(call, "."); group == "transactions" {
+		return inTransactions.do(ctx, client, name, given)
+	}
 	if id := take[string](given, "request_id"); id != "" {
 		ctx = folio.WithRequestID(ctx, id)
 	}
@@ -251,7 +254,10 @@ func outcome(answer any, err error) map[string]any {
 	if !errors.As(err, &failure) {
 		must(err)
 	}
+	replay := &folio.ReplayError{}
+	errors.As(err, &replay)
 	return map[string]any{"error": map[string]any{
+		"reason":          replay.Reason,
 		"code":            failure.Code,
 		"message":         failure.Message,
 		"field":           failure.Field,
