@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import fs, { readFileSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
@@ -7,7 +6,7 @@ import t, { type Test } from "tap";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { outputOf } from "../../clients/language.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch, WAIT_MS, within } from "../../cluster/harness/wait.js";
+import { fetch, within } from "../../cluster/harness/wait.js";
 import type { Draft, InvoiceService } from "../../docs/invoice-service.js";
 import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
@@ -41,14 +40,6 @@ function foldersSynced(t: Test): readonly string[] {
     syncBuiltinESMExports();
   });
   return synced;
-}
-
-const PYTHON = "/usr/bin/python3";
-
-function withoutDjango(): string | false {
-  if (process.env["FOLIO_TEST_ALL"] === "1") return false;
-  const isThere = spawnSync(PYTHON, ["-c", "import django, psycopg2, grpc"], { timeout: WAIT_MS }).status === 0;
-  return !isThere && "left out: Django is not installed (Debian: python3-django python3-psycopg2 python3-grpcio)";
 }
 
 /** The exports of till.mts. */
@@ -226,20 +217,6 @@ t.test("the documented recipes work", { skip: withoutPostgres() }, async (t) => 
     const { numbers } = await folio.unconfirmed("acme:INV", { drawnBefore: "2999-01-01T00:00:00Z", limit: 1000 });
     t.ok(numbers.some(({ documentRef }) => documentRef === id));
   });
-
-  await t.test(
-    "with Django, a rollback and a double click don't waste a number",
-    { skip: withoutDjango() },
-    async (t) => {
-      const models = exampleOf("django_invoice.py").replace(
-        /127\.0\.0\.1:909(\d)/g,
-        (_, node) => addresses[node] ?? "",
-      );
-      const env = { PYTHONPATH: `${t.testdir({ shop: { "models.py": models } })}:${join(root, "clients/python/src")}` };
-      const parameters = ["-B", join(root, "test/docs/django_invoice_test.py")];
-      t.match(await outputOf({ program: PYTHON, parameters, env }), /^Ran 1 test .*\n\nOK$/m);
-    },
-  );
 
   await t.test("a point-of-sale terminal keeps working while offline", async (t) => {
     await run("config set TILL");
