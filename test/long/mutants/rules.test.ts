@@ -103,6 +103,7 @@ function familyOf(bug: string): Family {
   if (bug.startsWith("letters-")) return "letters";
   if (bug.startsWith("resets-")) return "resets";
   if (bug.startsWith("redone-")) return "redone";
+  if (bug.startsWith("order-")) return "order";
   if (RARE.includes(bug)) return "rare";
   return FOCUSED.includes(bug) ? "focused" : "general";
 }

@@ -18,6 +18,19 @@ function withoutRule(bug: string, name: string, flag: string, ...inReference: Mu
  */
 export const RULE_MUTANTS: readonly Mutant[] = [
   {
+    bug: "order-ignored",
+    name: "a chronological series reuses numbers whatever their dates, and the reference expects that",
+    patches: [
+      { file: "src/sequence/slots/date-order.js", find: 'definition.gapPolicy !== "reuse"', replace: "true" },
+      {
+        file: "test/sequence/model/reference/numbers.js",
+        find: "chronological ? orderFloor",
+        replace: "false ? orderFloor",
+      },
+    ],
+  },
+  mutant("order-twice", "a number's date is forgotten twice", "settlement/transitions", "!isForgotten &&", ""),
+  {
     bug: "resets-forgotten",
     name: "a new reset rule or scope forgets a reset, and the reference expects that",
     patches: [
