@@ -42,7 +42,7 @@ export class LeaderWatch {
       if (latest !== undefined && latest.toMs >= since - 2 * POLL_MS) return latest.node;
       await sleep(POLL_MS / 4);
     }
-    throw new Error(`the cluster had no leader for ${ELECTION_WAIT_MS / 1000} s`);
+    throw new Error(`no node said that it leads for ${ELECTION_WAIT_MS / 1000} s`);
   }
 
   async stop(): Promise<void> {

@@ -259,7 +259,8 @@ export function folioCalls(
       return [...versions].flatMap(missingInFolio);
     },
     async leadingTerm(node) {
-      const call = await rest.call(node, "cluster", { timeoutMs: ATTEMPT_MS });
+      // A timeout closes the connection, and an overloaded leader may take a minute to accept another.
+      const call = await rest.call(node, "cluster", { timeoutMs: PAGE_MS });
       if (call.kind !== "answered" || call.status !== 200) return undefined;
       const status = call.body as ClusterStatus;
       onStatus?.(node, status);
