@@ -123,7 +123,7 @@ t.test("applying an export allows an overlap that a draw created, unless it is a
   t.has(await apply(file), { code: 0 });
   t.notMatch((await run("doctor -o table")).stdout, /both could issue/);
   t.has(await definition("CD"), { version: 1, explicit: false });
-  t.has(await apply(file, "--check"), { code: 0 });
+  t.match(await run("apply -", file), { code: 0, stdout: /^4 of 4 sequences already match/ });
 });
 
 t.test("a dry run of many entries takes few calls, and still reads their formats", async (t) => {
