@@ -135,8 +135,8 @@ class Postings(unittest.TestCase):
         with tempfile.NamedTemporaryFile("w", suffix=".csv") as listed:
             print("number", *self.erp.numbers(), sep="\n", file=listed, flush=True)
             command = [*json.loads(os.environ["FOLIO_COMMAND"]), "reconcile", self.prefix, listed.name, "--period", str(YEAR)]
-            report = subprocess.run(command, capture_output=True, text=True).stdout
-        self.assertRegex(report, f"(?s){FIRST}.*missing from the list|missing from the list.*{FIRST}")
+            report = json.loads(subprocess.run(command, capture_output=True).stdout)
+        self.assertEqual([(one["kind"], one["first_full_number"]) for one in report["findings"]], [("absent", FIRST)])
 
     def test_a_commit_whose_response_is_lost_is_confirmed_by_the_job(self):
         def commit_and_fail(transaction):
