@@ -4,7 +4,7 @@ import type { Observation } from "./observation.js";
 // "CALL: PATH", such as "GET cluster: body.nodes.address", without array indexes. Keep the patterns narrow.
 
 const WORDING = [
-  /\.(?:detail|title|message|warnings?|notes|problems?|remedy|errors\.expected)$/,
+  /\.(?:detail|title|message|warnings?|notice|notes|problems?|remedy|errors\.expected)$/,
   // `reason` and `description` are Folio's own wording only in these places. Elsewhere they repeat the caller's input.
   /\.(?:findings|misfits)\.reason$|^folio reconcile .*: rows\.reason$/,
   /\.(?:changes|closed|after_close)\.description$|\/audit: body\.description$|^folio report .*: rows\.description$/,
