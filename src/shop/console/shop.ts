@@ -56,6 +56,8 @@ export interface Invoice {
     readonly number: string;
     readonly total_price: number;
     readonly void?: boolean;
+    /** Nodes before 0.18.0 don't send it. */
+    readonly pieces?: readonly { readonly line: number; readonly quantity: number; readonly restocked: boolean }[];
   }[];
 }
 

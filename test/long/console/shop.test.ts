@@ -234,10 +234,12 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     t.match((await shop.invoice(id)).creditNotes, [{ totalPrice: 1467.66 }, { totalPrice: 1467.68 }]);
     await send("POST", "void", { prefix: "INV", full_number: earlier.number, reason: "a test" });
     await see("1,467.68 USD refunded");
+    await see("It covers 1 × Brass lamp (restocked).");
     await checkLayout("void-number");
     for (const button of [/^Finish voiding/, /^Void this note/]) {
       await press(button);
       await fill("Reason", "a mistake");
+      t.match(await page.getByRole("dialog").textContent(), /which covers 1 × Brass lamp \((not )?restocked\)/);
       await checkLayout("void-note");
       await pressAndLose("Void the credit note");
       await press("Send again");

@@ -72,6 +72,26 @@ t.test("a note isn't voided while its pieces are sold again", async (t) => {
   t.strictSame([(await voidNote()).status, lamps()], [200, 0]);
 });
 
+t.test("an invoice says which pieces each note covers, and whether they were restocked", async (t) => {
+  const lines = [
+    { product_id: "LAMP", quantity: 2 },
+    { product_id: "ADVICE", quantity: 3, unit_price: 1 },
+  ];
+  const { credit, read } = await start(t, { ...CART, lines });
+  await credit({ lines: [{ line: 1, quantity: 1 }], restock: false });
+  await credit({ restock: true });
+  const lamp = { line: 1, quantity: 1 };
+  t.match((await read("/invoice")).credit_notes, [
+    { pieces: [{ ...lamp, restocked: false }] },
+    {
+      pieces: [
+        { ...lamp, restocked: true },
+        { line: 2, quantity: 3, restocked: false },
+      ],
+    },
+  ]);
+});
+
 t.test("pieces that a deleted product never got back aren't taken from its successor", async (t) => {
   const shop = await start(t);
   await stockOf(shop.replica).change({ author: undefined, body: { $case: "delete", value: { productIds: ["LAMP"] } } });

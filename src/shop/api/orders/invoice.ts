@@ -50,9 +50,19 @@ export function invoiceDocument(
       number: note.number,
       total_price: amountsOf(order, refunds?.[index]).total_price,
       void: voidNotes.includes(note),
+      pieces: creditedPieces(order, note),
     })),
     ...(liveNotes(order).length > 0 && { credited: amountsOf(order, credited) }),
   };
+}
+
+/** What a credit note covers, and which of it went back into stock when the note was issued. */
+function creditedPieces(order: Order, { lines, restocks, notRestocked }: CreditNote) {
+  return lines.map(({ line, quantity }) => {
+    const sold = (order.cart?.lines ?? [order])[line - 1];
+    const restocked = restocks && sold?.takesStock === true && !notRestocked.includes(sold.productId);
+    return { line, quantity, restocked };
+  });
 }
 
 export function creditDocument(order: Order, note: CreditNote, customer: DocumentResponse["customer"]) {

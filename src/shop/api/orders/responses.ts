@@ -54,6 +54,14 @@ const amounts = {
   taxes: Type.Array(Type.Object({ tax_rate: Type.Number(), net: Type.Number(), tax: Type.Number() })),
   total_price: Type.Number(),
 };
+const creditedPieces = Type.Array(
+  Type.Object({
+    line: Type.Integer({ description: "The line of the invoice" }),
+    quantity: Type.Integer(),
+    restocked: Type.Boolean({ description: "Whether the pieces went back into stock when the note was issued" }),
+  }),
+  { description: "What the credit note covers" },
+);
 const document = Type.Object({
   number: Type.String(),
   issued_at: timeField(),
@@ -75,7 +83,9 @@ const document = Type.Object({
     }),
   ),
   void: isVoid(),
-  credit_notes: Type.Optional(Type.Array(Type.Object({ ...note, total_price: Type.Number(), void: isVoid() }))),
+  credit_notes: Type.Optional(
+    Type.Array(Type.Object({ ...note, total_price: Type.Number(), void: isVoid(), pieces: creditedPieces })),
+  ),
   invoice_number: Type.Optional(Type.String({ description: "For a credit note: the invoice that it credits" })),
   reason: Type.Optional(Type.String()),
 });

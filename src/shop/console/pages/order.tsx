@@ -6,9 +6,8 @@ import { Records } from "../../../console/components/records.js";
 import { callerName, count, instant } from "../../../console/format.js";
 import { changesOf } from "../../../console/numbers/document-numbers.js";
 import { findNumbers } from "../../../console/numbers/numbers-page.js";
-import { saveAs } from "../../../console/page.js";
 import { linkTo } from "../../../console/router.js";
-import { useAttempt, useLoaded, useShared } from "../../../console/state.js";
+import { useLoaded, useShared } from "../../../console/state.js";
 import { useWrite, WriteFailure } from "../../../console/writes/use-write.js";
 import { CreditForm } from "../parts/credit-notes.js";
 import { InvoiceCard } from "../parts/invoice-card.js";
@@ -41,8 +40,6 @@ async function readOrder(connection: Connection, path: string, signal: AbortSign
 /** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
   const { connection, may, showToast } = useShared();
-  // Runs a download, and shows its failure as a toast.
-  const attempt = useAttempt();
   const statusWrite = useWrite();
   const path = `api/v1/orders/${encodeURIComponent(id)}`;
   const { value, error, reload } = useLoaded((signal) => readOrder(connection, path, signal), id, EVERY_MS);
@@ -65,8 +62,6 @@ export function OrderPage({ id }: { readonly id: string }) {
     );
     reload();
   };
-  const save = (document: string, number: string) =>
-    attempt(async () => saveAs(await connection.file(`${path}/${document}`, {}, "text/html"), `${number}.html`));
   const isOpen = mayChange && order.status !== "cancelled";
   const mayCredit = isOpen && invoice?.void === false && order.fully_credited !== true;
   return (
@@ -74,18 +69,9 @@ export function OrderPage({ id }: { readonly id: string }) {
       <div class="title">
         <h1>Order {order.id}</h1>
         <Status order={order} invoice={invoice} />
-        {order.invoice_number !== "" && (
-          <button type="button" onClick={() => void save("invoice", order.invoice_number)}>
-            Save the invoice
-          </button>
-        )}
-        {order.credit_notes?.map((note) => (
-          <button key={note.id} type="button" onClick={() => void save(`credit-notes/${note.id}`, note.number)}>
-            Save credit note {note.number}
-          </button>
-        ))}
         <DialogButton
           label="Cancel the order"
+          class="risky"
           title={`Cancel order ${order.id}`}
           action="Cancel the order"
           dismissal="Keep the order"

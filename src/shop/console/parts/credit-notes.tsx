@@ -6,6 +6,7 @@ import { count } from "../../../console/format.js";
 import { useShared } from "../../../console/state.js";
 import { creditableLines, refundTotal } from "../refund.js";
 import { describeItems, type Invoice, type One, type Order, priceText } from "../shop.js";
+import { SaveDocument } from "./save-document.js";
 
 export interface InvoiceProps {
   readonly order: Order;
@@ -82,11 +83,21 @@ export function CreditForm({
   );
 }
 
-/** A credit note on its order's page, with the button that voids it. */
+/** Such as "2 × Lamp (restocked), 1 × Mug (not restocked)". */
+function describePieces({ lines }: Invoice, { pieces = [] }: Note): string {
+  const described = pieces.map(({ line, quantity, restocked }) => {
+    const name = lines.find((one) => one.line === line)?.name;
+    return `${count(quantity)} × ${name} (${restocked ? "restocked" : "not restocked"})`;
+  });
+  return described.join(", ");
+}
+
+/** A credit note on its order's page, with the buttons that save and void it. */
 export function CreditNoteItem({ order, invoice, note, onSaved }: InvoiceProps & { readonly note: Note }) {
   const { connection, may, showToast } = useShared();
   const amount = priceText(note.total_price, invoice.currency);
   const isCounted = order.voided_credit_notes?.includes(note.id) !== true;
+  const pieces = describePieces(invoice, note);
   const label = note.void ? "Finish voiding" : "Void this note";
   const save: FormDialogProps["save"] = async ({ reason }) => {
     await connection.post(`api/v1/orders/${order.id}/credit-notes/${note.id}/void`, { body: { reason } });
@@ -99,8 +110,14 @@ export function CreditNoteItem({ order, invoice, note, onSaved }: InvoiceProps &
       <span class={note.void ? "void" : ""}>
         {note.number}: −{amount}
       </span>{" "}
-      {note.void && <span class="status cancelled">void</span>}{" "}
+      {note.void && <span class="status cancelled">void</span>} {isCounted && pieces !== "" && `for ${pieces}. `}
       {note.void && isCounted && "Its pieces still count as credited. "}
+      <SaveDocument
+        path={`${order.id}/credit-notes/${note.id}`}
+        number={note.number}
+        label="Save"
+        name={`Save credit note ${note.number}`}
+      />{" "}
       <DialogButton
         label={label}
         name={`${label} ${note.number}`}
@@ -112,7 +129,8 @@ export function CreditNoteItem({ order, invoice, note, onSaved }: InvoiceProps &
         isRepeatable
       >
         <p>
-          This permanently voids the credit note for {amount}.
+          This permanently voids the credit note for {amount}
+          {pieces !== "" && `, which covers ${pieces}`}.
           {order.status !== "cancelled" &&
             " Any pieces that it restocked are taken from stock, and all of its pieces can be credited again."}
         </p>

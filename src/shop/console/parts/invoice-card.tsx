@@ -2,10 +2,11 @@ import { type Column, Table } from "../../../console/components/table.js";
 import { count } from "../../../console/format.js";
 import { describeTax, type InvoiceLine, priceText } from "../shop.js";
 import { CreditNoteItem, type InvoiceProps } from "./credit-notes.js";
+import { SaveDocument } from "./save-document.js";
 
 /** Shows what an order was invoiced and refunded for. */
 export function InvoiceCard(props: InvoiceProps) {
-  const { invoice } = props;
+  const { order, invoice } = props;
   const { currency, lines, taxes, billing_address: address } = invoice;
   const price = (amount: number | undefined) => amount !== undefined && priceText(amount, currency);
   const figures: readonly Column<InvoiceLine>[] = [
@@ -21,7 +22,10 @@ export function InvoiceCard(props: InvoiceProps) {
   ];
   return (
     <section class="card invoice">
-      <h2>Items</h2>
+      <div class="title">
+        <h2>Items</h2>
+        <SaveDocument path={`${order.id}/invoice`} number={order.invoice_number} label="Save the invoice" />
+      </div>
       {address !== "" && <p class="address aside">Billed to {address}</p>}
       <Table label="Items" rows={lines} columns={columns} keyOf={({ line }) => line} />
       <ul class="points">
