@@ -22,6 +22,7 @@ import { AddRange, Ranges } from "./counter/ranges.js";
 import { DrawButton, useCanDraw } from "./drawing/draw.js";
 import { Reserve } from "./drawing/reserve.js";
 import { Snippets } from "./drawing/snippets.js";
+import { formatInTokens } from "./form/form-fields.js";
 import { describeProfile } from "./form/profile-choice.js";
 import { SequenceForm } from "./form/sequence-form.js";
 import { Gaps } from "./issued/gaps.js";
@@ -133,12 +134,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
           <h1>{prefix}</h1>
           <p class="aside">{definition?.description}</p>
         </hgroup>
-        <div class="buttons">
-          {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={refresh} />}
-          <a class="button" href={linkTo(["numbers"], { prefix })}>
-            Activity
-          </a>
-        </div>
+        <Buttons prefix={prefix} definition={definition} hasNumbers={hasNumbers} onDone={refresh} />
       </div>
       <Failure error={error ?? status.error} onRetry={reload} />
       {definition !== undefined && <Notes definition={definition} />}
@@ -163,7 +159,26 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   );
 }
 
-/** The row of buttons for a sequence. One that is only a template for tenants' copies has no counter to act on. */
+interface ButtonsProps extends Pick<TaskProps, "onDone"> {
+  readonly prefix: string;
+  readonly definition: Definition | undefined;
+  readonly hasNumbers: boolean;
+}
+
+/** The row of buttons. Setting the next number leaves a gap or repeats numbers, so it comes last and stands out. */
+function Buttons({ prefix, definition, hasNumbers, onDone }: ButtonsProps) {
+  return (
+    <div class="buttons">
+      {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={onDone} />}
+      <a class="button" href={linkTo(["numbers"], { prefix })}>
+        Activity
+      </a>
+      {definition !== undefined && !definition.tenant_required && <NextNumber {...{ definition, onDone }} />}
+    </div>
+  );
+}
+
+/** The everyday buttons of a sequence. One that is only a template for tenants' copies has no counter to act on. */
 function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNumbers: boolean }) {
   const { may } = useShared();
   const { prefix, version, tenant_required: isOnlyShared } = definition;
@@ -172,7 +187,6 @@ function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNum
     <>
       {canDraw && <DrawButton definition={definition} onDrawn={onDone} />}
       {canDraw && <Opener label="Reserve">{(onClose) => <Reserve {...{ definition, onDone, onClose }} />}</Opener>}
-      {!isOnlyShared && <NextNumber definition={definition} onDone={onDone} />}
       {!isOnlyShared && <ImportList prefix={prefix} onDone={onDone} />}
       {hasNumbers && <CompareList prefix={prefix} />}
       {version > 0 && <Export prefix={prefix} />}
@@ -228,7 +242,7 @@ function StatusFigures({ status, definition, periods }: FiguresProps) {
     ["Next number", scope === "global" ? next : `one for each ${fieldLabel(scope)}`],
     issuedFigure(status, periods),
     ...(scope === "global" && status.remaining !== null ? [["Left", count(status.remaining)] as const] : []),
-    ["Format", definition?.format_template],
+    ["Format", definition && formatInTokens(definition)],
     ["Last drawn", status.last_generated === null ? "never" : instant(status.last_generated)],
   ];
   return (

@@ -211,7 +211,7 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     t.same(await page.locator(".lives button").allTextContents(), ["Explain", "Correct the date", "Void"]);
   });
 
-  await t.test("a sequence's page starts with its recent numbers, and no button stands out", async (t) => {
+  await t.test("a sequence's page starts with its recent numbers, and has no default button", async (t) => {
     await follow("globex:INV");
     const recent = page.getByRole("table", { name: "Recent numbers" }).getByRole("row");
     await recent.first().waitFor();

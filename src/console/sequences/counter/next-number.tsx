@@ -44,6 +44,7 @@ export function NextNumber({ definition, onDone }: TaskProps) {
   return (
     <DialogButton
       label="Set the next number"
+      class="risky"
       title={`Next number of ${prefix}`}
       action="Set number"
       if={scope === "site" ? may("operator") : may("operator", "allSites")}

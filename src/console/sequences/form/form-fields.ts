@@ -1,4 +1,5 @@
 import type { Definition } from "../../../api-calls/responses.js";
+import { readNotation } from "../../../sequence/definition/template/parser.js";
 import { withTenant } from "../../../sequence/tenants.js";
 import type { Connection } from "../../api/connection.js";
 import { loadLists } from "../../import/load-lists.js";
@@ -113,4 +114,16 @@ const COUNTER_TOKEN = /\{SEQ(:[^{}]*)?\}/;
 export function withToken(format: string, token: string): string {
   const isReplaced = COUNTER_TOKEN.test(token) && COUNTER_TOKEN.test(format);
   return isReplaced ? format.replace(COUNTER_TOKEN, token) : format + token;
+}
+
+/** A format for display. One in printf notation is shown with tokens: `%s%08d` of PO becomes `PO{SEQ:8}`. */
+export function formatInTokens({ prefix, format_template: template }: Definition): string {
+  const notation = readNotation(template, prefix);
+  if ("problem" in notation || notation.hasTokens) return template;
+  const written = notation.items.map((item) => {
+    if (item.kind === "counter") return item.width === 0 ? "{SEQ}" : `{SEQ:${item.width}}`;
+    // Besides the counter, printf notation only has text and the year.
+    return item.kind === "literal" ? item.text : "{YYYY}";
+  });
+  return written.join("");
 }

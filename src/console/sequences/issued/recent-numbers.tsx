@@ -6,6 +6,7 @@ import { LoadState } from "../../components/feedback.js";
 import { NumberLink } from "../../components/number-link.js";
 import { type Column, Table } from "../../components/table.js";
 import { capitalised, instant, pluralize } from "../../format.js";
+import { readStates } from "../../numbers/document-numbers.js";
 import { useLoaded, useShared } from "../../state.js";
 
 const SHOWN = 5;
@@ -13,12 +14,27 @@ const SHOWN = 5;
 const RECORDS_MAX = 500;
 const EVERY_MS = 10_000;
 
+/** The largest batch whose states are all read. Each number takes a request. */
+const STATES_MAX = 5;
+
 type Found = FoundNumbers["numbers"][number];
 
+/** A draw's last number. */
+interface Recent extends Found {
+  /** The state of each number of a small batch. */
+  readonly states?: readonly string[];
+}
+
 /** Loads the last number of each recent draw, with the state that it has now. */
-async function loadRecent(api: Api, prefix: string): Promise<readonly Found[]> {
+async function loadRecent(api: Api, prefix: string): Promise<readonly Recent[]> {
   const { records } = await api.call("listRecords", { prefix, order: "desc", limit: RECORDS_MAX });
-  const lookUp = async ({ last_full_number: text, ranges, message_id: id }: AuditEntry) => {
+  const lookUp = async (record: AuditEntry): Promise<readonly Recent[]> => {
+    const { last_full_number: text, ranges, message_id: id, count = 1 } = record;
+    if (count > 1 && count <= STATES_MAX) {
+      const { numbers, hasMore } = await readStates(api, [record]);
+      const last = numbers.at(-1);
+      if (last !== undefined && !hasMore) return [{ ...last, states: numbers.map(({ state }) => state) }];
+    }
     // A reservation's record has no formatted numbers.
     const number = text === undefined ? { counter: ranges?.at(-1)?.last_counter } : { full_number: text };
     try {
@@ -41,17 +57,25 @@ function isDraw(record: AuditEntry): boolean {
   return Boolean(record.ranges?.length) && (isLateBinding || ["drawn", "reserved", "takenOver"].includes(record.kind));
 }
 
-const COLUMNS: readonly Column<Found>[] = [
+/** "Issued", or for a batch "1 confirmed, 1 released, 1 issued". Of a large batch, only the last number's is known. */
+function describeState({ state, states, count, imported }: Recent): string {
+  const origin = imported ? " (imported)" : "";
+  if (states === undefined) return `${count > 1 ? `Last number: ${state}` : capitalised(state)}${origin}`;
+  const tally = [...new Set(states)].map((one) => `${states.filter((other) => other === one).length} ${one}`);
+  return tally.join(", ") + origin;
+}
+
+const COLUMNS: readonly Column<Recent>[] = [
   {
     title: "Number",
     cell: ({ prefix, full_number: text, count }) => (
       <>
         <NumberLink prefix={prefix} text={text} />
-        {count > 1 && <span class="aside">with {pluralize(count - 1, "other")}</span>}
+        {count > 1 && <span class="aside">last of {pluralize(count, "number")}</span>}
       </>
     ),
   },
-  { title: "State", cell: ({ state, imported }) => `${capitalised(state)}${imported ? " (imported)" : ""}` },
+  { title: "State", cell: describeState },
   { title: "Document", cell: ({ document_ref: document }) => document },
   { title: "Dated", cell: ({ document_date: date }) => date, class: "short" },
   { title: "Drawn", cell: ({ generated_at: time }) => instant(time), class: "short wide" },

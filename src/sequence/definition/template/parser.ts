@@ -19,6 +19,8 @@ interface Piece {
 
 export interface Notation {
   readonly items: readonly TemplateItem[];
+  /** False for printf notation. */
+  readonly hasTokens: boolean;
   /** Returns the template with a decimal counter of this width. */
   readonly withWidth: (width: number) => string;
 }
@@ -79,6 +81,7 @@ function notation(pieces: readonly Piece[], hasTokens: boolean): Notation {
   const items = mergeLiterals(pieces.flatMap((piece) => piece.items));
   return {
     items,
+    hasTokens,
     withWidth: (width) => pieces.map((piece) => (isCounter(piece) ? written(width) : piece.text)).join(""),
   };
 }
