@@ -77,12 +77,12 @@ function checkPage(page, files) {
   return faults.filter((fault) => fault !== undefined).map((fault) => `${page} ${fault}`);
 }
 
-/** Lists the links of the npm package's manual that lead out of the package. The README is written for a clone. */
+/** Lists the links of the npm package's manual that lead out of the package. */
 function checkPackagedLinks(files) {
   const entries = ["README.md", ...JSON.parse(files.get("package.json")()).files];
   const isListed = (path) => entries.some((entry) => `${path}/`.startsWith(`${entry}/`));
   const packaged = new Map([...files].filter(([path]) => isListed(path) && !isListed(`!${path}`)));
-  const pages = [...packaged.keys()].filter((path) => path.endsWith(".md") && path !== "README.md");
+  const pages = [...packaged.keys()].filter((path) => path.endsWith(".md"));
   atLeast(pages.length, 10, "packaged pages");
   return pages.flatMap((page) =>
     findLinks(files.get(page)())
