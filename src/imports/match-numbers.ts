@@ -66,15 +66,15 @@ export function placeNumbers(
 ): void {
   const place = createPlacer(definition, list.hasCounters);
   const mayBeNumber = numberTest([definition]);
-  const kindOf = (line: Line, reason: string) => (to.isNearMiss?.(line) ? "near_miss" : misfitKind(reason));
+  const kindOf = (line: Line, { kind }: Mismatch) => (to.isNearMiss?.(line) ? "near_miss" : kind);
   let count = 0;
   tally.read(list, (listed) => {
     const { line, text, exported } = listed;
     const isVoid = listed.isVoid === true || exported?.kind === "voided";
     const found = hasNumber(listed, mayBeNumber) ? place(listed) : [];
-    if (typeof found === "string") {
+    if (isMismatch(found)) {
       tally.leaveOut("rows", kindOf(line, found), line);
-      return to.misfit({ line, text, reason: found });
+      return to.misfit({ line, text, reason: found.reason });
     }
     const [first] = found;
     if (first === undefined) {
@@ -97,8 +97,23 @@ export function placeNumbers(
 
 type Found = PlacedCounter & { readonly fullNumber: string };
 
-/** Resolves a row to its number or range, or to a string that says why it doesn't fit the sequence. */
-export type Placer = (listed: ListedNumber) => readonly Found[] | string;
+/** Why a number doesn't fit the sequence. */
+export interface Mismatch {
+  /** "beyond_maximum": it has the right format, but its counter is too high. */
+  readonly kind: "beyond_maximum" | "other_format";
+  readonly reason: string;
+}
+
+export function isMismatch(placed: object): placed is Mismatch {
+  return "reason" in placed;
+}
+
+function otherFormat(reason: string): Mismatch {
+  return { kind: "other_format", reason };
+}
+
+/** Resolves a row to its number or range. */
+export type Placer = (listed: ListedNumber) => readonly Found[] | Mismatch;
 
 export function createPlacer(definition: Definition, hasCounters: boolean): Placer {
   const place = hasCounters ? counterColumnPlacer(definition) : fullNumberPlacer(definition);
@@ -106,11 +121,13 @@ export function createPlacer(definition: Definition, hasCounters: boolean): Plac
   return (listed) => {
     if (listed.exported !== undefined) return exportedNumbers(definition, listed, listed.exported);
     const first = place(listed);
-    if (typeof first === "string") return first;
+    if (isMismatch(first)) return first;
     if (listed.count !== undefined) return expandCount(definition, first, listed.count);
     if (!mayBeNumber(listed.last) || listed.last === listed.text) return [first];
     const last = place({ ...listed, text: listed.last });
-    return typeof last === "string" ? `${listed.last}: ${last}` : expandRange(definition, first, last);
+    return isMismatch(last)
+      ? { ...last, reason: `${listed.last}: ${last.reason}` }
+      : expandRange(definition, first, last);
   };
 }
 
@@ -119,10 +136,11 @@ function exportedNumbers(
   definition: Definition,
   listed: ListedNumber,
   { prefix, ranges, period, time, step = definition.step }: ExportedRow,
-): readonly Found[] | string {
-  if (!Number.isSafeInteger(step) || step < 1) return `its step is ${step}; expected a whole number of at least 1`;
+): readonly Found[] | Mismatch {
+  if (!Number.isSafeInteger(step) || step < 1)
+    return otherFormat(`its step is ${step}; expected a whole number of at least 1`);
   if (listed.text === "" && prefix !== "" && localName(prefix) !== localName(definition.prefix))
-    return `the row belongs to sequence ${prefix}`;
+    return otherFormat(`the row belongs to sequence ${prefix}`);
   const days = [listed.date, time.slice(0, "YYYY-MM-DD".length)].map(parseCivilDate);
   const day =
     days.find((day) => day !== undefined && periodOf(day, definition) === period) ?? dayOfPeriod(period, definition);
@@ -131,7 +149,7 @@ function exportedNumbers(
   const numbers: Found[] = [];
   for (const { first_counter: first, last_counter: last } of parseRanges(ranges)) {
     const found = place(listed.text === "" ? { ...at, text: String(first) } : at);
-    if (typeof found === "string") return found;
+    if (isMismatch(found)) return found;
     const textOf = rendererAt(definition, found.place);
     for (let counter = first; counter <= last && numbers.length <= ROWS_MAX; counter += step) {
       numbers.push({ counter, place: found.place, fullNumber: textOf(counter) });
@@ -155,19 +173,19 @@ function parseRanges(text: string): readonly CounterRange[] {
 }
 
 /** Expands a range, including both ends. */
-function expandRange(definition: Definition, first: Found, last: Found): readonly Found[] | string {
+function expandRange(definition: Definition, first: Found, last: Found): readonly Found[] | Mismatch {
   const { place, counter } = first;
   const { step } = definition;
   const count = (last.counter - counter) / step + 1;
   const textOf = rendererAt(definition, place);
   const isRange = Number.isInteger(count) && count >= 1 && textOf(last.counter) === last.fullNumber;
-  if (!isRange) return `invalid range: ${last.fullNumber} does not come after this number`;
+  if (!isRange) return otherFormat(`invalid range: ${last.fullNumber} does not come after this number`);
   return expandCount(definition, first, count);
 }
 
-function expandCount(definition: Definition, { counter, place }: Found, count: number): readonly Found[] | string {
+function expandCount(definition: Definition, { counter, place }: Found, count: number): readonly Found[] | Mismatch {
   if (!(Number.isInteger(count) && count >= 1 && count <= ROWS_MAX)) {
-    return `invalid range of ${count} numbers; expected 1 to ${ROWS_MAX}`;
+    return otherFormat(`invalid range of ${count} numbers; expected 1 to ${ROWS_MAX}`);
   }
   const textOf = rendererAt(definition, place);
   return Array.from({ length: count }, (_, index) => {
@@ -193,16 +211,16 @@ export function dateFits(definition: Definition, { counter, fullNumber, place }:
   return numberRenderer(definition, date, place.scope)(counter) === fullNumber;
 }
 
-type PlaceOne = (listed: ListedNumber) => Found | string;
+type PlaceOne = (listed: ListedNumber) => Found | Mismatch;
 
 function fullNumberPlacer(definition: Definition): PlaceOne {
   const [read, hasWrongCheck] = [placeReader(definition), wrongCheckTest(definition)];
   return ({ text }) => {
     const found = read(text);
-    if (found === undefined && hasWrongCheck(text)) return "its check digits are wrong";
+    if (found === undefined && hasWrongCheck(text)) return otherFormat("its check digits are wrong");
     if (found === undefined)
-      return (
-        explainDamage(text, (one) => read(one) !== undefined, definition) ?? "does not match the sequence's format"
+      return otherFormat(
+        explainDamage(text, (one) => read(one) !== undefined, definition) ?? "does not match the sequence's format",
       );
     if (found.counter > definition.maximum) return pastMaximum(definition);
     return { ...found, fullNumber: text };
@@ -219,9 +237,12 @@ function counterColumnPlacer(definition: Definition): PlaceOne {
     const asText = readLetters(letters, listed.text);
     const counter = COUNTER.test(listed.text) ? Number(listed.text) : undefined;
     if (asText !== undefined && asText !== counter) {
-      return `is the text of counter ${asText}, but a column of counters is read as decimal: list the full numbers instead`;
+      return otherFormat(
+        `is the text of counter ${asText}, but a column of counters is read as decimal: list the full numbers instead`,
+      );
     }
-    return outsideRefusal(letters, "counter", counter ?? letters.first)?.detail ?? place(listed);
+    const outside = outsideRefusal(letters, "counter", counter ?? letters.first);
+    return outside === undefined ? place(listed) : otherFormat(outside.detail);
   };
 }
 
@@ -230,15 +251,15 @@ function counterPlacer(definition: Definition): PlaceOne {
   return ({ text, date, site, partition, documentType }) => {
     const digits = text.normalize("NFKC");
     const counter = COUNTER.test(digits) ? Number(digits) : Number.NaN;
-    if (!Number.isSafeInteger(counter)) return explainDamage(text, () => false) ?? "is not a whole number";
+    if (!Number.isSafeInteger(counter)) return otherFormat(explainDamage(text, () => false) ?? "is not a whole number");
     if (counter > definition.maximum) return pastMaximum(definition);
-    if (date === "" && template.dateTokens.size > 0) return "the row has no date";
+    if (date === "" && template.dateTokens.size > 0) return otherFormat("the row has no date");
     const place = placeOfCounter(definition, template, {
       counter,
       date,
       scope: scopeOf(site, partition, documentType),
     });
-    return isRefused(place) ? place.detail : place;
+    return isRefused(place) ? otherFormat(place.detail) : place;
   };
 }
 
@@ -253,14 +274,6 @@ export function normalizeText(text: string): string {
 
 const ADD_RANGE = "if it is correct, raise the maximum or add its range first, with folio config add-range";
 
-function pastMaximum({ maximum }: { readonly maximum: number }): string {
-  return `exceeds the maximum of ${maximum}: ${ADD_RANGE}`;
-}
-
-/**
- * Classifies a number that doesn't fit: it either has the right format but exceeds the maximum, or has another format.
- * @param reason the string that a `Placer` returned
- */
-export function misfitKind(reason: string): "beyond_maximum" | "other_format" {
-  return reason.endsWith(ADD_RANGE) ? "beyond_maximum" : "other_format";
+function pastMaximum({ maximum }: { readonly maximum: number }): Mismatch {
+  return { kind: "beyond_maximum", reason: `exceeds the maximum of ${maximum}: ${ADD_RANGE}` };
 }

@@ -9,7 +9,7 @@ import type { Definition } from "../sequence/definition/definition.js";
 import { numberHead } from "../sequence/definition/definition-template.js";
 import { givenScope } from "../sequence/definition/template/template.js";
 import { type NumberPlace, placeReader } from "../sequence/draws/locate-number.js";
-import { createPlacer, hasNumber } from "./match-numbers.js";
+import { createPlacer, hasNumber, isMismatch } from "./match-numbers.js";
 import { dashRepairer, lookAlikeReader, type MeantNumber } from "./number-lists/look-alikes.js";
 import type { NumberList } from "./number-lists/number-list.js";
 import { foldedScope } from "./number-lists/other-texts.js";
@@ -69,7 +69,7 @@ function findCandidates(formats: readonly [Definition, ...Definition[]], list: N
   const [read, placers] = [lookAlikeReader(definition), formats.map((format) => createPlacer(format, false))];
   const candidates: Candidate[] = [];
   list.each((row) => {
-    if (!hasNumber(row, list.mayBeNumber) || placers.some((place) => typeof place(row) !== "string")) return;
+    if (!hasNumber(row, list.mayBeNumber) || placers.some((place) => !isMismatch(place(row)))) return;
     // In a row with a range, the last number is the one that the counter must pass.
     const text = read(row.last) === undefined ? row.text : row.last;
     const meant = read(text);

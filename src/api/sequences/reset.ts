@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { rulesAt } from "../../sequence/levels.js";
+import { levelFor, rulesAt } from "../../sequence/levels.js";
 import type { ResetDone } from "../../sequence/result.js";
 import { snakeCase } from "../../sequence/text.js";
 import type { EndpointContext } from "../endpoint/context.js";
@@ -121,7 +121,10 @@ export async function resetCounter(fields: Fields<typeof request>, context: Endp
   if (newValue === undefined) throw invalidField("new_value", SAFE_INTEGER);
   // Reject it as older nodes do, so that callers have one case to handle.
   if (fields.reset_key && !rulesAt(await currentLevel(backend, writeOptions)).resetKeys) {
-    throw invalidField("reset_key", "omitted until all nodes are upgraded: it needs feature level 15");
+    throw invalidField(
+      "reset_key",
+      `omitted until all nodes are upgraded: it needs feature level ${levelFor(["resetKeys"])}`,
+    );
   }
   const command = {
     kind: "reset",

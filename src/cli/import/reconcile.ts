@@ -4,7 +4,6 @@ import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { readFormats } from "../../api-calls/format-history.js";
 import { describeDates, sourceLines } from "../../imports/importing/preview.js";
-import { misfitKind } from "../../imports/match-numbers.js";
 import { nearMissesJson } from "../../imports/near-misses.js";
 import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../imports/read-files.js";
 import { type CompareOptions, compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
@@ -220,9 +219,7 @@ function suggestOptions(
       "Folio has numbers from after the list's last period. If the list should have them, pass --period with their year or month.",
     );
   }
-  const isForeign = ({ kind, reason }: Finding) =>
-    kind === "unknown" && reason !== "" && misfitKind(reason) === "other_format";
-  if (skipOthers === undefined && findings.some(isForeign)) {
+  if (skipOthers === undefined && findings.some(({ isOtherFormat }) => isOtherFormat)) {
     hints.push("Some numbers don't belong to this sequence: use --skip-others to ignore them.");
   }
   return hints;

@@ -101,6 +101,7 @@ export function toFinding(kind: Finding["kind"], listed: Listed): Finding {
     listedDates: [...dates],
     ...(kind === "date" && { issue: dating?.issue }),
     ...(kind === "document" && (agreement === "uuid" || agreement === "rounded") && { respelling: agreement }),
+    ...(kind === "unknown" && listed.isOtherFormat && { isOtherFormat: true }),
     date: kind === "date" ? (dating?.date ?? "") : "",
     documentRef: kind === "document" ? (other?.documentRef ?? "") : "",
     time: evidence?.time ?? "",

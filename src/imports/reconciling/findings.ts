@@ -77,6 +77,8 @@ export interface Finding {
   readonly issue?: (Issue & { readonly counter: number }) | undefined;
   /** Set if the list and Folio have the same id in different forms. */
   readonly respelling?: Respelling;
+  /** Set if an unknown number doesn't have any of the sequence's formats. */
+  readonly isOtherFormat?: true;
   /** Set if an unknown number was issued after the time that the list was compared at. */
   readonly isIssuedLater?: true;
   /** The document's date in Folio; "" unless the finding is about the date. */

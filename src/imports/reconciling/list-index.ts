@@ -1,5 +1,5 @@
 import type { Definition } from "../../sequence/definition/definition.js";
-import { createPlacer, hasNumber, misfitKind } from "../match-numbers.js";
+import { createPlacer, hasNumber, isMismatch, type Mismatch } from "../match-numbers.js";
 import { type NearMisses, nearMissReason } from "../near-misses.js";
 import { numberTest } from "../number-lists/cell-text.js";
 import type { DateReading } from "../number-lists/date-column.js";
@@ -34,6 +34,8 @@ export interface Listed extends Documented {
   readonly lines: Line[];
   readonly dates: Set<string>;
   readonly reason: string;
+  /** Set if the number doesn't have any of the sequence's formats. */
+  readonly isOtherFormat: boolean;
   isIssued: boolean;
   /** Whether Folio has a document for the number. `issuedFor` is only filled if the list may have one too. */
   isForDocument: boolean;
@@ -147,17 +149,17 @@ export class ListIndex {
       if (isEnding(row.exported)) return this.#leaveOut(row, "ending");
       if (!hasNumber(row, mayBeNumber)) return this.#leaveOut(row, "no_number");
       const found = placers.map((place) => place(row));
-      const fitting = found.filter((match) => typeof match !== "string");
+      const fitting = found.flatMap((match) => (isMismatch(match) ? [] : [match]));
       // A bare counter could be in any of the formats, but a full number is in only one.
       const all = list.hasCounters || row.text === "" ? fitting : fitting.slice(0, 1);
       for (const [first] of all) if (first !== undefined) this.#coverage.addListed(first.place);
       const [numbers] = all;
       const textsAt = (index: number) => all.flatMap((match) => match[index]?.fullNumber ?? []);
-      if (numbers === undefined) return this.#addMisfit(row, String(found[0]));
+      if (numbers === undefined) return this.#addMisfit(row, found[0] as Mismatch);
       if (numbers.length === 0) return this.#leaveOut(row, "no_number");
       const reason = this.#dateLeftOut(row);
       if (reason !== undefined) this.tally.leaveOut("dates", reason, row.line);
-      return numbers.map((_, index) => this.#addListed(row, "", textsAt(index)));
+      return numbers.map((_, index) => this.#addListed(row, textsAt(index)));
     };
     this.tally.read(list, (row) => {
       this.#hasSpareColumns ||= row.spare !== undefined;
@@ -171,13 +173,15 @@ export class ListIndex {
     return [];
   }
 
-  #addMisfit(row: ListedNumber, reason: string): readonly Listed[] {
+  #addMisfit(row: ListedNumber, mismatch: Mismatch): readonly Listed[] {
     const { skipsOthers, mayLackRange, nearMisses } = this.#options;
     const nearMiss = nearMisses?.get(row.line);
-    if (nearMiss?.wouldRepeat) return [this.#addListed(row, nearMissReason(nearMiss), [nearMiss.text])];
+    if (nearMiss?.wouldRepeat)
+      return [this.#addListed(row, [nearMiss.text], { kind: "other_format", reason: nearMissReason(nearMiss) })];
     if (nearMiss !== undefined) return this.#leaveOut(row, "near_miss");
-    const kind = misfitKind(reason);
-    if (!skipsOthers || (mayLackRange && kind === "beyond_maximum")) return [this.#addListed(row, reason, [row.text])];
+    const { kind } = mismatch;
+    if (!skipsOthers || (mayLackRange && kind === "beyond_maximum"))
+      return [this.#addListed(row, [row.text], mismatch)];
     return this.#leaveOut(row, kind);
   }
 
@@ -188,7 +192,7 @@ export class ListIndex {
     return hasDocumentDate(row) ? undefined : "event";
   }
 
-  #addListed(row: ListedNumber, reason: string, texts: readonly string[]): Listed {
+  #addListed(row: ListedNumber, texts: readonly string[], mismatch?: Mismatch): Listed {
     const { line, documentRef, date, ambiguousDate, exported, isVoid = false } = row;
     const [fullNumber = ""] = texts;
     let listed = this.#byNumber.get(fullNumber);
@@ -203,7 +207,8 @@ export class ListIndex {
         fullNumber,
         ...empty,
         expected,
-        reason,
+        reason: mismatch?.reason ?? "",
+        isOtherFormat: mismatch?.kind === "other_format",
         isVoid,
         isIssued: false,
         isForDocument: false,

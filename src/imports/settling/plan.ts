@@ -6,7 +6,7 @@ import type { Body } from "../../api-calls/responses.js";
 import { propertiesOf } from "../../lib/properties.js";
 import { declaresUnused } from "../../sequence/definition-checks/profiles.js";
 import { mayBecome, type SlotState } from "../../sequence/state/slot-states.js";
-import { createPlacer, hasNumber, type Misfit, misfitKind } from "../match-numbers.js";
+import { createPlacer, hasNumber, isMismatch, type Misfit, type Mismatch } from "../match-numbers.js";
 import { isEnding } from "../number-lists/folio-export.js";
 import type { JoinedList, ListedSequence } from "../read-files.js";
 import { comparedForm } from "../reconciling/listed-documents.js";
@@ -45,11 +45,11 @@ export function collectNumbers({ formats }: ListedSequence, list: JoinedList) {
     if (isEnding(row.exported)) return tally.leaveOut("rows", "ending", line);
     if (!hasNumber(row, list.mayBeNumber)) return tally.leaveOut("rows", "no_number", line);
     const readings = placers.map((place) => place(row));
-    const [found, ...others] = readings.filter((reading) => typeof reading !== "string");
+    const [found, ...others] = readings.flatMap((reading) => (isMismatch(reading) ? [] : [reading]));
     if (found === undefined) {
-      const reason = String(readings[0]);
+      const { kind, reason } = readings[0] as Mismatch;
       misfits.push({ line, text, reason });
-      return tally.leaveOut("rows", misfitKind(reason), line);
+      return tally.leaveOut("rows", kind, line);
     }
     const [one, other] = new Set([found, ...others].map(([first]) => first?.fullNumber));
     if (other !== undefined) throw new ListError(`${text} could be ${one} or ${other}: list the full numbers`, line);

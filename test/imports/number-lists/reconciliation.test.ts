@@ -87,7 +87,7 @@ t.test("the error for a listed number with wrong check digits says so", async (t
     documentType: "",
     documentRef: "",
   };
-  t.equal(createPlacer(CHECKED, false)(listed), "its check digits are wrong");
+  t.same(createPlacer(CHECKED, false)(listed), { kind: "other_format", reason: "its check digits are wrong" });
 });
 
 t.test("reconciling a list that covers only some years and sites doesn't report the others as missing", async (t) => {
