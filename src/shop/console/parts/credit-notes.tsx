@@ -110,8 +110,13 @@ export function CreditNoteItem({ order, invoice, note, onSaved }: InvoiceProps &
       <span class={note.void ? "void" : ""}>
         {note.number}: −{amount}
       </span>{" "}
-      {note.void && <span class="status cancelled">void</span>} {isCounted && pieces !== "" && `for ${pieces}. `}
-      {note.void && isCounted && "Its pieces still count as credited. "}
+      {note.void && <span class="status cancelled">void</span>}{" "}
+      {isCounted && (
+        <p class="aside pieces">
+          {pieces !== "" && `It covers ${pieces}. `}
+          {note.void && "Its pieces still count as credited."}
+        </p>
+      )}
       <SaveDocument
         path={`${order.id}/credit-notes/${note.id}`}
         number={note.number}
