@@ -191,7 +191,7 @@ flags:
   without_key: "Draws without any key: then a draw with an unknown outcome isn't retried."
 
 # `send` says when a call is retried after an unknown outcome: `read` always, `keyed` if it has a key or document,
-# `all_keyed` always, since each item of its list has a document,
+# `all_keyed` always, since each item of its list has a document, `idempotent` always, since a repeat changes nothing,
 # `own` if it can't affect another caller's number, `all_own` if that holds for its whole list, and `once` never.
 # `part` is the field of the response to return. A parameter that lists messages needs an option type of their name.
 # Without `gives`, only the request is generated, and the call itself is handwritten.
@@ -270,7 +270,12 @@ calls:
   reset: { rpc: ResetCounter, takes: prefix new_value, options: ResetOptions, gives: ResetOutcome, send: once }
   delete_sequence: { rpc: DeleteSequence, takes: prefix, options: DeleteOptions, gives: DeletedSequence, send: once }
   tenants: { rpc: ListTenants, options: TenantsOptions, gives: TenantPage, send: read }
-  add_tenant: { rpc: AddTenant, takes: tenant, options: AddTenantOptions, gives: AddedTenant, send: once }
+  add_tenant:
+    rpc: AddTenant
+    takes: tenant
+    options: AddTenantOptions
+    gives: AddedTenant
+    send: { typescript: idempotent, python: all_keyed, go: idempotent }
   suspend_tenant: { rpc: SuspendTenant, takes: tenant, options: ChangeTenantOptions, gives: ChangedTenant, send: once }
   resume_tenant: { rpc: ResumeTenant, takes: tenant, options: ChangeTenantOptions, gives: ChangedTenant, send: once }
   close_period: { rpc: ClosePeriod, takes: prefix period, options: ClosingOptions, gives: ClosedPeriod, send: once }

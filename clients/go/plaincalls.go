@@ -153,7 +153,7 @@ func (c *Client) Tenants(ctx context.Context, options TenantsOptions) (TenantPag
 // restricted). Repeating it changes nothing.
 func (c *Client) AddTenant(ctx context.Context, tenant string, options AddTenantOptions) (AddedTenant, error) {
 	request := addTenantRequest(tenant, options)
-	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.AddTenant, addedTenantOf)
+	return run(ctx, c, call{repeatability: keyed}, request, sequentialid.SequentialIDServiceClient.AddTenant, addedTenantOf)
 }
 
 // SuspendTenant stops a tenant from getting new numbers (administrators). Retries and reads still work.

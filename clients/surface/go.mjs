@@ -159,6 +159,7 @@ const SENDING = {
   all_keyed: "drawingAll(documents)",
   own: "number.settling()",
   all_own: "settlingAll(numbers)",
+  idempotent: "call{repeatability: keyed}",
   read: "call{repeatability: read}",
   once: "call{repeatability: once}",
 };

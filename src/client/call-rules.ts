@@ -27,6 +27,11 @@ export function readCall(options: CallOptions): Call {
   return { repeatability: "read", options };
 }
 
+/** A change that has the same result however often it runs, so it can always be retried. */
+export function idempotentCall(options: CallOptions): Call {
+  return { repeatability: "idempotent", options };
+}
+
 /**
  * A change that must not run twice, so it is retried only if it certainly wasn't executed. That includes a reservation
  * with a key, which older nodes ignore.

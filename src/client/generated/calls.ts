@@ -3,7 +3,7 @@ import type { Call, CallOptions, RequestOf, RpcName, Transport } from "../transp
 import { checkList, checkObject, checkText, checkValue } from "../arguments.js";
 import { integers, optionalInt32, optionalInt64, present, toGrantedRanges, toIssuedNumber, toListedDocument, toNumbers } from "../fields.js";
 import { shapes } from "./shapes.js";
-import { drawAllCall, drawCall, namedNumber, onceCall, readCall, settleAllCall, settleCall } from "../call-rules.js";
+import { drawAllCall, drawCall, idempotentCall, namedNumber, onceCall, readCall, settleAllCall, settleCall } from "../call-rules.js";
 import {
   type AddTenantOptions,
   type AuditOptions,
@@ -249,7 +249,7 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
   async addTenant(tenant: string, options: AddTenantOptions = {}): Promise<AddedTenant> {
     tenant = checkText(tenant, "tenant");
     options = checkObject(options, shapes.AddTenantOptions);
-    return runPlain(this.caller, "addTenant", { ...options, tenant: tenant, restartDeleted: options.restartDeleted ?? false }, onceCall(options));
+    return runPlain(this.caller, "addTenant", { ...options, tenant: tenant, restartDeleted: options.restartDeleted ?? false }, idempotentCall(options));
   }
 
   /** Stops a tenant from getting new numbers (administrators). Retries and reads still work. */

@@ -102,9 +102,9 @@ def draw(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[
 
 
 def draw_all(rpc: str, request: Any, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
-    """A list of draws may always be retried, because nodes reject it unless every draw has a document."""
+    """A change that may always be retried: adding a tenant, or a list of draws, which all have a document."""
     call = _call(rpc, request, fields, "keyed", answer)
-    for document in request.documents:
+    for document in getattr(request, "documents", ()):
         _require_awaited(document)
     return call
 
