@@ -616,6 +616,27 @@
     - status: { prefix: "${prefix}" }
       gives: { total_generated: 1 }
 
+- name: adding a tenant is retried if its response is lost
+  steps:
+    - client: { api_key: administrator }
+    - update_config: { prefix: "${prefix}", change: { per_tenant: true } }
+      gives: { per_tenant: true }
+    - client: { at: [loses-first], api_key: administrator }
+    - add_tenant: { tenant: "lost${prefix}" }
+      gives: { tenant: "lost${prefix}" }
+      asked: 2
+    - get_config: { prefix: "lost${prefix}:${prefix}" }
+      gives: { version: 1 }
+
+- name: only an administrator can end the skipping after a restore
+  steps:
+    - client: {}
+    - end_skipping: { reason: all lists are imported }
+      fails: { code: FORBIDDEN }
+    - client: { api_key: administrator }
+    - end_skipping: { reason: all lists are imported }
+      gives: { was_skipping: false, counters: [], more: false }
+
 - name: resets and updates aren't retried if their responses are lost
   steps:
     - client: { at: [loses-all], api_key: administrator }

@@ -270,12 +270,7 @@ calls:
   reset: { rpc: ResetCounter, takes: prefix new_value, options: ResetOptions, gives: ResetOutcome, send: once }
   delete_sequence: { rpc: DeleteSequence, takes: prefix, options: DeleteOptions, gives: DeletedSequence, send: once }
   tenants: { rpc: ListTenants, options: TenantsOptions, gives: TenantPage, send: read }
-  add_tenant:
-    rpc: AddTenant
-    takes: tenant
-    options: AddTenantOptions
-    gives: AddedTenant
-    send: { typescript: idempotent, python: all_keyed, go: idempotent }
+  add_tenant: { rpc: AddTenant, takes: tenant, options: AddTenantOptions, gives: AddedTenant, send: idempotent }
   suspend_tenant: { rpc: SuspendTenant, takes: tenant, options: ChangeTenantOptions, gives: ChangedTenant, send: once }
   resume_tenant: { rpc: ResumeTenant, takes: tenant, options: ChangeTenantOptions, gives: ChangedTenant, send: once }
   close_period: { rpc: ClosePeriod, takes: prefix period, options: ClosingOptions, gives: ClosedPeriod, send: once }

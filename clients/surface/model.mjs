@@ -180,7 +180,7 @@ export function calls(language) {
       rpc,
       parameters,
       options: known.get(given),
-      send: entry.send?.[language] ?? entry.send,
+      send: entry.send,
       record: entry.gives && records(language).find((one) => one.name === entry.gives),
       part: part && { ...part, isFound: messages.get(rpc.response).fields.some((field) => field.name === "found") },
     };

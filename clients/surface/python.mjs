@@ -127,6 +127,7 @@ const SENDING = {
   all_keyed: "draw_all",
   own: "settle",
   all_own: "settle_all",
+  idempotent: "idempotent",
   read: "read",
   once: "change",
 };

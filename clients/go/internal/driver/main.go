@@ -218,6 +218,8 @@ func do(client *folio.Client, call string, given arguments) (any, error) {
 	case "give_up_import":
 		last := take[string](given, "last_full_number")
 		return client.GiveUpImport(ctx, prefix, last, rest[folio.GiveUpImportOptions](given))
+	case "end_skipping":
+		return client.EndSkipping(ctx, rest[folio.EndSkippingOptions](given))
 	case "tenants":
 		return client.Tenants(ctx, rest[folio.TenantsOptions](given))
 	case "add_tenant":

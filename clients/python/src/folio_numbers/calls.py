@@ -75,6 +75,11 @@ def change(rpc: str, request: Message, fields: Mapping[str, object], answer: Rea
     return _call(rpc, request, fields, "once", answer)
 
 
+def idempotent(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
+    """A change that has the same result however often it runs, so it can always be retried."""
+    return _call(rpc, request, fields, "keyed", answer)
+
+
 def settle(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
     """A confirm, release or void. It is only retried with a reservation id or message id. Otherwise another caller
     may have drawn the released number in between, and a retry would affect that caller's number.
@@ -102,9 +107,9 @@ def draw(rpc: str, request: Message, fields: Mapping[str, object], answer: Read[
 
 
 def draw_all(rpc: str, request: Any, fields: Mapping[str, object], answer: Read[Result]) -> Call[Result]:
-    """A change that may always be retried: adding a tenant, or a list of draws, which all have a document."""
+    """A list of draws may always be retried, because nodes reject it unless every draw has a document."""
     call = _call(rpc, request, fields, "keyed", answer)
-    for document in getattr(request, "documents", ()):
+    for document in request.documents:
         _require_awaited(document)
     return call
 

@@ -151,7 +151,7 @@ class PlainCalls:
         restricted). Repeating it changes nothing.
         """
         fields: dict[str, object] = {"tenant": tenant, **given}
-        return self._run(calls.draw_all("AddTenant", wire.AddTenantRequest(), fields, records.added_tenant_of))
+        return self._run(calls.idempotent("AddTenant", wire.AddTenantRequest(), fields, records.added_tenant_of))
 
     def suspend_tenant(
         self, tenant: str, *, reason: str, **given: Unpack[options.ChangeTenantOptions]
@@ -360,7 +360,7 @@ class AsyncPlainCalls:
         restricted). Repeating it changes nothing.
         """
         fields: dict[str, object] = {"tenant": tenant, **given}
-        return await self._run(calls.draw_all("AddTenant", wire.AddTenantRequest(), fields, records.added_tenant_of))
+        return await self._run(calls.idempotent("AddTenant", wire.AddTenantRequest(), fields, records.added_tenant_of))
 
     async def suspend_tenant(
         self, tenant: str, *, reason: str, **given: Unpack[options.ChangeTenantOptions]
