@@ -49,7 +49,7 @@ t.test(
       "workers",
       "more-workers",
       "benchmarks",
-    "tryton",
+      "tryton",
     ]);
   },
 );
