@@ -8,6 +8,7 @@ import { readFormats } from "../../api-calls/format-history.js";
 import { list as listIn, property } from "../../api-calls/json.js";
 import { FolioError } from "../../client/error.js";
 import { sourceLines } from "../../imports/importing/preview.js";
+import { readDashTwins } from "../../imports/other-formats.js";
 import { fileNames, type ListedSequence, type ReadOptions } from "../../imports/read-files.js";
 import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
 import {
@@ -68,7 +69,8 @@ export async function settleFile(action: Action, prefix: string, given: FileOpti
   }
   const client = connect(given);
   const { usesDocuments = false } = await readDocumentUse(client, prefix);
-  const sequence = { ...(await readFormats(client, prefix)), usesDocuments };
+  const known = await readFormats(client, prefix);
+  const sequence = { ...known, usesDocuments, dashTwins: await readDashTwins(client, known.formats) };
   // A full number needs no date, so a file's dates mustn't raise questions.
   const reading = { ...given, dates: given.dateColumn !== undefined, takesVoid: false };
   const { list } = await readList(paths, sequence, reading);

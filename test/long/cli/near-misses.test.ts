@@ -96,6 +96,8 @@ t.test("a number with another format's dash is left to that format", async (t) =
   t.match(await run("import", "N", list, ...WRITE), { code: 2, stderr: /1 number doesn't belong/ });
   t.has(await run("import", "N", list, SKIP, ...WRITE), { code: 0 });
   t.has(await run("reconcile", "N", list, SKIP), { code: 0 });
+  const voided = await run("void", "N", "--file", list, "--reason", "spoilt");
+  t.match(voided, { code: 2, stderr: /N–0007: does not match/ });
   t.same(await imported("N"), ["N-0001..N-0002"]);
   t.has(await run("import", "TWIN", file("Number\nN-0001\nN–0007\n"), SKIP, ...WRITE), { code: 0 });
   t.same(await imported("TWIN"), ["N–0007"]);
