@@ -1,6 +1,5 @@
 import type { Definition } from "../../../api-calls/responses.js";
-import { readNotation } from "../../../sequence/definition/template/parser.js";
-import { withTenant } from "../../../sequence/tenants.js";
+import { localName, withTenant } from "../../../sequence/tenants.js";
 import type { Connection } from "../../api/connection.js";
 import { loadLists } from "../../import/load-lists.js";
 
@@ -116,14 +115,17 @@ export function withToken(format: string, token: string): string {
   return isReplaced ? format.replace(COUNTER_TOKEN, token) : format + token;
 }
 
+const PRINTF_DIRECTIVE = /%(?:%|s|d|0([1-9]\d*)d)/g;
+
 /** A format for display. One in printf notation is shown with tokens: `%s%08d` of PO becomes `PO{SEQ:8}`. */
 export function formatInTokens({ prefix, format_template: template }: Definition): string {
-  const notation = readNotation(template, prefix);
-  if ("problem" in notation || notation.hasTokens) return template;
-  const written = notation.items.map((item) => {
-    if (item.kind === "counter") return item.width === 0 ? "{SEQ}" : `{SEQ:${item.width}}`;
-    // Besides the counter, printf notation only has text and the year.
-    return item.kind === "literal" ? item.text : "{YYYY}";
+  const directives = [...template.matchAll(PRINTF_DIRECTIVE)];
+  // Of two numbers, the first is the year.
+  const counterAt = directives.findLast(([text]) => text.endsWith("d"))?.index;
+  return template.replace(PRINTF_DIRECTIVE, (text: string, width: string | undefined, at: number) => {
+    if (text === "%%") return "%";
+    if (text === "%s") return localName(prefix);
+    if (at !== counterAt) return "{YYYY}";
+    return width === undefined ? "{SEQ}" : `{SEQ:${width}}`;
   });
-  return written.join("");
 }

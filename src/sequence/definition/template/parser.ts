@@ -19,8 +19,6 @@ interface Piece {
 
 export interface Notation {
   readonly items: readonly TemplateItem[];
-  /** False for printf notation. */
-  readonly hasTokens: boolean;
   /** Returns the template with a decimal counter of this width. */
   readonly withWidth: (width: number) => string;
 }
@@ -81,7 +79,6 @@ function notation(pieces: readonly Piece[], hasTokens: boolean): Notation {
   const items = mergeLiterals(pieces.flatMap((piece) => piece.items));
   return {
     items,
-    hasTokens,
     withWidth: (width) => pieces.map((piece) => (isCounter(piece) ? written(width) : piece.text)).join(""),
   };
 }
