@@ -64,9 +64,33 @@ export async function runRecovery(simulation: Simulation): Promise<RecoveryFigur
   calls.checkReads();
   if (simulation.violation !== undefined) return { livenessShare };
   simulation.clients.checkEnded((id) => simulation.serving().some((node) => node.id === id));
+  await checkChanges(simulation);
   await checkArchive(simulation);
   await compareStates(simulation, simulation.serving());
   return { livenessShare };
+}
+
+/** Checks the states of the numbers at one node. It can speak for all, because their rows are compared at the end. */
+async function checkChanges(simulation: Simulation): Promise<void> {
+  const { name = "", queries } = simulation.serving().find(({ integrity }) => integrity === "sound") ?? {};
+  if (queries === undefined || simulation.violation !== undefined) return;
+  let hasEnded = false;
+  void simulation.effects.lives
+    .compareStates(name, queries)
+    .catch((error: unknown) => simulation.report("changes hold", `${name} can't list its gaps: ${error}`))
+    .then(() => {
+      hasEnded = true;
+    });
+  // The queries wait for the simulated disk, and then for promises, which only settle while the loop yields.
+  const look = () => {
+    if (hasEnded) return;
+    simulation.awaited(new Promise(setImmediate));
+    simulation.later(1, look);
+  };
+  simulation.later(0, look);
+  if (!(await simulation.runUntil(simulation.queue.nowMs + ENDING_MS, () => hasEnded)))
+    simulation.report("changes hold", `${name} hasn't listed its gaps after ${ENDING_MS} ms`);
+  await settle(simulation, LIVENESS_TIMEOUTS * 2 * simulation.plan.electionTimeoutMs);
 }
 
 /** Waits until the leader has archived everything, and restores the archive. */

@@ -227,6 +227,18 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    bug: "lost confirm",
+    name: "a reservation's confirm is acknowledged, and changes nothing",
+    patches: [
+      {
+        file: "src/sequence/settlement/reservation.js",
+        find: "const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);",
+        replace: `if (to === "confirmed") return { ...settlementOf(held, ranges), repeated: false };
+          const change = settleSlots(state, { sequence, series, stretches, day: held.day }, to, context);`,
+      },
+    ],
+  },
+  {
     bug: "old rows",
     name: "a view holds the disk's snapshot until it is closed",
     patches: [

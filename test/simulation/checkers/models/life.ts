@@ -1,9 +1,13 @@
 import { type Command, levelOf, type Provenance } from "../../../../src/sequence/command.js";
+import type { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
+import type { Gap } from "../../../../src/sequence/queries/gaps.js";
 import { type CommandStep, toCommand } from "../../../sequence/model/generator.js";
 import { describe, numbersIn } from "../../../sequence/model/observe.js";
-import { Books, MANUAL_LEVEL } from "../../../sequence/model/reference/books.js";
+import { Books, isValid, MANUAL_LEVEL, type Series } from "../../../sequence/model/reference/books.js";
 import { judge } from "../../../sequence/model/reference/commands.js";
 import { LANE_LEVEL } from "../../../sequence/model/reference/draws.js";
+import { countersFrom } from "../../../sequence/model/reference/numbers.js";
+import { type Folio, listGaps } from "../../../sequence/model/reference/reader.js";
 import { isLiving } from "../../operations/prefixes.js";
 import type { Effect } from "../effect.js";
 import { SteadyClock } from "../steady-clock.js";
@@ -21,6 +25,18 @@ export function isOfLife({ command }: Effect): boolean {
   return "prefix" in command && isLiving(command.prefix);
 }
 
+/** The states of a series' numbers, as far as these gaps list them. */
+function listedStates(gaps: readonly Gap[], { period, scopeKey, epoch }: Series): Map<number, string> {
+  const own = gaps.filter((gap) => gap.period === period && gap.scopeKey === scopeKey && gap.epoch === epoch);
+  return new Map(
+    own.flatMap(({ first, last, count, state }) =>
+      countersFrom(first, count, count === 1 ? 1 : (last - first) / (count - 1)).map(
+        (counter) => [counter, state] as const,
+      ),
+    ),
+  );
+}
+
 /**
  * Runs the model-based test of test/sequence/model inside the simulated cluster: builds commands from its generator's
  * steps, and checks their results against its reference.
@@ -31,6 +47,8 @@ export class LifeModel {
   readonly #books = new Books();
   readonly #applied: Command[] = [];
   #isAbandoned = false;
+  /** The times of the newest command, of any sequence. */
+  #newest = { time: 0, steadyTime: 0 };
 
   constructor(report: ReportViolation) {
     this.#report = report;
@@ -62,6 +80,7 @@ export class LifeModel {
   applied(effect: Effect): void {
     const { command, result, place: id, time, level, attempt } = effect;
     const steadyTime = this.#clock.at(effect);
+    this.#newest = { time, steadyTime };
     // The reference doesn't see other clients' keys from before lanes, so it must assume that they never expire.
     if (level < LANE_LEVEL) this.#books.lanelessKeysEnd = Number.POSITIVE_INFINITY;
     this.#books.level = level;
@@ -73,6 +92,33 @@ export class LifeModel {
       // After a mismatch, the reference's state is no longer reliable, so stop checking.
       this.#isAbandoned = true;
       this.#report("reference", `${attempt} ${describe(command, result)}: ${error}`);
+    }
+  }
+
+  /**
+   * Compares the state of each number at a node that has applied all commands. A confirm, release or void that returns
+   * the right result but changes nothing would otherwise only show if a later command named the same number.
+   */
+  async compareStates(name: string, queries: SequenceQueries): Promise<void> {
+    const books = Object.assign(this.#books, this.#newest);
+    const folio: Pick<Folio, "query"> = { query: (query) => queries.run(query, books.time, books.level) };
+    for (const { prefix, epochs } of books.living) {
+      const unconfirmed = { since: 0, before: Number.MAX_SAFE_INTEGER };
+      const gaps = [
+        ...(await listGaps(folio as Folio, { prefix, states: ["reserved", "released", "void"] })),
+        ...(await listGaps(folio as Folio, { prefix, states: [], unconfirmed })),
+      ];
+      for (const series of epochs.filter(isValid)) {
+        const listed = listedStates(gaps, series);
+        for (const holding of series.slots.values()) {
+          const expected = books.stateOf(holding);
+          // Imported numbers are never listed as unconfirmed.
+          const unlisted = holding.issuedBy === "takeOver" && expected === "issued" ? "issued" : "confirmed";
+          const state = listed.get(holding.counter) ?? unlisted;
+          if (state === expected) continue;
+          return this.#report("changes hold", `${holding.text} of ${prefix} is ${state} at ${name}, not ${expected}`);
+        }
+      }
     }
   }
 }
