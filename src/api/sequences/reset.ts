@@ -62,6 +62,12 @@ const route = {
     old_value: Type.Integer({ description: "The counter before the reset" }),
     new_value: Type.Integer(),
     reset_id: Type.String({ description: "The request_id in the audit trail. A resend gets that of the first reset" }),
+    exact_old_value: Type.Optional(
+      Type.Integer({
+        description:
+          "Set if old_value was rounded down to a whole step: the counter that a reset under earlier settings had set",
+      }),
+    ),
   }),
   example: {
     request: { new_value: 100, reason: "renumber for 2027" },
@@ -74,13 +80,14 @@ const route = {
     },
   },
   handler: async (fields: Fields<typeof request>, context: EndpointContext) => {
-    const { success, message, oldValue, newValue, resendOf } = await resetCounter(fields, context);
+    const { success, message, oldValue, newValue, exactOldValue, resendOf } = await resetCounter(fields, context);
     return {
       success,
       message,
       old_value: Number(oldValue),
       new_value: Number(newValue),
       reset_id: resendOf ?? context.caller.requestId,
+      ...(exactOldValue !== undefined && { exact_old_value: exactOldValue }),
     };
   },
 } as const;
@@ -148,6 +155,7 @@ export async function resetCounter(fields: Fields<typeof request>, context: Endp
     message: describeReset(done),
     oldValue: BigInt(counterBefore(done)),
     newValue: BigInt(done.newValue),
+    ...(done.exactValue !== undefined && { exactOldValue: done.exactValue }),
     ...(done.resendOf !== undefined && { resendOf: done.resendOf }),
   };
 }
@@ -160,7 +168,8 @@ function counterBefore({ carriedValue, oldValue }: ResetDone): number {
 function describeReset(done: ResetDone): string {
   const name = done.period === "" ? done.prefix : `${done.prefix} (${done.period})`;
   const oldValue = counterBefore(done);
-  const moved = `the counter of ${name} was moved from ${oldValue} to ${done.newValue}`;
+  const exact = done.exactValue === undefined ? "" : ` (exactly ${done.exactValue})`;
+  const moved = `the counter of ${name} was moved from ${oldValue}${exact} to ${done.newValue}`;
   if (done.isNewSeries) return `${moved}; a new series begins, and earlier documents keep their numbers`;
   const { skipped } = done;
   // `skipped` may include numbers that earlier resets skipped, perhaps with another step, so describe only its new

@@ -223,9 +223,26 @@ t.test(
   },
 );
 
+t.test("a reset's exact_old_value undoes it, also if the step is lowered afterwards", async (t) => {
+  const { define } = await start(t);
+  const { set, reset, next } = await define("R");
+  await reset(4715);
+  await set({ ...YEARLY, step: 10 });
+  const typo = await reset(0, { reset_key: "typo" });
+  t.match(typo, { old_value: 4711, exact_old_value: 4715, message: "from 4711 (exactly 4715) to 0" });
+  t.same(await reset(0, { reset_key: "typo" }), typo);
+  t.notOk("exact_old_value" in (await reset(4715)));
+  await set({ step: 1 });
+  t.equal(await next(), 4716);
+});
+
 t.test("the advice for an import after an early draw works with the profile gapless", async (t) => {
   const { post, define } = await start(t);
-  const { set, reset, next } = await define("Q", { format_template: "Q-{SEQ}", profile: "gapless", chronological: true });
+  const { set, reset, next } = await define("Q", {
+    format_template: "Q-{SEQ}",
+    profile: "gapless",
+    chronological: true,
+  });
   const list = () => post("/import/Q", { numbers: [{ full_number: "Q-2" }, { full_number: "Q-3" }], reason: "old" });
   await next();
   t.match(await list(), {
