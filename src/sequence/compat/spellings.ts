@@ -11,7 +11,7 @@ import type { SequenceState } from "../state/state.js";
 // Before `normalizesTexts`, each spelling of a site or document had its own rows. Those rows are never migrated, so
 // lookups must still find them.
 
-interface Spelt {
+export interface Spelt {
   readonly place: { readonly period: string };
   /** Normalized. */
   readonly scope: ScopeValues;

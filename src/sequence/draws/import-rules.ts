@@ -27,7 +27,7 @@ import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { textFloor } from "./position.js";
+import { textFloor } from "./text-floor.js";
 import { ownRangeRefusal } from "./ranges.js";
 import { type DrawTarget, farDateRefusal } from "./select-series.js";
 import { isSkipping } from "./since-restore.js";

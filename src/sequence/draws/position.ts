@@ -5,7 +5,7 @@ import type { Definition } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import type { Rules } from "../levels.js";
-import { floorFor, reuseFloor, type Sequence } from "../state/ledger.js";
+import { floorFor, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
 import { applyFloor, NO_FLOOR, nextCounter, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
@@ -69,24 +69,6 @@ export function locate(
   const floor = purpose === "draw" ? Math.max(issued, carried, doubtful) : issued;
   const pending = purpose === "draw" ? skipBeforeDraw(state, definition, place, found, floor, time) : undefined;
   return { found, issued, carried, floor, pending };
-}
-
-/**
- * Like `issued`, for a counter that would go back or a hole that would be filled: the sequence's floor counts even if
- * the series has already moved above it.
- * @param found undefined if the same goes for other spellings
- */
-export function textFloor(
-  state: SequenceState,
-  { definition, ledger }: Sequence,
-  lookup: SeriesLookup,
-  found: Series | undefined,
-  rules: Rules,
-): number {
-  return Math.max(
-    reuseFloor(ledger, periodStartDays(lookup.place.date, definition)),
-    highestOfOtherSpellings(state, definition, lookup, found, rules),
-  );
 }
 
 type Bounded = Pick<Position, "found" | "floor" | "pending">;
