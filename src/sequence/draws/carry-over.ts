@@ -21,7 +21,7 @@ import { isSkipping } from "./since-restore.js";
 //    correction that matches the previous system's. From then on it is *tied* to the formats that were used until then,
 //    and is dormant in all others.
 // 2. A change counts from the sequence's last use: its last draw, import or reset. So two changes in a row end where
-//    one would, and a change that is taken back moves nothing.
+//    one would, and a change that is taken back moves nothing, unless a restore may have lost draws in between.
 // 3. After a restore, a change may be the repetition of a lost one. If it raises a bound, the lost draws began above
 //    that, so every series skips the safety distance again.
 
@@ -40,7 +40,9 @@ export function carryOver(state: SequenceState, sequence: Sequence, change: Chan
   const { before, lastUse, counters, versions } = change;
   if (isSameForm(definition, before)) return;
   if (isSameForm(definition, versions(lastUse.version))) {
-    Object.assign(ledger, { floor: lastUse.floor, carried: lastUse.carried, lastUse: undefined });
+    const keepsFloor = ledger.floor.counter !== NO_FLOOR && mayHaveLostUse(state, change);
+    const floor = keepsFloor ? { ...ledger.floor, skipGeneration: lastUse.floor.skipGeneration } : lastUse.floor;
+    Object.assign(ledger, { floor, carried: lastUse.carried, lastUse: undefined });
     return;
   }
   const extent = issuedExtent(state, ledger);
@@ -55,6 +57,15 @@ export function carryOver(state: SequenceState, sequence: Sequence, change: Chan
   const generation = ledger.floor.generation + (isRaised ? 1 : 0);
   const skipGeneration = isRaised && isSkipping(state.restore()) ? generation : lastUse.floor.skipGeneration;
   Object.assign(ledger, { floor: { ...ledger.floor, generation, skipGeneration }, carried, lastUse });
+}
+
+/**
+ * Whether a restore may have lost draws that followed the last known use, in another form. Its resets would count as a
+ * use, but it has none for a form whose series are all unknown, as after a change to a counter for each site.
+ */
+function mayHaveLostUse(state: SequenceState, { lastUse, versions }: Change): boolean {
+  const restore = state.restore();
+  return isSkipping(restore) && versions(lastUse.version + 1).updatedAt < restore.time;
 }
 
 /** undefined while Folio has issued no number beyond the counter. */

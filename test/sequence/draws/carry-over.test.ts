@@ -1,6 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { configure } from "../world.js";
+import { configure, DAY_MS } from "../world.js";
 import { ChangingSequence, PREFIX } from "./changing-sequence.js";
 
 // Worked examples of src/sequence/draws/carry-over.ts. change-properties.test.ts has its general properties.
@@ -58,6 +58,26 @@ t.test("a counter that has skipped skips again if a redone change of format rais
   const sequence = await play(old.template, actions);
   t.match(await sequence.world.found({ kind: "pendingSkips" }), { counters: [{ prefix: PREFIX }] });
   t.same([sequence.number(), sequence.number()], ["A602", "A603"]);
+});
+
+t.test("a change that lost draws may have used keeps its floor when it is taken back", async (t) => {
+  const waitDays =
+    (days: number): Action =>
+    ({ world }) => {
+      world.time += days * DAY_MS;
+    };
+  const [bySite, back] = [change({ scope: "site" }), change({ scope: "global" })];
+  const start = [draw, change(YEARLY), resetTo(500), draw, waitDays(45), draw];
+  const next = async (actions: readonly Action[]) =>
+    (await play("{SITE}/{YYYY}-{SEQ:4}", [...start, ...actions])).number();
+  t.equal(await next([bySite]), "HQ/2027-0502", "the first draw that a restore loses");
+  t.equal(await next([bySite, waitDays(1), restore, back]), "HQ/2027-0602");
+  t.equal(
+    await next([bySite, waitDays(1), restore, change({ resetRule: "never" }), change(YEARLY), back]),
+    "HQ/2027-0602",
+  );
+  t.equal(await next([restore, waitDays(1), bySite, back]), "HQ/2027-0102", "but not one made after the restore");
+  t.equal(await next([bySite, waitDays(1), back]), "HQ/2027-0002", "or without a restore");
 });
 
 t.test("correcting a typo in a format doesn't make the counter jump", async (t) => {

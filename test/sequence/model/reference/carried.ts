@@ -33,6 +33,8 @@ const NO_EXTENT: Extent = { highest: -1, lastDate: "" };
 export interface LastUse extends Pick<Form, "settings" | "datedYears">, Pick<ResetNotes, "carried" | "skipsAgain"> {
   readonly floor: Sequence["floor"];
   readonly floorCounter: number;
+  /** When a change left that form. */
+  readonly leftAt: number;
 }
 
 interface ResetNotes {

@@ -219,7 +219,7 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   if (rest?.allowsOverlap) sequence.mayOverlap = books.living;
   if (!isChanged) return;
   const { datedYears } = sequence;
-  const lastUse = lastUseOf(sequence);
+  const lastUse = lastUseOf(sequence, call.time);
   changeForm(sequence, next, call.level);
   carryResets(books, call, sequence, { next, datedYears });
   if (call.level >= TIES_LEVEL && existing !== undefined) tieCarried(books, sequence, { next, datedYears, lastUse });
@@ -264,11 +264,11 @@ function carryResets(
   }
 }
 
-function lastUseOf(sequence: Sequence): LastUse {
+function lastUseOf(sequence: Sequence, leftAt: number): LastUse {
   const { settings, datedYears, floor } = sequence;
   const { lastUse, carried, skipsAgain } = resetNotes(sequence);
   const copies = carried.map((one) => ({ ...one }));
-  return lastUse ?? { settings, datedYears, floor, floorCounter: floor.counter, carried: copies, skipsAgain };
+  return lastUse ?? { settings, datedYears, floor, floorCounter: floor.counter, carried: copies, skipsAgain, leftAt };
 }
 
 /** Decides in which formats the carried counters hold. Runs while the sequence still has its old settings. */
@@ -284,7 +284,8 @@ function tieCarried(
   if (isNext({ settings, datedYears })) return;
   Object.assign(notes, { lastUse, skipsAgain: lastUse.skipsAgain });
   if (isNext(lastUse)) {
-    sequence.floor = Object.assign(lastUse.floor, { counter: lastUse.floorCounter });
+    const keepsFloor = sequence.floor.counter >= 0 && books.skips.length > 0 && lastUse.leftAt < books.restoreTime;
+    if (!keepsFloor) sequence.floor = Object.assign(lastUse.floor, { counter: lastUse.floorCounter });
     Object.assign(notes, { carried: lastUse.carried, lastUse: undefined });
     return;
   }
