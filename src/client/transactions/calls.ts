@@ -1,26 +1,13 @@
-import type {
-  ConfirmBatchOptions,
-  ConfirmOptions,
-  DrawOptions,
-  IssuedNumber,
-  NumberName,
-  ReleaseOptions,
-  UnconfirmedOptions,
-  VoidOptions,
-} from "../generated/options.js";
-import type { DrawnBatch, DrawnNumber, UnconfirmedPage } from "../generated/records.js";
-import type { CallOptions } from "../transport.js";
+import type { PlainCalls } from "../generated/calls.js";
+import type { UnconfirmedOptions } from "../generated/options.js";
+import type { UnconfirmedPage } from "../generated/records.js";
+import type { CallOptions, Transport } from "../transport.js";
 
 /** The calls that `FolioTransactions` makes. Both clients, an embedded node and `TestFolio` have them. */
-export interface TransactionCalls {
-  next(prefix: string, options: DrawOptions): Promise<DrawnNumber>;
-  find(prefix: string, documentRef: string, options: CallOptions): Promise<DrawnBatch | undefined>;
-  unconfirmed(prefix: string, options: UnconfirmedOptions): Promise<UnconfirmedPage>;
-  confirm(number: NumberName, options: ConfirmOptions): Promise<unknown>;
-  confirmBatch(numbers: readonly IssuedNumber[], options: ConfirmBatchOptions): Promise<unknown>;
-  release(number: NumberName, options: ReleaseOptions): Promise<unknown>;
-  void(number: NumberName, options: VoidOptions): Promise<unknown>;
-}
+export type TransactionCalls = Pick<
+  PlainCalls<Transport>,
+  "next" | "find" | "unconfirmed" | "confirm" | "confirmBatch" | "release" | "void"
+>;
 
 /** How one database's numbers reach Folio. */
 export interface Caller {

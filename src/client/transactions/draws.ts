@@ -26,7 +26,7 @@ export interface Draws {
    */
   next(prefix: string, options?: TransactionDrawOptions): Promise<DrawnNumber>;
   /** Says that a result of `next` won't be saved, because its savepoint was rolled back. */
-  discard(number: DrawnNumber): Promise<void>;
+  discard(number: Pick<DrawnNumber, "prefix" | "fullNumber" | "messageId">): Promise<void>;
   /** Call it just before COMMIT. From then on, a failure doesn't prove that nothing was saved. */
   committing(): void;
   /** Call it after the outermost transaction has committed. Confirms the numbers. */
@@ -90,7 +90,7 @@ export class Attempt implements Draws {
     return drawn;
   }
 
-  async discard(number: DrawnNumber): Promise<void> {
+  async discard(number: Pick<DrawnNumber, "prefix" | "fullNumber" | "messageId">): Promise<void> {
     this.#requireOpen();
     const held = this.#held.get(keyOf(Object(number)))?.pop();
     if (held === undefined)

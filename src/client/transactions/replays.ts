@@ -18,7 +18,7 @@ export class ReplayError extends FolioError {
   constructor(
     readonly reason: ReplayReason,
     /** The number that the document has. With "other_date", its `documentDate` is the number's date. */
-    readonly number: DrawnNumber,
+    readonly number: Readonly<DrawnNumber>,
     documentRef: string,
   ) {
     const causes = {

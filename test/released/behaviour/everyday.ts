@@ -555,6 +555,17 @@ folio next SITES --site MUC -o json
 folio reconcile SITES site-footer.csv --skip-others -o json
 `;
 
+const DATE_ORDER = `
+POST sequences/ORDER {"format_template":"ORDER/{SEQ}/x","chronological":true,"allow_overlap":true}
+POST next {"prefix":"ORDER","document_date":"2026-03-10"}
+POST next {"prefix":"ORDER","document_date":"2026-03-12"}
+POST release {"prefix":"ORDER","full_number":"ORDER/2/x","reason":"unused"}
+POST next {"prefix":"ORDER","document_date":"2026-03-11"}
+POST void {"prefix":"ORDER","full_number":"ORDER/1/x","reason":"spoilt"}
+POST dates/ORDER {"full_number":"ORDER/1/x","document_date":"2026-03-09","reason":"typo"}
+POST sequences/ORDER {"gap_policy":"reuse"}
+`;
+
 const LINES = [
   LISTS,
   DOCUMENT_IDS,
@@ -575,6 +586,7 @@ const LINES = [
   RPC_LINES,
   LOOK_ALIKES,
   CLUSTER,
+  DATE_ORDER,
 ]
   .flatMap((block) => block.trim().split("\n"))
   .flatMap((line) => (line.endsWith("-o *") ? ["json", "csv", "table"].map((form) => line.slice(0, -1) + form) : line));
