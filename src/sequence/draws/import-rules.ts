@@ -27,10 +27,10 @@ import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
-import { textFloor } from "./text-floor.js";
 import { ownRangeRefusal } from "./ranges.js";
 import { type DrawTarget, farDateRefusal } from "./select-series.js";
 import { isSkipping } from "./since-restore.js";
+import { textFloor } from "./text-floor.js";
 
 // The checks of an import (commands/import.ts). The list comes from another system, or from the operator's own records
 // after a restore. The checks make sure that no number ends up on two documents, and that none is drawn again later.

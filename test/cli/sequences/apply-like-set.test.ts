@@ -7,7 +7,10 @@ t.test("a file's counters may be texts, in its own format or the cluster's", asy
   const stderr = /line 2: H: start 0151 is read as the counter 151 \(H-0097\), .* 337 \(H-0151\)/;
   t.match(await apply(digits, "", "n\n"), { code: 2, stderr });
   t.match(await apply(digits, "-o table"), { code: 0, stderr, stdout: /created .* H-0097/ });
-  t.has(await apply(["acme:H: { maximum: 0FFF }", "H: { start: H-0151 }"]), { code: 0, stderr: "" });
+  t.has(await apply(["acme:H: { maximum: 0FFF }", "H: { start: H-0151 }"]), {
+    code: 0,
+    stderr: "Warning: this change moves the next number of H from H-0097 to H-0151\n",
+  });
   t.equal(await next("H"), "H-0151");
   t.has(await definition("acme:H"), { start: 337, maximum: 4095 });
   t.match(await apply(["H:", "  start: G-1"]), { code: 2, stderr: /line 3: H: start must be an integer/ });

@@ -49,7 +49,10 @@ t.test("a range that has expired in the sequence's time zone is added with a war
   const added = await script("config add-range NZ 1 100 --valid-until 2026-11-20");
   t.match(added, { code: 0, stderr: `Warning: ${warning}\n` });
   t.match(JSON.parse(added.stdout), { warning, ranges: [{ start: 1 }, { start: 501 }] });
-  t.has(await script("config add-range UK 1 100 --valid-until 2026-11-20"), { code: 0, stderr: "" });
+  t.has(await script("config add-range UK 1 100 --valid-until 2026-11-20"), {
+    code: 0,
+    stderr: "Warning: this change moves the next number of UK from UK501 to UK1\n",
+  });
   t.has(await script("config add-range NZ 701 800 --valid-until 2099-12-31"), { code: 0, stderr: "" }, "it warns once");
 
   const ranges = [101, 201].map((start) => ({ start, maximum: start + 99, valid_until: "2020-12-31" }));
@@ -61,7 +64,10 @@ t.test("a range that has expired in the sequence's time zone is added with a war
 t.test("add-range doesn't warn that the sequence's original range has expired", async (t) => {
   const { script, world } = await person(t);
   world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 200, validUntil: "2020-12-31" });
-  t.has(await script("config add-range FE 501 600 --valid-until 2099-12-31"), { code: 0, stderr: "" });
+  t.has(await script("config add-range FE 501 600 --valid-until 2099-12-31"), {
+    code: 0,
+    stderr: "Warning: this change moves the next number of FE from counter 101 to FE501\n",
+  });
 });
 
 t.test("apply and every dry run warn before they drop a range", async (t) => {

@@ -143,7 +143,9 @@ t.test("a dry run of many entries takes few calls, and still reads their formats
   ] as const) {
     calls = 0;
     const file = Array.from({ length: 150 }, (_, index) => entry(index));
-    t.has(await apply(file, `--dry-run ${options}`), { code: 0, stderr: "" });
+    // A new start moves the next number of the sequences that exist. Nothing else may be reported.
+    const stderr = /^(?:Warning: this change moves the next number of \S+ from \S+ to \S+500\n)*$/;
+    t.match(await apply(file, `--dry-run ${options}`), { code: 0, stderr });
     t.ok(calls > 0 && calls <= 10, `${entry(0)}: ${calls} calls`);
   }
 });
