@@ -5,5 +5,5 @@ export const AUDIT_COLUMNS: readonly string[] = [
   ...["period", "epoch", "scope_key", "site", "partition", "document_type", "ranges", "reused", "skipped", "step"],
   ...["document_date", "idempotency_key", "old_value", "new_value", "force", "version", "change", "issued", "late"],
   ...["limit_ms", "drawn", "reservation", "mode", "first_day", "last_day", "hard_until", "action", "name", "node_id"],
-  ...["address", "old_document_date", "not_granted", "expired", "unused", "last_numbers"],
+  ...["address", "old_document_date", "not_granted", "expired", "unused", "last_numbers", "is_void"],
 ];

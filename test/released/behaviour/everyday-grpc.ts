@@ -96,6 +96,8 @@ Reserve {"prefix":"GRESERVED","ttl_seconds":900,"idempotency_key":"r1"}
 Confirm {"prefix":"GA","full_number":"GA2026-0002"}
 Confirm {"prefix":"GC","counter":1,"site":"SIN"}
 ! Confirm {"prefix":"GA","full_number":"GA2026-0999"}
+ConfirmBatch {"numbers":[{"prefix":"GA","full_number":"GA2026-0002"}]}
+! ConfirmBatch {"numbers":[]}
 Release {"prefix":"GB","counter":10,"reason":"unused"}
 Void {"prefix":"GA","full_number":"GA2026-0003","reason":"spoilt",${WHO}}
 Void {"prefix":"GA","counter":3,"period":"2026","reason":"spoilt"}

@@ -35,5 +35,20 @@ export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
         /^(?:exit: [24] -> 0$|body\.(?:dry_run|misfits|near_misses|rows|left_out|columns|examples|sources|listed|others_left_out|notes|findings)\b)/,
       explanation: "Headers and remarks no longer stop a list whose format begins with `{SITE}`",
     },
+    {
+      calls: ['POST next {"prefix":"ORDER","document_date":"2026-03-11"}'],
+      difference: /^status: 409 -> 200$/,
+      explanation: "A released number no longer blocks earlier dates",
+    },
+    {
+      calls: ['POST dates/ORDER {"full_number":"ORDER/1/x","document_date":"2026-03-09","reason":"typo"}'],
+      difference: /^status: 409 -> 200$/,
+      explanation: "A void number's date can be corrected",
+    },
+    {
+      calls: ['POST sequences/ORDER {"gap_policy":"reuse"}'],
+      difference: /^status: 400 -> 200$/,
+      explanation: "A chronological sequence can have `gap_policy: reuse`",
+    },
   ],
 };
