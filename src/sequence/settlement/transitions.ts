@@ -6,7 +6,7 @@ import { dayOfPeriod } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
 import type { Rules } from "../levels.js";
 import { phrase, type Refused, refused } from "../refusal.js";
-import { areCounted, limitLastDay, limitsInOrder, recountDay } from "../slots/date-order.js";
+import { countedAbove, limitLastDay, limitsInOrder, recountDay } from "../slots/date-order.js";
 import {
   isClosedDay,
   isPoolFull,
@@ -132,7 +132,7 @@ function forgetDay(
   for (const stretch of stretches) {
     const { mark } = stretch;
     const isForgotten = mark?.state === "released" || (mark?.state === "reserved" && mark.freeAt === 0);
-    if (!isForgotten && (isAhead || areCounted(newest, stretch))) {
+    if (!isForgotten && (isAhead || stretch.first > countedAbove(newest))) {
       const stillBlocks = to === "void" && !isAhead && stateOf(mark, steadyTime) !== "released";
       recountDay(newest, day, -sizeOf(stretch), stillBlocks ? sizeOf(stretch) : 0);
     }

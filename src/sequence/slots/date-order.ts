@@ -5,7 +5,7 @@ import type { Rules } from "../levels.js";
 import { BEFORE_ALL_DAYS, type Sequence } from "../state/ledger.js";
 import { type DayCount, NO_DAYS, type NumberRange, type Series } from "../state/series.js";
 import type { PoolRange } from "../state/slot-mark.js";
-import { type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
+import { sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { putIntoPool, type Reuse, type ReuseLimits, reuseLimits } from "./pool.js";
 import { markSlots, runFrom, stretchesOf } from "./slots.js";
@@ -69,7 +69,8 @@ export function recordDay(
   if (highestBefore === undefined) return;
   // The bound holds for earlier days too. It lowers theirs if the draw took their last numbers, or began a new epoch.
   series.recentDays = series.recentDays.map((known) => {
-    const isLowered = known.highestBefore === undefined ? known.day === day : highestBefore < known.highestBefore;
+    const isLowered =
+      highestBefore < (known.highestBefore ?? (known.day === BEFORE_ALL_DAYS ? -1 : Number.POSITIVE_INFINITY));
     return isLowered ? { ...known, highestBefore } : known;
   });
 }
@@ -91,11 +92,11 @@ export function recountDay(series: Series, day: number, change: number, voidChan
 }
 
 /**
- * Whether `recentDays` has counted these numbers. It hasn't if they were imported, or drawn before the sequence became
- * chronological, and subtracting them would then hide another number of the same date.
+ * The counter above which `recentDays` has counted every number. Lower ones may be imported, or from before the
+ * sequence became chronological, and subtracting them would then hide another number of the same date.
  */
-export function areCounted({ recentDays: [earliest] }: Series, { first }: SlotRange): boolean {
-  return earliest !== undefined && first > (earliest.highestBefore ?? -1);
+export function countedAbove({ recentDays: [earliest] }: Series): number {
+  return earliest?.highestBefore ?? (earliest?.day === BEFORE_ALL_DAYS ? -1 : Number.POSITIVE_INFINITY);
 }
 
 /** Notes that a number was corrected to this day, so that no draw for a later day reuses a number below it. */
@@ -118,16 +119,23 @@ export function limitLastDay(series: Series, counter: number, today: number): vo
 /** The expired reservations that `recentDays` still counts, because no command runs when a reservation expires. */
 function countedExpired(state: SequenceState, series: Series, { steadyTime, rules }: Moment): readonly PoolRange[] {
   if (!rules.reuseInOrder || series.pooled === 0 || series.recentDays.length === 0) return [];
-  const counted = { first: (series.recentDays[0]?.highestBefore ?? -1) + 1, last: Number.MAX_SAFE_INTEGER };
-  const expired = state.pool(series).ranges.filter(({ freeAt }) => freeAt > 0 && freeAt <= steadyTime);
-  return expired.flatMap((range) => {
-    const part = within(range, counted);
-    return part === undefined ? [] : { ...range, ...part };
-  });
+  const counted = { first: countedAbove(series) + 1, last: Number.MAX_SAFE_INTEGER };
+  const expired: PoolRange[] = [];
+  for (const range of state.pool(series).ranges) {
+    const { step, freeAt, stays, day } = range;
+    const part = freeAt > 0 && freeAt <= steadyTime ? within(range, counted) : undefined;
+    if (part !== undefined) expired.push({ first: part.first, last: part.last, step, freeAt, stays, day });
+  }
+  return expired;
 }
 
+/** Recounts each day once, because every backdated draw does this, and thousands of reservations may have expired. */
 function subtract(series: Series, ranges: readonly PoolRange[]): void {
-  for (const range of ranges) if (range.day !== undefined) recountDay(series, range.day, -sizeOf(range));
+  const counts = new Map<number, number>();
+  for (const range of ranges) {
+    if (range.day !== undefined) counts.set(range.day, (counts.get(range.day) ?? 0) + sizeOf(range));
+  }
+  for (const [day, count] of counts) recountDay(series, day, -count);
 }
 
 /** A copy of the series whose `lastDay` ignores expired reservations. Changes nothing. */

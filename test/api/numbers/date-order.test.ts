@@ -95,12 +95,15 @@ t.test("no draw reuses a number below one that was corrected to an earlier date"
 });
 
 t.test("releasing a number that the series never counted doesn't unblock another one's date", async (t) => {
-  const { world, draw, end } = await chronological(t, {});
-  world.apply(importing("INV", 1, { documentDate: MONDAY }));
-  world.apply(importing("INV", 2, { documentDate: WEDNESDAY, isDateAssumed: true }));
-  t.equal(await draw(WEDNESDAY), "N3");
-  await end("release", 2);
-  t.equal(await draw(TUESDAY), "CONFLICT");
+  for (const level of [15, 16]) {
+    const { world, draw, end } = await chronological(t, {}, level);
+    world.apply(importing("INV", 1, { documentDate: MONDAY }));
+    world.apply(importing("INV", 2, { documentDate: WEDNESDAY, isDateAssumed: true }));
+    t.equal(await draw(WEDNESDAY), "N3");
+    world.level = 16;
+    await end("release", 2);
+    t.equal(await draw(TUESDAY), "CONFLICT", `drawn at level ${level}`);
+  }
 });
 
 t.test("void numbers block earlier dates until their own are corrected, and stay void", async (t) => {

@@ -9,7 +9,8 @@ const isFree = (books: Books, holding: Holding) => books.stateOf(holding) === "r
 
 /** Whether the number was drawn since the series began to keep its dates. */
 export function isRemembered({ counter, series: { memory } }: Holding): boolean {
-  return memory.recentDates !== undefined && counter > (memory.highestBefore.get(memory.lastDate) ?? -1);
+  const bound = memory.highestBefore.get(memory.lastDate) ?? (memory.lastDate === "" ? -1 : Number.POSITIVE_INFINITY);
+  return memory.recentDates !== undefined && counter > bound;
 }
 
 /** The expired reservations whose dates the series still keeps, although they block nothing. */
@@ -96,8 +97,9 @@ export function noteDraw(books: Books, holdings: readonly Holding[], floor: numb
   for (const _ of holdings) rememberDate(series, date);
   if (books.level >= REUSE_IN_ORDER_LEVEL) {
     const { highestBefore } = memory;
+    const earliest = isFirst || memory.lastDate !== "" ? [memory.lastDate] : [];
     const bound = Math.min(floor, counter - 1);
-    for (const day of [...highestBefore.keys(), date, ...(isFirst ? [memory.lastDate] : [])]) {
+    for (const day of [...highestBefore.keys(), ...memory.recentDates, ...memory.voidDates, ...earliest]) {
       highestBefore.set(day, Math.min(highestBefore.get(day) ?? bound, bound));
     }
   }
