@@ -198,7 +198,8 @@ services:
       ADVERTISE_ADDRESS: auto
       LEAVE: "true"
     # Each container keeps its data in its own anonymous volume.
-    volumes: [*archive-volume, /tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls", *signing-key]
+    volumes:
+      [*archive-volume, /tmp, &learner-certificate "${FOLIO_CERTS:+${FOLIO_CERTS:-}/node-auto:}/tls", *signing-key]
     ports: ["127.0.0.1:8090-8099:8080", "127.0.0.1:9100-9109:9090"]
 
   # Stock and four stores, on the ports the old inventory system used. cluster/stores.env moves the nodes above to other ports.

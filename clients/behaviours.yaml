@@ -691,7 +691,8 @@
     - number_documents: { prefix: "${prefix}", documents: [{ each: [2, 3], document_ref: "run-#", site: B1 }] }
       gives: [{ counter: 2, replayed: true }, { counter: 3, replayed: false }]
     - number_documents: { prefix: "${prefix}", documents: [{ each: [1, 4], document_ref: "run-#", site: B2 }] }
-      fails: { code: IDEMPOTENCY_MISMATCH, field: documents/0, message: /numbered 1 of 4 documents/, rejected: [0, 1, 2] }
+      fails:
+        { code: IDEMPOTENCY_MISMATCH, field: documents/0, message: /numbered 1 of 4 documents/, rejected: [0, 1, 2] }
 
 - name: a list of numbers is released or voided in one call, whose error has every rejected position
   steps:
@@ -700,9 +701,11 @@
       gives: { count: 4 }
     - void_batch: { numbers: [{ each: [2, 2], prefix: "${prefix}", full_number: "${prefix}00000#" }], reason: spoilt }
       gives: [{ state: void, counter: 2, replayed: false }]
-    - release_batch: { numbers: [{ each: [1, 6], prefix: "${prefix}", full_number: "${prefix}00000#" }], reason: unused }
+    - release_batch:
+        { numbers: [{ each: [1, 6], prefix: "${prefix}", full_number: "${prefix}00000#" }], reason: unused }
       fails: { code: CONFLICT, field: numbers/1, message: /released 3 of 6 numbers/, rejected: [1, 4, 5] }
-    - release_batch: { numbers: [{ each: [3, 4], prefix: "${prefix}", full_number: "${prefix}00000#" }], reason: unused }
+    - release_batch:
+        { numbers: [{ each: [3, 4], prefix: "${prefix}", full_number: "${prefix}00000#" }], reason: unused }
       gives: [{ state: released, counter: 3, replayed: true }, { state: released, counter: 4, replayed: true }]
 
 - name: a confirm, release or void whose responses are all lost has an unknown outcome

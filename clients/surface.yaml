@@ -237,14 +237,7 @@ calls:
       send: own,
     }
   void_batch:
-    {
-      rpc: VoidBatch,
-      takes: numbers,
-      options: VoidBatchOptions,
-      part: results,
-      gives: SettledNumbers,
-      send: all_own,
-    }
+    { rpc: VoidBatch, takes: numbers, options: VoidBatchOptions, part: results, gives: SettledNumbers, send: all_own }
   gaps:
     {
       rpc: ListGaps,

@@ -111,7 +111,10 @@ t.test("what could make two attempts share a number is rejected before anything 
   }
   t.same(calls, []);
   for (const clientId of ["", " ", "billing ", undefined]) {
-    t.throws(() => new FolioTransactions(folio, Object({ clientId })), { code: "VALIDATION_ERROR", field: "client_id" });
+    t.throws(() => new FolioTransactions(folio, Object({ clientId })), {
+      code: "VALIDATION_ERROR",
+      field: "client_id",
+    });
   }
   t.throws(() => new FolioTransactions(Object(Promise.resolve(folio)), { clientId: "a" }), { message: /await/ });
 });

@@ -246,6 +246,23 @@ const RESEND_RESET = [
   build.reset("A", 20, { resetKey: "k" }),
 ].map(propose);
 
+/** What the API reads after a reset to 470 in the log's fourth entry. */
+const RESET_TO_470 = { version: 1, resetIndex: 4, counters: [{ counter: 470, firstDay: 18_262, lastDay: 18_627 }] };
+
+/** A new reset rule carries a reset over. After a draw, a new format leaves it dormant, and the old one wakes it. */
+const CARRY_RESET = [
+  build.configure("A", { ...PLAIN, template: "{PREFIX}{YYYY}-{SEQ}" }),
+  build.reset("A", 470),
+  build.configure("A", { resetRule: "yearly" }, { resetCounters: RESET_TO_470 }),
+  build.draw("A"),
+  build.configure("A", { template: "{PREFIX}{YYYY}/{SEQ}" }),
+  build.reset("A", 0),
+  build.draw("A"),
+  build.configure("A", { template: "{PREFIX}{YYYY}.{SEQ}" }, { resetCounters: RESET_TO_470 }),
+  build.configure("A", { template: "{PREFIX}{YYYY}-{SEQ}" }),
+  build.draw("A"),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -269,6 +286,7 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[13, CHANGE_WHILE_SKIPPING]],
   [[12, CHANGE_WHILE_SKIPPING.slice(0, 4)], [13, CHANGE_WHILE_SKIPPING.slice(4)]],
   [[13, USE_RANGES]],
+  [[15, CARRY_RESET]],
   [[15, RESEND_RESET]],
   [[14, RESEND_RESET], [15, DRAWS]],
 ];
