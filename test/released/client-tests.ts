@@ -19,6 +19,8 @@ const OUTDATED: Readonly<Record<string, string>> = {
   "no call mistakes a gateway's own 200 for Folio's response":
     "asserts NOT_EXECUTED for a confirm or release that the gateway may have forwarded",
   "the fetch client bundles for a browser in at most 30 kB": "the limit is 15 kB gzipped, in test/client/fetch.test.ts",
+  "the fetch client bundles for a browser in at most 15 kB gzipped":
+    "counts FolioTransactions too; test/client/fetch.test.ts has the same limit for what that release exported",
 };
 
 /** Where the modules that these tests import are today. */
