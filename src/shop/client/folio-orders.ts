@@ -116,13 +116,7 @@ export interface OrderDocument {
   readonly totalPrice: number;
   /** Whether it was cancelled or voided, or its number voided or released. */
   readonly void?: boolean;
-  readonly creditNotes?: readonly {
-    readonly id: number;
-    readonly number: string;
-    readonly totalPrice: number;
-    /** What it covers, and whether that went back into stock. Absent from nodes before 0.18.0. */
-    readonly pieces?: readonly { readonly line: number; readonly quantity: number; readonly restocked: boolean }[];
-  }[];
+  readonly creditNotes?: readonly { readonly id: number; readonly number: string; readonly totalPrice: number }[];
   /** The sum of an invoice's credit notes, except those that `voidCreditNote` has voided. */
   readonly credited?: Pick<OrderDocument, "lines" | "taxes" | "totalPrice">;
   /** The invoice that a credit note refers to. */
