@@ -97,7 +97,7 @@ t.test("the Go client's exported functions and fields have no unexported or inte
   const names = new Set(types.flatMap((type) => withoutLabels(type).match(/[\w.]+/g) ?? []));
   t.ok(names.has("DrawnNumber"));
   const isPublic =
-    /^(\.{3})?([A-Z]\w*|(context|time|tls|grpc|credentials)\.\w+|bool|error|func|int(32|64)?|map|string)$/;
+    /^(\.{3})?([A-Z]\w*|(context|time|tls|grpc|credentials)\.\w+|bool|error|func|int(32|64)?|interface|map|string)$/;
   t.same(
     [...names].filter((name) => !isPublic.test(name)),
     [],

@@ -1,13 +1,11 @@
 import type { PlainCalls } from "../generated/calls.js";
 import type { UnconfirmedOptions } from "../generated/options.js";
 import type { UnconfirmedPage } from "../generated/records.js";
-import type { CallOptions, Transport } from "../transport.js";
+import type { CallOptions } from "../transport.js";
 
 /** The calls that `FolioTransactions` makes. Both clients, an embedded node and `TestFolio` have them. */
-export type TransactionCalls = Pick<
-  PlainCalls<Transport>,
-  "next" | "find" | "unconfirmed" | "confirm" | "confirmBatch" | "release" | "void"
->;
+export interface TransactionCalls
+  extends Pick<PlainCalls, "next" | "find" | "unconfirmed" | "confirm" | "confirmBatch" | "release" | "void"> {}
 
 /** How one database's numbers reach Folio. */
 export interface Caller {
