@@ -296,6 +296,8 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
       await page.getByRole("heading", { name: heading }).first().waitFor();
     };
     const order = async () => {
+      // If the address changes back before the console has seen it leave, the previous cart stays.
+      await page.getByRole("heading", { name: "New order" }).waitFor({ state: "detached" });
       await visit("orders/new");
       await press("Add Tea book to the cart");
       await page.getByRole("radio", { name: "Ada Lovelace" }).check();
