@@ -2,6 +2,7 @@ import { type Html, html, htmlPage, type Plot, plotElement } from "../lib/html.j
 import type { machine } from "../lib/printing.js";
 import { headline } from "./checks.js";
 import type { Plant, Violation } from "./history.js";
+import { PAUSE_CHART_STYLE, pauseChart } from "./pause-chart.js";
 import { BUCKET_MS, type FaultSummary, remarks, type SystemReport, targetName } from "./report.js";
 import { describeFault } from "./run.js";
 import { FAULT_KINDS, FAULTS } from "./schedule.js";
@@ -213,6 +214,9 @@ export function chaosPage(report: ChaosReport): string {
   const body = html`
 ${planted === undefined ? "" : html`<p><b>One response was falsified on purpose</b> (<code>--plant ${planted}</code>), to show that the checks notice.</p>`}
 ${systems.filter(({ verdict }, position) => position === 0 || verdict === "wrong").map(verdictOf)}
+${pauseChart(systems)}
+<h2>The run over time</h2>
+<p>Calls start at a fixed rate of ${whole(report.rate)} a second, so these plots don't show a system's capacity. A peak after a fault is the calls that had to wait.</p>
 ${timelineSection(systems)}
 ${costSection(systems)}
 <h2>What was checked</h2>
@@ -231,5 +235,5 @@ Each band lasts until Folio's nodes served again, and the grey strips above the 
 <ul>${systems.map(({ system, description, load }) => html`<li><b>${system}</b>: ${description} Load average: ${load.toFixed(1)}.</li>`)}</ul>
 <p>Folio ${report.version}, ${report.at.slice(0, 16).replace("T", " ")} UTC, Node.js ${machine.node}, ${machine.processors} × ${machine.model}.
 ${systems.length > 1 ? "The systems ran one after the other, each sharing this machine with its callers." : ""}${Object.keys(report.link).length === 0 ? "" : ` Their nodes were connected by ${describeLink(report.link)}.`}</p>`;
-  return htmlPage("Folio under faults", body, STYLE);
+  return htmlPage("Folio under faults", body, STYLE + PAUSE_CHART_STYLE);
 }

@@ -5,6 +5,7 @@ import { type Measurement, measurementTable } from "../../bench/chaos/measure.js
 import { Network } from "../../bench/chaos/network.js";
 import { type ChaosOptions, parseChaosOptions } from "../../bench/chaos/options.js";
 import { chaosPage } from "../../bench/chaos/page.js";
+import { pauseChart } from "../../bench/chaos/pause-chart.js";
 import { Progress } from "../../bench/chaos/progress.js";
 import { BUCKET_MS, summarize } from "../../bench/chaos/report.js";
 import { aim, type Run } from "../../bench/chaos/run.js";
@@ -177,6 +178,19 @@ t.test("an outage that lasts through several faults counts once, for the fault t
   );
   t.match(summarize(run).byKind, [{ count: 3, medianPauseMs: 4900 }]);
   t.match(pageWith(run.calls, run), "Not measured: kill at 2.0 s, kill at 4.0 s (it began inside an outage).");
+});
+
+t.test("the page leads with each fault's pause in plain words, with all systems on one scale", async (t) => {
+  const faults = [{ index: 0, kind: "term", nodes: [1], hitsLeader: true, fromMs: 100, toMs: 200 }] as const;
+  const resumingAt = (system: string, atMs: number) =>
+    summarize({ ...runWith([call(0, "draw", 1), call(atMs - 2, "draw", 2)], faults), system, durationMs: atMs + 10 });
+  const spared = summarize({ ...runWith(CORRECT), system: "baseline" });
+  t.match(
+    pauseChart([resumingAt("Folio", 900), resumingAt("etcd", 300), spared]).markup,
+    /The leader is shut down cleanly.*width:100\.0%.*Folio <b>0\.80 s.*width:25\.0%.*etcd <b>0\.20 s.*baseline: did not run/,
+  );
+  t.match(pageWith(CORRECT, { faults }), /How long no caller got a number.*fixed rate.*Numbers per second/s);
+  t.notMatch(pageWith(CORRECT), "How long no caller got a number");
 });
 
 t.test("downtime is measured until the next new number is issued, or until the run ends", async (t) => {
