@@ -1,6 +1,6 @@
 import type { FolioErrorCode } from "../client/error.js";
 
-/** The exit codes that scripts rely on. cli/exit-codes.ts says what they mean for each command. */
+/** The exit codes that scripts rely on. Each command declares what they mean for it. */
 export const exitCode = {
   ok: 0,
   unexpected: 1,

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { stockCommand } from "../shop/cli/stock-command.js";
 import { auditCommand } from "./audit/audit.js";
 import { closeCommand, reportCommand } from "./audit/close.js";
@@ -33,7 +33,7 @@ export async function runFolio(version: string, args: readonly string[]): Promis
 /**
  * Builds the program with all commands. Those that run nodes or read files are loaded only if the arguments name them.
  */
-export async function folioProgram(version: string, args: readonly string[]): Promise<Command> {
+export async function folioProgram(version: string, args: readonly string[]): Promise<CommandUnknownOpts> {
   return buildProgram(version, [
     nextCommand(),
     batchCommand(),

@@ -1,9 +1,9 @@
-import { Command } from "commander";
+import { Command, type CommandUnknownOpts } from "@commander-js/extra-typings";
 
 /** A command that runs nodes or reads files. Its code is loaded only if the command line names it. */
 interface LazyCommand {
   readonly name: string;
-  readonly load: (version: string) => Promise<Command>;
+  readonly load: (version: string) => Promise<CommandUnknownOpts>;
 }
 
 const lazyCommands: readonly LazyCommand[] = [
@@ -66,7 +66,7 @@ const lazyCommands: readonly LazyCommand[] = [
 ];
 
 /** Loads the named commands; the rest are stubs, whose names can be suggested for a typo. Shell completion loads them all. */
-export function loadLazyCommands(args: readonly string[], version: string): Promise<readonly Command[]> {
+export function loadLazyCommands(args: readonly string[], version: string): Promise<readonly CommandUnknownOpts[]> {
   const loadsAll = args[0] === "completion";
   return Promise.all(
     lazyCommands.map(({ name, load }) => (loadsAll || args.includes(name) ? load(version) : new Command(name))),

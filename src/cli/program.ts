@@ -1,17 +1,18 @@
-import { Command, CommanderError } from "commander";
+import { Command, CommanderError, type CommandUnknownOpts } from "@commander-js/extra-typings";
 import { CommandFailure, errorCause } from "../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../api-calls/exit-code.js";
 import { FolioError } from "../client/error.js";
 import { escapeInvisible } from "../lib/escape-invisible.js";
 import { installRaftWording } from "../recovery/raft-wording.js";
+import { outcomesOf } from "./base/define-command.js";
 import { withHint, withoutUnsafeSuggestions } from "./base/unknown-command.js";
-import { EFFECTS, type Effect, fullName } from "./effects.js";
-import { EXIT_CODES, exitCodeHelp } from "./exit-codes.js";
+import type { Effect } from "./effects.js";
+import { exitCodeHelp } from "./exit-codes.js";
 import { overview } from "./help.js";
 import { setOutputRole } from "./output/output-guard.js";
 
 /** The `folio` command around the given subcommands. */
-export function buildProgram(version: string, subcommands: readonly Command[]): Command {
+export function buildProgram(version: string, subcommands: readonly CommandUnknownOpts[]): CommandUnknownOpts {
   const program = new Command("folio")
     .version(version)
     .showHelpAfterError("(run folio --help for more)")
@@ -23,23 +24,23 @@ export function buildProgram(version: string, subcommands: readonly Command[]): 
   return program;
 }
 
-function addExitCodes(command: Command): void {
-  command.addHelpText("after", () => exitCodeHelp(EXIT_CODES[fullName(command)]));
+function addExitCodes(command: CommandUnknownOpts): void {
+  command.addHelpText("after", () => exitCodeHelp(outcomesOf(command)?.exitCodes));
   for (const subcommand of command.commands) addExitCodes(subcommand);
 }
 
 /** Stops Commander from exiting the process (with 1 for every usage error) and from suggesting destructive commands. */
-function overrideExits(command: Command): void {
+function overrideExits(command: CommandUnknownOpts): void {
   command.exitOverride().configureOutput({ outputError: (text, write) => write(withoutUnsafeSuggestions(text)) });
   for (const subcommand of command.commands) overrideExits(subcommand);
 }
 
 /** Runs the command line, and prints any error to stderr as one line. @returns the exit code */
-export async function runProgram(program: Command, args: readonly string[]): Promise<number> {
+export async function runProgram(program: CommandUnknownOpts, args: readonly string[]): Promise<number> {
   installRaftWording();
   let effect: Effect | undefined;
   program.hook("preAction", (_program, command) => {
-    effect = EFFECTS[fullName(command)];
+    effect = outcomesOf(command)?.effect;
     setOutputRole({ isListing: effect?.kind === "listing", ifUnsaved: effect?.ifUnsaved });
   });
   try {

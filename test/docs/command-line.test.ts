@@ -1,10 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Command, Help } from "commander";
+import { type CommandUnknownOpts as Command, Help } from "@commander-js/extra-typings";
 import t from "tap";
+import { outcomesOf } from "../../src/cli/base/define-command.js";
 import { folioProgram } from "../../src/cli/commands.js";
-import { fullName } from "../../src/cli/effects.js";
-import { EXIT_CODES, GENERAL_CODES } from "../../src/cli/exit-codes.js";
+import { GENERAL_CODES } from "../../src/cli/exit-codes.js";
+import { fullName } from "../cli/harness/command-tree.js";
 import { root } from "./page.js";
 
 // Generates the command line's reference from the commands themselves.
@@ -49,7 +50,7 @@ function section(command: Command, shared: readonly Row[]): readonly string[] {
   const positional = command.registeredArguments.map(
     (one): Row => [`\`${one.name()}\``, help.argumentDescription(one)],
   );
-  const codes = Object.entries(EXIT_CODES[name] ?? {});
+  const codes = Object.entries(outcomesOf(command)?.exitCodes ?? {});
   const own = codes.filter(([code, meaning]) => meaning !== Reflect.get(GENERAL_CODES, code));
   const general = codes.filter((row) => !own.includes(row)).map(([code]) => code);
   return [

@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { CommandUnknownOpts as Command } from "@commander-js/extra-typings";
 import { folioProgram } from "../../src/cli/commands.js";
 import type { Surface, Trait } from "./surface.js";
 

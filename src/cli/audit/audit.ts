@@ -1,4 +1,3 @@
-import { Command } from "commander";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import { trailOf } from "../../api-calls/audit-reader.js";
 import { withCounterLabels } from "../../api-calls/counter-labels.js";
@@ -6,29 +5,18 @@ import { property } from "../../api-calls/json.js";
 import { pages } from "../../api-calls/pages.js";
 import type { AuditEntry, Request } from "../../api-calls/responses.js";
 import { readToday } from "../../api-calls/today.js";
-import { type AuditChoice, isOfCluster, kindsChosen } from "../../sequence/audit-trail.js";
+import { isOfCluster, kindsChosen } from "../../sequence/audit-trail.js";
 import { isPattern } from "../../sequence/tenants.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { type Dated, dayOrTime, isRelative, noteZone, resolveDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { listSequences } from "../base/many-sequences.js";
 import { pageLimit } from "../base/option-values.js";
+import { LISTING } from "../effects.js";
+import { SEQUENCE_READ_CODES } from "../exit-codes.js";
 import { type Listing, writePages } from "../output/output.js";
 import type { Column } from "../output/tables.js";
 import { kindOption } from "./kind-option.js";
-
-interface AuditOptions extends ConnectionOptions {
-  readonly limit?: number;
-  readonly after?: string;
-  readonly all?: true;
-  readonly kind?: AuditChoice;
-  readonly from?: string;
-  readonly to?: string;
-  readonly clientId?: string;
-  readonly generatedBy?: string;
-  readonly correlationId?: string;
-  readonly documentRef?: string;
-  readonly newestFirst?: true;
-}
 
 const WHEN: Column = ["TIME", "time", (time) => String(time).replace(/T(.*?)(\.\d+)?Z$/, " $1Z")];
 /** Shows the person's name, or else the program or the key. */
@@ -83,8 +71,8 @@ function nodeLabel(record: unknown): string {
   return id === undefined ? "" : `node ${String(id)}`;
 }
 
-export function auditCommand(): Command {
-  const command = new Command("audit")
+function declareAudit() {
+  const command = defineCommand("audit", { effect: LISTING, exitCodes: SEQUENCE_READ_CODES })
     .description("show the audit trail of one or all sequences, oldest first")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
     .option("--limit <count>", "records per page, 1 to 1000; default: 100, or all records for CSV output", pageLimit)
@@ -105,7 +93,13 @@ export function auditCommand(): Command {
     "folio audit --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
     "folio audit --kind cluster",
     "folio audit SG --from 2026-11-01 --to 2026-11-30 -o csv > november.csv",
-  ]).action(async (prefix: string | undefined, options: AuditOptions) => {
+  ]);
+}
+
+type AuditOptions = OptionsOf<typeof declareAudit>;
+
+export function auditCommand() {
+  return declareAudit().action(async (prefix, options) => {
     const client = connect(options);
     const listing =
       options.kind !== undefined && kindsChosen(options.kind).every(isOfCluster) ? CLUSTER_RECORDS : RECORDS;

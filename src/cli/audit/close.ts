@@ -1,7 +1,6 @@
 import { createReadStream, existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { Command } from "commander";
 import { orShared } from "../../api-calls/audit-reader.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -23,43 +22,53 @@ import { isPattern } from "../../sequence/tenants.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect, LONG_READ_DEADLINE_MS } from "../base/connection.js";
 import { period as periodValue, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf, type Outcomes } from "../base/define-command.js";
 import { asCommandFailure, createFolder } from "../base/file-errors.js";
-import { addDryRun, forEachSequence, type ManyOptions, PATTERN_HELP, previewOne } from "../base/many-sequences.js";
+import { addDryRun, forEachSequence, PATTERN_HELP, previewOne } from "../base/many-sequences.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
+import { CHECK, PERIOD_WRITE } from "../effects.js";
+import { NO_MATCH, SEQUENCE_READ_CODES, TOO_MANY_CLOSINGS, UNAVAILABLE, WRITE_CODES } from "../exit-codes.js";
 import { counted, withActivity } from "../output/activity.js";
 import { widthOf } from "../output/box-table.js";
 import { writeListing } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
 
-interface CloseOptions extends ManyOptions {
-  readonly reason: string;
-  readonly folder: string;
-  readonly generatedBy?: string;
-  readonly hard?: true;
-}
-
 const CHUNK_LENGTH = 65_536;
 
-function periodCommand(name: string, description: string, prefixHelp = "the sequence"): Command {
-  return new Command(name)
+function periodCommand(name: string, outcomes: Outcomes, description: string, prefixHelp = "the sequence") {
+  return defineCommand(name, outcomes)
     .description(description)
     .argument("<prefix>", prefixHelp)
     .argument("<period>", "a month such as 2026-11, or a year, quarter, week or day", periodValue);
 }
 
-export function reportCommand(): Command {
-  const command = periodCommand("report", "show a month's numbers, its gaps, and what changed since it was closed");
+export function reportCommand() {
+  const command = periodCommand(
+    "report",
+    { effect: CHECK, exitCodes: SEQUENCE_READ_CODES },
+    "show a month's numbers, its gaps, and what changed since it was closed",
+  );
   return addServerOptions(command, ["folio report INV 2026-11", "folio report INV 2026-11 -o csv > gaps.csv"]).action(
-    async (prefix: string, typed: string, options: ConnectionOptions) => {
+    async (prefix, typed, options) => {
       const { period } = await withDates(prefix, { ...options, period: typed });
       writeReport(await readReport({ prefix }, period, options), options);
     },
   );
 }
 
-export function closeCommand(): Command {
+function declareClose() {
   const command = periodCommand(
     "close",
+    {
+      effect: PERIOD_WRITE,
+      exitCodes: {
+        ...WRITE_CODES,
+        1: "unexpected error, or the report could not be saved; the period may already be closed",
+        3: NO_MATCH,
+        4: `two reports would have the same file name, or ${TOO_MANY_CLOSINGS}`,
+        6: `${UNAVAILABLE}; the period may already be closed, but it is safe to retry`,
+      },
+    },
     "review a month, close it, and save its report and a file for the auditor (operators)",
     PATTERN_HELP,
   )
@@ -72,7 +81,13 @@ export function closeCommand(): Command {
     "FOLIO_API_KEY=admin-demo folio close INV 2026-11",
     "FOLIO_API_KEY=admin-demo folio close INV 2026 --hard --yes --folder closings",
     "FOLIO_API_KEY=admin-demo folio close 'acme:*' 2026-11 --dry-run",
-  ]).action(close);
+  ]);
+}
+
+type CloseOptions = OptionsOf<typeof declareClose>;
+
+export function closeCommand() {
+  return declareClose().action(close);
 }
 
 async function close(prefix: string, typed: string, options: CloseOptions): Promise<void> {

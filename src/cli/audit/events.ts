@@ -1,21 +1,13 @@
 import { once } from "node:events";
-import { Command } from "commander";
 import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
 import { property } from "../../api-calls/json.js";
-import type { AuditChoice } from "../../sequence/audit-trail.js";
 import { addServerOptions, byName, type ConnectionOptions, connect, connectRest } from "../base/connection.js";
+import { defineCommand } from "../base/define-command.js";
+import { LISTING } from "../effects.js";
+import { READ_CODES } from "../exit-codes.js";
 import { writeCsv, writeLine } from "../output/output.js";
 import { writeCells } from "../output/tables.js";
 import { kindOption } from "./kind-option.js";
-
-interface EventsOptions extends ConnectionOptions {
-  readonly after?: string;
-  readonly follow?: true;
-  readonly kind?: AuditChoice;
-  readonly site?: string;
-  readonly documentRef?: string;
-  readonly withDraw?: true;
-}
 
 /** How long each request waits for a new event. */
 const WAIT_SECONDS = 10;
@@ -32,8 +24,11 @@ const cells = [
   "document_ref",
 ] as const;
 
-export function eventsCommand(): Command {
-  const command = new Command("events")
+export function eventsCommand() {
+  const command = defineCommand("events", {
+    effect: LISTING,
+    exitCodes: { ...READ_CODES, 0: "success, even if the sequence doesn't exist" },
+  })
     .description("print events, one per line; --follow streams new ones")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
     .option("--after <message-id>", "start after this event; pass `latest` to get only new events")
@@ -47,7 +42,7 @@ export function eventsCommand(): Command {
     "folio events INV -o json > invoices.ndjson",
     "folio events INV --document-ref order-4711 --with-draw",
     "folio events --after 12-0 --follow -o json | your-program",
-  ]).action(async (prefix: string | undefined, options: EventsOptions) => {
+  ]).action(async (prefix, options) => {
     const { deadline = FOLLOW_DEADLINE_MS } = options;
     // With --follow, the deadline limits the search for a node, but not a node's scan for the next match.
     const client = options.follow ? byName(connectRest({ ...options, deadline })) : connect(options);
@@ -67,7 +62,7 @@ export function eventsCommand(): Command {
   });
 }
 
-function writeEvent(event: unknown, { output }: EventsOptions): void {
+function writeEvent(event: unknown, { output }: ConnectionOptions): void {
   if (output === "json") writeLine(JSON.stringify(event));
   else if (output === "csv") writeCsv([event], AUDIT_COLUMNS, true);
   else writeCells(cells.map((name) => property(event, name)));

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { Command, Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import { trailOf } from "../../api-calls/audit-reader.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
@@ -10,19 +10,14 @@ import { collect, first, items, pages } from "../../api-calls/pages.js";
 import type { Request } from "../../api-calls/responses.js";
 import { fileStem, isPattern } from "../../sequence/tenants.js";
 import { BackupTarget, requireWritablePath } from "../base/backup-target.js";
-import { addServerOptions, type ConnectionOptions, connect, LONG_READ_DEADLINE_MS } from "../base/connection.js";
+import { addServerOptions, connect, LONG_READ_DEADLINE_MS } from "../base/connection.js";
 import { dayOrTime, noteZone, period, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { asCommandFailure } from "../base/file-errors.js";
-import {
-  addDryRun,
-  forEach,
-  listSequences,
-  type ManyOptions,
-  PATTERN_HELP,
-  previewOne,
-  requireMatch,
-} from "../base/many-sequences.js";
+import { addDryRun, forEach, listSequences, PATTERN_HELP, previewOne, requireMatch } from "../base/many-sequences.js";
 import { pageLimit } from "../base/option-values.js";
+import { CHECK, LISTING, LOCAL_WRITE } from "../effects.js";
+import { FILE_EXISTS, NO_MATCH, READ_CODES, SEQUENCE_READ_CODES } from "../exit-codes.js";
 import { counted, withActivity } from "../output/activity.js";
 import { type Listing, writeJson, writeListing, writePages } from "../output/output.js";
 import { setOutputRole } from "../output/output-guard.js";
@@ -30,17 +25,17 @@ import { listSigningKeys } from "./signing-keys.js";
 
 type Format = NonNullable<Request<"exportRecords">["format"]>;
 
-interface ExportOptions extends ManyOptions {
-  readonly from?: string;
-  readonly to?: string;
-  readonly period?: string;
-  readonly documentPeriod?: string;
-  readonly format?: Format;
-  readonly force?: true;
-}
-
-export function exportCommand(): Command {
-  const command = new Command("export")
+function declareExport() {
+  const command = defineCommand("export", {
+    // An export to stdout makes itself a listing.
+    effect: LOCAL_WRITE,
+    exitCodes: {
+      ...READ_CODES,
+      0: "success; a pattern skips existing files unless you pass --force",
+      3: NO_MATCH,
+      4: `${FILE_EXISTS}, or two sequences would have the same file name`,
+    },
+  })
     .description("export all records of a sequence, either for `folio verify` or as a spreadsheet")
     .argument("<prefix>", PATTERN_HELP)
     .argument("[file]", "the output file, or a folder if the prefix is a pattern; default: standard output")
@@ -67,7 +62,13 @@ export function exportCommand(): Command {
     "folio export INV invoices.ndjson",
     "folio export INV 2026.xlsx --period 2026",
     "folio export 'acme:*' exports --period 2026",
-  ]).action(async (prefix: string, path: string | undefined, options: ExportOptions) => {
+  ]);
+}
+
+type ExportOptions = OptionsOf<typeof declareExport>;
+
+export function exportCommand() {
+  return declareExport().action(async (prefix, path, options) => {
     const { format = options.output === "csv" ? "csv" : formatFromPath(path) } = options;
     noteZone(options.from, options.to);
     if (isPattern(prefix)) return exportMany(prefix, path, { ...options, format });
@@ -164,12 +165,8 @@ function formatFromPath(path = ""): Format {
   return (["csv", "xlsx"] as const).find((format) => path.toLowerCase().endsWith(`.${format}`)) ?? "ndjson";
 }
 
-interface SummaryOptions extends ConnectionOptions {
-  readonly period?: string;
-}
-
-export function summaryCommand(): Command {
-  const command = new Command("summary")
+export function summaryCommand() {
+  const command = defineCommand("summary", { effect: LISTING, exitCodes: SEQUENCE_READ_CODES })
     .description("show each month's first and last number, total count and cancelled count")
     .argument("<prefix>", "the sequence")
     .option(
@@ -178,7 +175,7 @@ export function summaryCommand(): Command {
       period,
     );
   return addServerOptions(command, ["folio summary INV --period 2026", "folio summary INV -o csv > 2026.csv"]).action(
-    async (prefix: string, options: SummaryOptions) => {
+    async (prefix, options) => {
       const { period } = await withDates(prefix, options);
       const report = await withActivity(`Summarizing ${prefix}`, () =>
         connect(options, LONG_READ_DEADLINE_MS).call("summariseNumbers", { prefix, period }),
@@ -203,14 +200,15 @@ const MONTHS: Listing = {
   ],
 };
 
-interface CheckpointsOptions extends ConnectionOptions {
-  readonly limit?: number;
-  readonly after?: string;
-  readonly keys?: true;
-}
-
-export function checkpointsCommand(): Command {
-  const command = new Command("checkpoints")
+export function checkpointsCommand() {
+  const command = defineCommand("checkpoints", {
+    // With --keys, the exit code says whether every node responded.
+    effect: CHECK,
+    exitCodes: {
+      ...READ_CODES,
+      3: "no such sequence; with --keys, there are no records yet, or a node is in another cluster",
+    },
+  })
     .description("print signed checkpoints; store them outside the cluster for later use with `folio verify`")
     .argument("[prefix]", "the sequence; default: all")
     .option("--limit <count>", "sequences per page, 1 to 1000; default: all, or 100 in a table", pageLimit)
@@ -224,7 +222,7 @@ export function checkpointsCommand(): Command {
   return addServerOptions(command, [
     "folio checkpoints INV -o json > INV-checkpoint.json",
     "folio checkpoints --keys",
-  ]).action(async (prefix: string | undefined, options: CheckpointsOptions) => {
+  ]).action(async (prefix, options) => {
     if (options.keys) return listSigningKeys(prefix, options);
     const client = connect(options);
     const { output, limit, after } = options;

@@ -1,33 +1,33 @@
-import { Command, Option } from "commander";
+import { type Command, Option } from "@commander-js/extra-typings";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { property } from "../../api-calls/json.js";
 import { first, PAGE, pages } from "../../api-calls/pages.js";
 import { seriesName } from "../../api-calls/period-report.js";
-import type { Request } from "../../api-calls/responses.js";
 import { readToday } from "../../api-calls/today.js";
 import { isPattern } from "../../sequence/tenants.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { period as calendarPeriod, dayOrTime, isRelative, noteZone, resolveDates, withDates } from "../base/dates.js";
+import { defineCommand, optionGroup } from "../base/define-command.js";
 import { PATTERN_HELP } from "../base/many-sequences.js";
 import { pageLimit, period } from "../base/option-values.js";
+import { CHECK, LISTING } from "../effects.js";
+import { SEQUENCE_READ_CODES } from "../exit-codes.js";
 import { type Listing, writePages } from "../output/output.js";
 
-interface PageOptions extends ConnectionOptions {
-  readonly limit?: number;
-  readonly after?: string;
-  readonly state?: Request<"listGaps">["state"];
-  readonly issuedTwice?: true;
-  readonly withOwned?: true;
-}
-
-function addPageOptions(command: Command, what: string): Command {
-  return command
+const addPageOptions = optionGroup((command: Command, what: string) =>
+  command
     .option("--limit <count>", `${what} per page, 1 to 1000; default: 100, or no limit for CSV output`, pageLimit)
-    .option("--after <cursor>", "start after this cursor (the `next` value from the previous page)");
-}
+    .option("--after <cursor>", "start after this cursor (the `next` value from the previous page)"),
+);
 
-export function gapsCommand(): Command {
-  const command = addPageOptions(new Command("gaps"), "gaps")
+export function gapsCommand() {
+  const command = addPageOptions(
+    defineCommand("gaps", {
+      effect: LISTING,
+      exitCodes: { ...SEQUENCE_READ_CODES, 0: "success, whether or not there are gaps" },
+    }),
+    "gaps",
+  )
     .description("list gaps in the numbering, with who caused each one, when and why")
     .argument("<prefix>", PATTERN_HELP)
     .addOption(new Option("--state <state>", "filter by state").choices(["reserved", "released", "void", "skipped"]))
@@ -41,7 +41,7 @@ export function gapsCommand(): Command {
     "folio gaps INV --period 2026",
     "folio gaps INV --state void -o json",
     "folio gaps '*:INV' -o csv",
-  ]).action(async (prefix: string, given: PageOptions & { readonly period?: string }) => {
+  ]).action(async (prefix, given) => {
     const options = await withDates(prefix, given);
     const request = { prefix, state: options.state, period: options.period };
     const listing = withSequence(prefix, GAPS);
@@ -100,8 +100,14 @@ const GAPS: Listing = {
   ],
 };
 
-export function unconfirmedCommand(): Command {
-  const command = addPageOptions(new Command("unconfirmed"), "draws")
+export function unconfirmedCommand() {
+  const command = addPageOptions(
+    defineCommand("unconfirmed", {
+      effect: LISTING,
+      exitCodes: { ...SEQUENCE_READ_CODES, 0: "success, whether or not numbers are unconfirmed" },
+    }),
+    "draws",
+  )
     .description("show numbers that were drawn but never confirmed, released or voided")
     .argument("<prefix>", PATTERN_HELP)
     .requiredOption(
@@ -120,29 +126,27 @@ export function unconfirmedCommand(): Command {
     "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv",
     "folio unconfirmed '*:INV' --before 1h",
   ];
-  return addServerOptions(command, examples).action(
-    async (prefix: string, options: PageOptions & { readonly before: TimeOrAge; readonly since?: TimeOrAge }) => {
-      const { before, since } = options;
-      const needsClock = [before, since].some((given = "") => typeof given === "number" || isRelative({ from: given }));
-      const clock = needsClock ? await readToday(connect(options), prefix) : undefined;
-      // Both options mean the start of a day, as --from does.
-      const timeOf = (given: TimeOrAge) =>
-        typeof given === "string"
-          ? resolveDates({ from: given }, clock).from
-          : new Date((clock?.now ?? 0) - given).toISOString();
-      noteZone(...[before, since].filter((given) => typeof given === "string"));
-      const request = {
-        prefix,
-        drawn_before: timeOf(before),
-        drawn_since: since === undefined ? since : timeOf(since),
-        with_owned: options.withOwned,
-      };
-      const listing = options.withOwned ? UNCONFIRMED_WITH_OWNER : UNCONFIRMED;
-      return writePages(options, withSequence(prefix, listing), (page) =>
-        pages(connect(options), "listUnconfirmed", { ...request, ...page }),
-      );
-    },
-  );
+  return addServerOptions(command, examples).action(async (prefix, options) => {
+    const { before, since } = options;
+    const needsClock = [before, since].some((given = "") => typeof given === "number" || isRelative({ from: given }));
+    const clock = needsClock ? await readToday(connect(options), prefix) : undefined;
+    // Both options mean the start of a day, as --from does.
+    const timeOf = (given: TimeOrAge) =>
+      typeof given === "string"
+        ? resolveDates({ from: given }, clock).from
+        : new Date((clock?.now ?? 0) - given).toISOString();
+    noteZone(...[before, since].filter((given) => typeof given === "string"));
+    const request = {
+      prefix,
+      drawn_before: timeOf(before),
+      drawn_since: since === undefined ? since : timeOf(since),
+      with_owned: options.withOwned,
+    };
+    const listing = options.withOwned ? UNCONFIRMED_WITH_OWNER : UNCONFIRMED;
+    return writePages(options, withSequence(prefix, listing), (page) =>
+      pages(connect(options), "listUnconfirmed", { ...request, ...page }),
+    );
+  });
 }
 
 /** A time as it was typed, or an age in milliseconds. */
@@ -167,13 +171,23 @@ const UNCONFIRMED: Listing = {
 
 const UNCONFIRMED_WITH_OWNER: Listing = { ...UNCONFIRMED, columns: [...UNCONFIRMED.columns, ["OWNER", "owner"]] };
 
-export function validateCommand(): Command {
-  const command = addPageOptions(new Command("validate"), "series")
+export function validateCommand() {
+  const command = addPageOptions(
+    defineCommand("validate", {
+      effect: CHECK,
+      exitCodes: {
+        ...SEQUENCE_READ_CODES,
+        0: "no series has a problem",
+        1: "a series has a problem, or the check itself failed",
+      },
+    }),
+    "series",
+  )
     .description("check that every number is accounted for and none was issued twice")
     .argument("[prefix]", "the sequence, or a pattern such as 'acme:*'; default: all")
     .option("--issued-twice", "only report series that issued a number twice without releasing it in between");
   return addServerOptions(command, ["folio validate INV", "folio validate --issued-twice"]).action(
-    async (prefix: string | undefined, options: PageOptions) => {
+    async (prefix, options) => {
       // Other formats print one page, which must be as full as it can be.
       const printsAll = options.output === "csv" && options.limit === undefined;
       const request = { prefix, issued_twice: options.issuedTwice, short_pages: printsAll || undefined };

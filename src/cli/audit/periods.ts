@@ -1,19 +1,17 @@
-import { Command } from "commander";
+import { Command } from "@commander-js/extra-typings";
 import { checkUnfinished } from "../../imports/unfinished.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf, type Outcomes } from "../base/define-command.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { LISTING, PERIOD_WRITE } from "../effects.js";
+import { NO_SEQUENCE, SEQUENCE_READ_CODES, TOO_MANY_CLOSINGS, WRITE_CODES } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing, writeRecord } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
 
-interface CloseOptions extends ConnectionOptions {
-  readonly reason: string;
-  readonly hard?: true;
-  readonly clientId?: string;
-}
+type CloseOptions = ConnectionOptions & OptionsOf<typeof periodCommand>;
 
-export function periodsCommand(): Command {
+export function periodsCommand() {
   return new Command("periods")
     .description("close and reopen accounting periods")
     .addCommand(listCommand())
@@ -22,13 +20,13 @@ export function periodsCommand(): Command {
     .hook("preSubcommand", rejectUnknownCommand);
 }
 
-function listCommand(): Command {
-  const command = new Command("list").description("list the closed periods").argument("<prefix>", "the sequence");
-  return addServerOptions(command, ["folio periods list INV"]).action(
-    async (prefix: string, options: ConnectionOptions) => {
-      writeListing(options.output, await connect(options).call("listClosings", { prefix }), CLOSINGS);
-    },
-  );
+function listCommand() {
+  const command = defineCommand("list", { effect: LISTING, exitCodes: SEQUENCE_READ_CODES })
+    .description("list the closed periods")
+    .argument("<prefix>", "the sequence");
+  return addServerOptions(command, ["folio periods list INV"]).action(async (prefix, options) => {
+    writeListing(options.output, await connect(options).call("listClosings", { prefix }), CLOSINGS);
+  });
 }
 
 const CLOSINGS: Listing = {
@@ -41,27 +39,33 @@ const CLOSINGS: Listing = {
   ],
 };
 
-function closeCommand(): Command {
-  const command = periodCommand("close")
+function closeCommand() {
+  const command = periodCommand("close", {
+    effect: PERIOD_WRITE,
+    exitCodes: { ...WRITE_CODES, 3: NO_SEQUENCE, 4: TOO_MANY_CLOSINGS },
+  })
     .description("close a period so that only administrators can draw numbers for it (operators)")
     .option("--hard", "close the period permanently; only days after today can still be reopened");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026-11 --reason 'month-end closing'",
     "FOLIO_API_KEY=admin-demo folio periods close INV 2026 --hard --reason 'audited'",
-  ]).action((prefix: string, period: string, options: CloseOptions) =>
-    change(prefix, period, options.hard === true ? "hard" : "soft", options),
-  );
+  ]).action((prefix, period, options) => change(prefix, period, options.hard === true ? "hard" : "soft", options));
 }
 
-function openCommand(): Command {
-  const command = periodCommand("open").description("reopen a closed period (operators)");
+function openCommand() {
+  const command = periodCommand("open", {
+    effect: PERIOD_WRITE,
+    exitCodes: { ...WRITE_CODES, 3: NO_SEQUENCE, 4: `the period is closed permanently, or ${TOO_MANY_CLOSINGS}` },
+  }).description("reopen a closed period (operators)");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio periods open INV 2026-11 --reason 'a late invoice'",
-  ]).action((prefix: string, period: string, options: CloseOptions) => change(prefix, period, "open", options));
+  ]).action((prefix, period, options) => change(prefix, period, "open", options));
 }
 
-function periodCommand(name: string): Command {
-  return new Command(name)
+const CLOSING_CSV = ["message", "period", "mode", "first_day", "last_day"];
+
+function periodCommand(name: string, outcomes: Outcomes) {
+  return defineCommand(name, outcomes)
     .argument("<prefix>", "the sequence")
     .argument("<period>", "2026, 2026-Q4, 2026-11, 2026-W47, 2026-11-20 or yesterday", periodValue)
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
@@ -76,5 +80,5 @@ async function change(prefix: string, typed: string, mode: string, options: Clos
   for (const warning of warnings) process.stderr.write(`${formatCell(warning)}\n`);
   const body = await client.call("closePeriod", request);
   if (options.output === "table") writeLine(body.message);
-  else writeRecord(options.output, body, CSV_COLUMNS.closing);
+  else writeRecord(options.output, body, CLOSING_CSV);
 }

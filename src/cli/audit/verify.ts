@@ -1,5 +1,4 @@
 import { createInterface } from "node:readline";
-import { Command } from "commander";
 import { expandZone } from "../../api/sequences/zone-transitions.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -20,10 +19,12 @@ import {
 import { ExportCheck, type ExportReport, type Fault } from "../../verify/export.js";
 import { isReport, ReportCheck, type SavedReport } from "../../verify/report.js";
 import { parseReportFile } from "../../verify/report-file.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { asCommandFailure, explainFileError } from "../base/file-errors.js";
 import { shellPath } from "../base/program-name.js";
+import { CHECK } from "../effects.js";
 import { counted, withActivity } from "../output/activity.js";
-import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { addOutputOption, writeJson, writeLine } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";
 import {
   type Listed,
@@ -45,15 +46,16 @@ import {
   writeTrustInAll,
 } from "./verify-trust.js";
 
-interface VerifyOptions {
-  readonly checkpoint: readonly string[];
-  readonly key?: readonly string[];
-  readonly part?: true;
-  readonly output: OutputFormat;
-}
-
-export function verifyCommand(): Command {
-  const command = new Command("verify")
+function declareVerify() {
+  const command = defineCommand("verify", {
+    effect: CHECK,
+    exitCodes: {
+      0: "every file is intact",
+      1: "a file could not be read, or the output could not be saved",
+      2: "invalid command or value, no public key in --key, a missing or unsupported file, a damaged backup or ZIP file, or a --checkpoint file that is invalid, has an untrusted key or is for another sequence",
+      4: "a file was altered, is incomplete, or doesn't match its signature or checkpoint",
+    },
+  })
     .description("check that an export or a closed period's audit file is unchanged and complete; works offline")
     .argument(
       "<file>",
@@ -72,12 +74,16 @@ export function verifyCommand(): Command {
       "only accept checkpoints signed with this key, from `folio checkpoints --keys`; may be repeated, or a comma-separated list",
       collectKeys,
     );
-  return addOutputOption(command)
-    .addHelpText(
-      "after",
-      `\nExamples:\n  $ folio verify INV-2026-11.json --key KEY\n  $ folio verify *.json --key KEY1,KEY2,KEY3\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json`,
-    )
-    .action(verify);
+  return addOutputOption(command).addHelpText(
+    "after",
+    `\nExamples:\n  $ folio verify INV-2026-11.json --key KEY\n  $ folio verify *.json --key KEY1,KEY2,KEY3\n  $ folio verify invoices.ndjson --checkpoint INV-checkpoint.json`,
+  );
+}
+
+type VerifyOptions = OptionsOf<typeof declareVerify>;
+
+export function verifyCommand() {
+  return declareVerify().action(verify);
 }
 
 async function verify(first: string, more: readonly string[], options: VerifyOptions): Promise<void> {

@@ -1,10 +1,13 @@
-import { Command, Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { type Abandonment, describeArchive, type HistoryFacts, startAfresh } from "../../recovery/archives.js";
 import { localPorts } from "../../recovery/local-ports.js";
+import { defineCommand } from "../base/define-command.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
-import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { LISTING, LOCAL_WRITE } from "../effects.js";
+import { LOCAL_CODES } from "../exit-codes.js";
+import { addOutputOption, writeJson, writeLine } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
 import { asFailure, terminal } from "./terminal.js";
 
@@ -12,13 +15,20 @@ import { asFailure, terminal } from "./terminal.js";
 
 const ARGUMENT = ["[archive]", "a folder or s3://bucket/path; default: BACKUP_TO"] as const;
 
-export function archiveCommand(): Command {
-  const command = new Command("archive")
+export function archiveCommand() {
+  const command = defineCommand("archive", {
+    effect: LISTING,
+    exitCodes: {
+      ...LOCAL_CODES,
+      0: "success, even if nothing can be restored",
+      1: "the archive could not be read, or the output could not be saved",
+    },
+  })
     .description("list the histories in an archive, and what can be restored")
     .argument(...ARGUMENT);
   return addOutputOption(command)
     .addHelpText("after", ARCHIVE_HELP)
-    .action(async (location: string | undefined, { output }: { readonly output: OutputFormat }) => {
+    .action(async (location, { output }) => {
       // `localPorts` gives the recovery code this machine's files and settings. It has nothing to do with network
       // ports.
       const described = await describeArchive(localPorts(terminal), location).catch(asFailure);
@@ -60,14 +70,11 @@ function describeState({ state, replaced_by: successor, restored_from: origins }
   return state === "current" && origins.length > 0 ? "restored, as production or as a test" : state;
 }
 
-interface StartAfreshOptions {
-  readonly keep?: string;
-  readonly yes?: true;
-  readonly output: OutputFormat;
-}
-
-export function startAfreshCommand(): Command {
-  return new Command("start-afresh")
+export function startAfreshCommand() {
+  return defineCommand("start-afresh", {
+    effect: LOCAL_WRITE,
+    exitCodes: { ...LOCAL_CODES, 1: "the archive could not be read or written, or the output could not be saved" },
+  })
     .description("give up the histories in an archive, so that a new cluster can start counting from 1")
     .argument(...ARGUMENT)
     .option(
@@ -80,7 +87,7 @@ export function startAfreshCommand(): Command {
       new Option("-o, --output <format>", "table, or json: what was done").choices(["table", "json"]).default("table"),
     )
     .addHelpText("after", AFRESH_HELP)
-    .action(async (location: string | undefined, { keep, yes, output }: StartAfreshOptions) => {
+    .action(async (location, { keep, yes, output }) => {
       const done = await startAfresh(localPorts(terminal), { location, keep }, yes ? undefined : confirm).catch(
         asFailure,
       );

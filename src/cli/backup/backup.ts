@@ -1,27 +1,29 @@
 import type { FileHandle } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import { Command } from "commander";
 import { isUnsupported } from "../../api-calls/calls.js";
 import { FolioError } from "../../client/error.js";
 import { backupPaths, pruneBackups, sweepPartials, verifyBackup } from "../../recovery/backup-folder.js";
 import { BackupTarget } from "../base/backup-target.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { count, period } from "../base/option-values.js";
 import { exitWithSignal, stopSignals } from "../base/signals.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { LOCAL_WRITE } from "../effects.js";
+import { FILE_EXISTS, READ_CODES } from "../exit-codes.js";
 import { writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { asFailure, notice } from "./terminal.js";
 
-interface BackupOptions extends ConnectionOptions {
-  readonly force?: true;
-  /** ms */
-  readonly every?: number;
-  readonly keep?: number;
-}
+const BACKUP_CSV = [
+  ...["file", "server", "cluster_id", "node_id", "index", "term", "time", "version", "rows", "bytes"],
+  ...["may_be_stale", "removed"],
+];
 
-export function backupCommand(): Command {
-  const command = new Command("backup")
+function declareBackup() {
+  const command = defineCommand("backup", {
+    effect: LOCAL_WRITE,
+    exitCodes: { ...READ_CODES, 1: "the backup arrived damaged, or could not be saved", 4: FILE_EXISTS },
+  })
     .description("back up a running cluster to a file (administrators)")
     .argument(
       "<file>",
@@ -35,11 +37,17 @@ export function backupCommand(): Command {
     'FOLIO_API_KEY="$ADMIN_KEY" folio backup folio-$(date +%F).backup',
     "folio backup /backups/folio.backup --force --server 10.0.0.2:8080",
     "folio backup /backups --every 24h --keep 7",
-  ]).action(async (file: string, options: BackupOptions) => {
+  ]);
+}
+
+type BackupOptions = OptionsOf<typeof declareBackup>;
+
+export function backupCommand() {
+  return declareBackup().action(async (file, options) => {
     const { every, keep } = options;
     if (every !== undefined) await backUpRepeatedly(file, every, options);
     else if (keep !== undefined) await backUpInto(file, options);
-    else writeRecord(options.output, (await backUp(file, options).catch(asFailure)).report, CSV_COLUMNS.backup);
+    else writeRecord(options.output, (await backUp(file, options).catch(asFailure)).report, BACKUP_CSV);
   });
 }
 
@@ -56,7 +64,7 @@ async function backUpInto(folder: string, options: BackupOptions): Promise<void>
     keep === undefined || mayBeStale
       ? 0
       : await pruneBackups(folder, { path: good, header }, keep, notice).catch(asFailure);
-  writeRecord(options.output, { ...report, removed }, CSV_COLUMNS.backup);
+  writeRecord(options.output, { ...report, removed }, BACKUP_CSV);
 }
 
 /** Runs until it is stopped. The first backup must succeed, because a wrong key or folder won't fix itself. */

@@ -1,17 +1,12 @@
-import { Command } from "commander";
 import { type Api, isUnsupported } from "../../api-calls/calls.js";
 import type { Body } from "../../api-calls/responses.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
+import { defineCommand } from "../base/define-command.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { REPEATABLE_WRITE } from "../effects.js";
+import { WRITE_CODES } from "../exit-codes.js";
 import { writeLine, writeRecord } from "../output/output.js";
-
-interface EndSkippingOptions extends ConnectionOptions {
-  readonly reason: string;
-  readonly clientId?: string;
-  readonly yes?: true;
-}
 
 /** The counters that haven't skipped since the restore. Older nodes report neither field. */
 type Pending = Partial<Pick<Body<"getSkipping">, "counters" | "more">>;
@@ -23,8 +18,10 @@ type Pending = Partial<Pick<Body<"getSkipping">, "counters" | "more">>;
 const UNKNOWN_COUNTERS =
   "Folio can't know the sequences, tenants, sites and periods that existed only in the lost data. They repeat their numbers unless you import their lists before their next draw.\n";
 
-export function endSkippingCommand(): Command {
-  const command = new Command("end-skipping")
+const SKIPPING_ENDED_CSV = ["message", "was_skipping"];
+
+export function endSkippingCommand() {
+  const command = defineCommand("end-skipping", { effect: REPEATABLE_WRITE, exitCodes: WRITE_CODES })
     .description(
       "after a restore and the import of its lost numbers, stop skipping the safety distance (administrators)",
     )
@@ -33,7 +30,7 @@ export function endSkippingCommand(): Command {
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'all lists are imported'",
-  ]).action(async ({ reason, clientId, yes, ...options }: EndSkippingOptions) => {
+  ]).action(async ({ reason, clientId, yes, ...options }) => {
     const client = connect(options);
     const accepted = isInteractive() && yes !== true ? await confirm(client) : "";
     const body = await client.call("endSkipping", { reason, client_id: clientId });
@@ -42,12 +39,7 @@ export function endSkippingCommand(): Command {
     if (body.was_skipping) process.stderr.write(UNKNOWN_COUNTERS);
     const { message, was_skipping } = body;
     if (options.output === "table") writeLine(message);
-    else
-      writeRecord(
-        options.output,
-        options.output === "csv" ? { message, was_skipping } : body,
-        CSV_COLUMNS.skippingEnded,
-      );
+    else writeRecord(options.output, options.output === "csv" ? { message, was_skipping } : body, SKIPPING_ENDED_CSV);
   });
 }
 

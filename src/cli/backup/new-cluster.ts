@@ -1,4 +1,4 @@
-import { Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import type { NewClusterReport } from "../../recovery/new-cluster.js";
 import { safetyDistance } from "../base/option-values.js";
 import { writeLine } from "../output/output.js";
@@ -6,7 +6,7 @@ import { writeProperties, writeRows } from "../output/tables.js";
 
 // Shared by `folio restore` and `folio recover`, which both make a node the only member of a new cluster.
 
-export function idDistanceOption(): Option {
+export function idDistanceOption() {
   return new Option(
     "--id-distance <count>",
     "how many user ids and order ids the shop skips; pass more than were lost (default: the safety distance)",

@@ -1,23 +1,27 @@
-import { Command, CommanderError, Option } from "commander";
+import { CommanderError, Option } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { localPorts } from "../../recovery/local-ports.js";
-import { type Outlook, type Recovered, type RecoveryRequest, recover } from "../../recovery/recover.js";
+import { type Outlook, type Recovered, recover } from "../../recovery/recover.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
 import { ask } from "../base/prompt.js";
-import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { LOCAL_WRITE } from "../effects.js";
+import { LOCAL_CODES } from "../exit-codes.js";
+import { addOutputOption, writeJson, writeLine } from "../output/output.js";
 import { idDistanceOption, writeAdvice, writeCluster } from "./new-cluster.js";
 import { failureLine, isForScript, surveyLines } from "./script-lines.js";
 import { asFailure, notice, peerAddress, terminal } from "./terminal.js";
 
-interface RecoverOptions extends RecoveryRequest {
-  readonly yes?: true;
-  readonly nextSteps: boolean;
-  readonly output: OutputFormat;
-}
-
-export function recoverCommand(): Command {
-  const command = new Command("recover")
+function declareRecover() {
+  const command = defineCommand("recover", {
+    effect: LOCAL_WRITE,
+    exitCodes: {
+      ...LOCAL_CODES,
+      1: "the data is damaged, or a file or the archive could not be read or written",
+      4: "the folder is in use, is another node's, or can't be recovered safely; the message says why",
+    },
+  })
     .description("rebuild the cluster from one surviving node after permanently losing the majority")
     .requiredOption("--new-cluster", "confirm that any data held only by the lost nodes will be discarded (required)")
     .requiredOption("--data-dir <folder>", "the surviving node's data folder; the node must be stopped")
@@ -34,23 +38,27 @@ export function recoverCommand(): Command {
     .addOption(idDistanceOption())
     .option("--no-next-steps", "don't print instructions for starting the node")
     .option("-y, --yes", "skip the confirmation prompt");
-  return addOutputOption(command)
-    .addHelpText("after", HELP)
-    .action(async (options: RecoverOptions) => {
-      // `localPorts` gives the recovery code this machine's files. The callback runs before anything is changed, with
-      // the `outlook`: what this node has, and what may be lost.
-      const recovered = await recover(localPorts(terminal), options, async (outlook) => {
-        if (isForScript()) process.stderr.write(`${surveyLines(outlook).join("\n")}\n`);
-        writeOutlook(outlook);
-        if (options.yes === undefined) await confirm();
-      }).catch((error: unknown) => {
-        if (isForScript() && !(error instanceof CommanderError)) process.stderr.write(`${failureLine(error)}\n`);
-        return asFailure(error);
-      });
-      const { cluster, before } = recovered;
-      if (options.output === "json") writeJson({ ...cluster, before, start_command: recovered.commands.start });
-      else writeReport(recovered, options);
+  return addOutputOption(command).addHelpText("after", HELP);
+}
+
+type RecoverOptions = OptionsOf<typeof declareRecover>;
+
+export function recoverCommand() {
+  return declareRecover().action(async (options) => {
+    // `localPorts` gives the recovery code this machine's files. The callback runs before anything is changed, with
+    // the `outlook`: what this node has, and what may be lost.
+    const recovered = await recover(localPorts(terminal), options, async (outlook) => {
+      if (isForScript()) process.stderr.write(`${surveyLines(outlook).join("\n")}\n`);
+      writeOutlook(outlook);
+      if (options.yes === undefined) await confirm();
+    }).catch((error: unknown) => {
+      if (isForScript() && !(error instanceof CommanderError)) process.stderr.write(`${failureLine(error)}\n`);
+      return asFailure(error);
     });
+    const { cluster, before } = recovered;
+    if (options.output === "json") writeJson({ ...cluster, before, start_command: recovered.commands.start });
+    else writeReport(recovered, options);
+  });
 }
 
 const HELP = `

@@ -1,18 +1,25 @@
-import { Command, Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import { parseAddresses } from "../../config/parsers.js";
 import { type RepairReport, type RepairRequest, repair } from "../../recovery/repair.js";
+import { defineCommand } from "../base/define-command.js";
 import { milliseconds, nodeId } from "../base/option-values.js";
-import { addOutputOption, type OutputFormat, writeJson, writeLine } from "../output/output.js";
+import { REPEATABLE_WRITE } from "../effects.js";
+import { LOCAL_CODES, WRITE_CODES } from "../exit-codes.js";
+import { addOutputOption, writeJson, writeLine } from "../output/output.js";
 import { asFailure, peerAddress } from "./terminal.js";
-
-interface RepairOptions extends RepairRequest {
-  readonly output: OutputFormat;
-}
 
 const DEADLINE_MS = 15_000;
 
-export function repairCommand(): Command {
-  const command = new Command("repair")
+export function repairCommand() {
+  const command = defineCommand("repair", {
+    effect: REPEATABLE_WRITE,
+    exitCodes: {
+      ...LOCAL_CODES,
+      4: "the folder is in use or another node's, the node is still running or isn't a member, or the cluster rejected the removal",
+      6: "no leader could be reached; safe to retry",
+      7: WRITE_CODES[7],
+    },
+  })
     .description("replace a node's damaged or lost data")
     .requiredOption(
       "--rejoin",
@@ -34,7 +41,7 @@ export function repairCommand(): Command {
     .option("--deadline <ms>", "how long to wait for the cluster to remove the node", milliseconds, DEADLINE_MS);
   return addOutputOption(command)
     .addHelpText("after", HELP)
-    .action(async (options: RepairOptions) => {
+    .action(async (options) => {
       const { report, nextSteps } = await repair(options).catch(asFailure);
       if (options.output === "json") return writeJson(report);
       writeReport(report, options);
@@ -55,7 +62,7 @@ function addresses(text: string): readonly string[] {
   return parseAddresses("JOIN", text);
 }
 
-function writeReport(report: RepairReport, { nodeId, dataDir }: RepairOptions): void {
+function writeReport(report: RepairReport, { nodeId, dataDir }: RepairRequest): void {
   writeLine(
     `Node ${nodeId} ${report.seat === "freed" ? "was removed from the cluster" : "had already been removed from the cluster"}.`,
   );

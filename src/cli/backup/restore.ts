@@ -1,31 +1,28 @@
-import { Command, InvalidArgumentError, Option } from "commander";
+import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { localPorts } from "../../recovery/local-ports.js";
-import {
-  DistanceNeeded,
-  type Preview,
-  previewRestore,
-  type Restored,
-  type RestoreRequest,
-  restore,
-} from "../../recovery/restore.js";
+import { DistanceNeeded, type Preview, previewRestore, type Restored, restore } from "../../recovery/restore.js";
 import { dayOrTime, localZone, resolveDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { version as entryIndex, nodeId, safetyDistance } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
-import { addOutputOption, type OutputFormat, writeJson, writeLine, writeRecord } from "../output/output.js";
+import { LOCAL_WRITE } from "../effects.js";
+import { LOCAL_CODES } from "../exit-codes.js";
+import { addOutputOption, writeJson, writeLine, writeRecord } from "../output/output.js";
 import { writeProperties } from "../output/tables.js";
 import { idDistanceOption, writeAdvice, writeCluster } from "./new-cluster.js";
 import { distanceLine, isForScript } from "./script-lines.js";
 import { asFailure, peerAddress, terminal } from "./terminal.js";
 
-interface RestoreOptions extends Omit<RestoreRequest, "source" | "confirm"> {
-  readonly yes?: true;
-  readonly dryRun?: true;
-  readonly nextSteps: boolean;
-  readonly output: OutputFormat;
-}
-
-export function restoreCommand(): Command {
-  const command = new Command("restore")
+function declareRestore() {
+  const command = defineCommand("restore", {
+    effect: LOCAL_WRITE,
+    exitCodes: {
+      ...LOCAL_CODES,
+      1: "the archive or a data folder is damaged, or could not be read or written",
+      2: "invalid command, value or folder, a missing or damaged backup file, a choice such as --safety-distance is needed, or not confirmed",
+      4: "the folder is in use or not empty, or this restore isn't safe; the message says why",
+    },
+  })
     .description("create a new single-node cluster from an archive or a backup")
     .argument(
       "<source>",
@@ -81,20 +78,24 @@ export function restoreCommand(): Command {
     .option("--no-next-steps", "don't print instructions for starting the node")
     .option("-y, --yes", "skip the confirmation prompt for a file without --safety-distance")
     .option("--dry-run", "verify and describe the source without restoring it");
-  return addOutputOption(command)
-    .addHelpText("after", HELP)
-    .action(async (source: string, options: RestoreOptions) => {
-      // `localPorts` gives the recovery code this machine's files and settings. It has nothing to do with network
-      // ports.
-      const [ports, order] = [localPorts(terminal), { ...options, source, confirm: () => confirmNoDistance(options) }];
-      if (options.dryRun) return writePreview(await previewRestore(ports, order).catch(asFailure), options);
-      const restored = await restore(ports, order).catch((error: unknown) => {
-        // The user must choose a safety distance, and the preview has the figures for that.
-        if (error instanceof DistanceNeeded) writePreview(error.preview, options);
-        return asFailure(error);
-      });
-      writeResult(restored, options);
+  return addOutputOption(command).addHelpText("after", HELP);
+}
+
+type RestoreOptions = OptionsOf<typeof declareRestore>;
+
+export function restoreCommand() {
+  return declareRestore().action(async (source, options) => {
+    // `localPorts` gives the recovery code this machine's files and settings. It has nothing to do with network
+    // ports.
+    const [ports, order] = [localPorts(terminal), { ...options, source, confirm: () => confirmNoDistance(options) }];
+    if (options.dryRun) return writePreview(await previewRestore(ports, order).catch(asFailure), options);
+    const restored = await restore(ports, order).catch((error: unknown) => {
+      // The user must choose a safety distance, and the preview has the figures for that.
+      if (error instanceof DistanceNeeded) writePreview(error.preview, options);
+      return asFailure(error);
     });
+    writeResult(restored, options);
+  });
 }
 
 const HELP = `

@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { isPeerAddress } from "../../config/parsers.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { Progress } from "../output/progress.js";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
-import { type Command, Option } from "commander";
+import { type Command, type CommandUnknownOpts, Option } from "@commander-js/extra-typings";
 import { bodyOf, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -12,49 +12,43 @@ import { plainList, plainText } from "../../config/parsers.js";
 import { errorText } from "../../lib/thrown.js";
 import { withTrustedIntermediates } from "../../lib/tls/authorities.js";
 import { CLUSTER_FOLDER, localServers } from "../launcher/control.js";
-import { addOutputOption, type OutputFormat } from "../output/output.js";
+import { addOutputOption } from "../output/output.js";
+import { type OptionsOf, optionGroup } from "./define-command.js";
 import { milliseconds } from "./option-values.js";
 
-/** The options of every command that talks to a node. */
-export interface ConnectionOptions {
-  /** Defaults to the local cluster. */
-  readonly server?: string;
-  readonly apiKey?: string;
-  readonly token?: string | undefined;
-  readonly ca?: string;
-  /** If omitted, the default deadline applies and calls don't wait for a node to start. */
-  readonly deadline?: number;
-  readonly output: OutputFormat;
-}
+/** The options of every command that talks to a node. Without a deadline, calls don't wait for a node to start. */
+export type ConnectionOptions = OptionsOf<typeof addServerOptions>;
 
 /**
  * Adds the connection options, and appends the examples to the command's help.
  * @param variable the environment variable that --server falls back to
  */
-export function addServerOptions(command: Command, examples: readonly string[], variable = "FOLIO_SERVER"): Command {
-  addKeyOption(command)
-    .addOption(
-      new Option(
-        "--server <addresses>",
-        `the nodes' REST addresses, comma-separated; default: the local cluster in ${CLUSTER_FOLDER}, or http://127.0.0.1:8080 to 8082`,
-      ).env(variable),
-    )
-    .addOption(
-      new Option("--ca <file>", "the certificate authority to trust, such as ca.crt from `folio certs`").env(
-        "FOLIO_CA",
-      ),
-    )
-    .addOption(
-      new Option(
-        "--deadline <ms>",
-        `the total timeout, including retries; by default ${defaultRetryLimits.deadlineMs} (more for imports and new members, and none while a node works on a report or export), and the command fails immediately if no node is reachable`,
-      ).argParser(milliseconds),
+export const addServerOptions = optionGroup(
+  (command: Command, examples: readonly string[], variable: string = "FOLIO_SERVER") => {
+    const connected = addKeyOption(command)
+      .addOption(
+        new Option(
+          "--server <addresses>",
+          `the nodes' REST addresses, comma-separated; default: the local cluster in ${CLUSTER_FOLDER}, or http://127.0.0.1:8080 to 8082`,
+        ).env(variable),
+      )
+      .addOption(
+        new Option("--ca <file>", "the certificate authority to trust, such as ca.crt from `folio certs`").env(
+          "FOLIO_CA",
+        ),
+      )
+      .addOption(
+        new Option(
+          "--deadline <ms>",
+          `the total timeout, including retries; by default ${defaultRetryLimits.deadlineMs} (more for imports and new members, and none while a node works on a report or export), and the command fails immediately if no node is reachable`,
+        ).argParser(milliseconds),
+      );
+    return addOutputOption(connected, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(
+      "after",
+      `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}`,
     );
-  return addOutputOption(command, "the server's response, unchanged", ["table", "json", "csv"]).addHelpText(
-    "after",
-    `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}`,
-  );
-}
+  },
+);
 
 /** The nodes given by --server, or those of the local cluster. */
 export interface ResolvedServers {
@@ -137,7 +131,7 @@ const HELP =
 const TOKEN_HELP = "an access token to send instead of the API key. Prefer FOLIO_TOKEN, or pass - to be prompted";
 
 /** Adds --api-key and --token. @param preset the default key */
-export function addKeyOption(command: Command, preset?: string): Command {
+export const addKeyOption = optionGroup((command: Command, preset?: string) => {
   const option = new Option("--api-key <key>", HELP).env("FOLIO_API_KEY").argParser(plainText);
   return command
     .addOption(preset === undefined ? option : option.default(preset))
@@ -146,14 +140,14 @@ export function addKeyOption(command: Command, preset?: string): Command {
       if (action.opts()["apiKey"] === FROM_STDIN) action.setOptionValue("apiKey", await promptFor("--api-key", "key"));
       if (action.opts()["token"] !== undefined) action.setOptionValue("token", await chooseToken(action));
     });
-}
+});
 
 /** @returns undefined if FOLIO_TOKEN is empty, or --api-key overrides it @throws CommandFailure */
-async function chooseToken(action: Command): Promise<string | undefined> {
+async function chooseToken(action: CommandUnknownOpts): Promise<string | undefined> {
   const { token: given, apiKey } = action.opts();
   const hasKeyOption = Boolean(apiKey) && action.getOptionValueSource("apiKey") !== "env";
   if (action.getOptionValueSource("token") === "env" && (given === "" || hasKeyOption)) return undefined;
-  const token: string = given === FROM_STDIN ? await promptFor("--token", "token") : given;
+  const token = given === FROM_STDIN ? await promptFor("--token", "token") : String(given);
   if (/^[!-~]+$/.test(token)) return token;
   throw new CommandFailure(
     exitCode.usage,

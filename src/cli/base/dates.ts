@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { localDayReader } from "../../api-calls/local-day.js";
 import { readToday, type Today } from "../../api-calls/today.js";
 import { DAY_MS } from "../../lib/time.js";

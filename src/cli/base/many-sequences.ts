@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import type { Command } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { type ExitCode, exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { collect, items } from "../../api-calls/pages.js";
@@ -8,14 +8,13 @@ import { fileStem } from "../../sequence/tenants.js";
 import { type Listing, writeListing } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
 import { type ConnectionOptions, connect } from "./connection.js";
+import { type OptionsOf, optionGroup } from "./define-command.js";
 import { createFolder } from "./file-errors.js";
 import { isInteractive, requireYes } from "./prompt.js";
 import { countOutcomes, describeOutcomes, groupNotes, isOutage, type Row } from "./sequence-outcomes.js";
 
-export interface ManyOptions extends ConnectionOptions {
-  readonly dryRun?: true;
-  readonly yes?: true;
-}
+/** A command that asks for confirmation declares its own --yes. */
+export type ManyOptions = ConnectionOptions & OptionsOf<typeof addDryRun> & { readonly yes?: true };
 
 interface Named {
   readonly prefix: string;
@@ -70,9 +69,9 @@ const PROGRESS_MS = 2000;
 export const PATTERN_HELP =
   "the sequence, or a pattern: 'acme:*', '*:INV', or '*' for all sequences that have no tenant";
 
-export function addDryRun(command: Command): Command {
-  return command.option("--dry-run", "show what would happen without changing anything");
-}
+export const addDryRun = optionGroup((command: Command) =>
+  command.option("--dry-run", "show what would happen without changing anything"),
+);
 
 /** Prints the dry run for one sequence in the same form as for a pattern. */
 export function previewOne(prefix: string, options: ManyOptions, preview: Task<Named>["preview"]): Promise<void> {

@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { KEYS_MAX } from "../../sequence/state/settings.js";
 
 /** Parsers for option and argument values. They reject input that the server might misinterpret. */

@@ -1,24 +1,25 @@
-import type { Command } from "commander";
+import type { Command } from "@commander-js/extra-typings";
+import { type OptionsOf, optionGroup } from "./define-command.js";
 
-export interface ScopeOptions {
-  readonly site?: string;
-  readonly partition?: string;
-  readonly documentType?: string;
-}
+export type ScopeOptions = OptionsOf<typeof addScopeOptions>;
 
-export interface AuthorOptions {
-  readonly clientId?: string;
-  readonly generatedBy?: string;
-  readonly correlationId?: string;
-}
+export type AuthorOptions = OptionsOf<typeof addAuthorOptions>;
 
 /** Adds the options that choose one of a sequence's counters. */
-export function addScopeOptions(command: Command): Command {
-  return command
+export const addScopeOptions = optionGroup((command: Command) =>
+  command
     .option("--site <text>", "the site, if the sequence has one counter per site")
     .option("--partition <text>", "the partition, if the sequence has one counter per partition")
-    .option("--document-type <text>", "the document type, if the sequence has one counter per type");
-}
+    .option("--document-type <text>", "the document type, if the sequence has one counter per type"),
+);
+
+/** Adds the options that say who made a change, for the audit trail. */
+export const addAuthorOptions = optionGroup((command: Command) =>
+  command
+    .option("--client-id <text>", "the client id to record in the audit trail")
+    .option("--generated-by <text>", "the user name to record in the audit trail")
+    .option("--correlation-id <text>", "your transaction's id, for the audit trail"),
+);
 
 export function scopeFields({ site, partition, documentType }: ScopeOptions) {
   return { site, partition, document_type: documentType };

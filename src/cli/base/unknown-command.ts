@@ -1,10 +1,10 @@
-import type { Command } from "commander";
+import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { PROGRAM_NAME } from "./program-name.js";
 
 /**
  * Reports an unknown subcommand, which Commander would pass to the default command and reject as "too many arguments".
  */
-export function rejectUnknownCommand(group: Command): void {
+export function rejectUnknownCommand(group: CommandUnknownOpts): void {
   const [name] = group.args;
   const names = group.commands.map((command) => command.name());
   if (name === undefined || name.startsWith("-") || names.includes(name)) return;

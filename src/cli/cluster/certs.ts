@@ -1,50 +1,57 @@
-import { Command } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { ConfigError, hostOf, parsePeers, plainList } from "../../config/parsers.js";
 import { CertificateError } from "../../lib/tls/certificates.js";
 import { issueCertificates, type NodeToCertify } from "../../lib/tls/issue-certificates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { days } from "../base/option-values.js";
+import { LOCAL_WRITE } from "../effects.js";
+import { LOCAL_CODES } from "../exit-codes.js";
 import { writeLine } from "../output/output.js";
-
-interface CertsOptions {
-  readonly peers: string;
-  readonly hosts: string;
-  readonly joiners?: true;
-  readonly days: number;
-}
 
 const LOCAL = "1=127.0.0.1:7070,2=127.0.0.1:7071,3=127.0.0.1:7072";
 /** Callers and health checks on the node's own machine. */
 const OWN_HOSTS = ["localhost", "127.0.0.1", "::1"];
 
-export function certsCommand(): Command {
-  return new Command("certs")
+function declareCerts() {
+  return defineCommand("certs", {
+    effect: LOCAL_WRITE,
+    exitCodes: {
+      ...LOCAL_CODES,
+      1: "a file could not be read or written",
+      2: "invalid command or value, or the folder's CA can't be used",
+    },
+  })
     .description("create or renew the certificates of a cluster's nodes")
     .argument("<folder>", "where to write ca.crt, ca.key and a folder for each node")
     .option("--peers <list>", "the nodes, as a comma-separated list of id=host:port (the same format as PEERS)", LOCAL)
     .option("--hosts <list>", "additional host names and addresses that clients connect to, comma-separated", "")
     .option("--joiners", "also create a shared certificate for nodes with NODE_ID=auto")
     .option("--days <count>", "how long the nodes' certificates are valid", days, 365)
-    .addHelpText("after", HELP)
-    .action(async (folder: string, options: CertsOptions) => {
-      const nodes = nodesIn(options);
-      try {
-        const { isNew, validUntil } = await issueCertificates(folder, { nodes, days: options.days, now: Date.now() });
-        writeLine(
-          `${isNew ? "A new CA" : "The existing CA"} issued certificates for ${nodes.filter(({ id }) => id !== "auto").length} nodes, valid until ${day(validUntil)}:`,
-        );
-        for (const { id } of nodes) {
-          const whose = id === "auto" ? "nodes with NODE_ID=auto" : `node ${id}`;
-          writeLine(`  ${folder}/node-${id}   for PEER_TLS_DIR and TLS_DIR of ${whose}`);
-        }
-        writeLine(`Give clients ${folder}/ca.crt. Keep ${folder}/ca.key for renewals, and don't copy it to the nodes.`);
-      } catch (error) {
-        if (error instanceof CertificateError) throw new CommandFailure(exitCode.usage, error.message);
-        throw asCommandFailure(error);
+    .addHelpText("after", HELP);
+}
+
+type CertsOptions = OptionsOf<typeof declareCerts>;
+
+export function certsCommand() {
+  return declareCerts().action(async (folder, options) => {
+    const nodes = nodesIn(options);
+    try {
+      const { isNew, validUntil } = await issueCertificates(folder, { nodes, days: options.days, now: Date.now() });
+      writeLine(
+        `${isNew ? "A new CA" : "The existing CA"} issued certificates for ${nodes.filter(({ id }) => id !== "auto").length} nodes, valid until ${day(validUntil)}:`,
+      );
+      for (const { id } of nodes) {
+        const whose = id === "auto" ? "nodes with NODE_ID=auto" : `node ${id}`;
+        writeLine(`  ${folder}/node-${id}   for PEER_TLS_DIR and TLS_DIR of ${whose}`);
       }
-    });
+      writeLine(`Give clients ${folder}/ca.crt. Keep ${folder}/ca.key for renewals, and don't copy it to the nodes.`);
+    } catch (error) {
+      if (error instanceof CertificateError) throw new CommandFailure(exitCode.usage, error.message);
+      throw asCommandFailure(error);
+    }
+  });
 }
 
 const HELP = `

@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Command, Option } from "@commander-js/extra-typings";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
 import { isUnsupported } from "../../api-calls/calls.js";
 import { first, items } from "../../api-calls/pages.js";
@@ -7,10 +7,12 @@ import { plainList } from "../../config/parsers.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import { isPrefix } from "../../sequence/text.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";
 import { counter, overlapHours } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { checkFirst, type Effect, LISTING, remoteWrite } from "../effects.js";
+import { READ_CODES, WRITE_CODES } from "../exit-codes.js";
 import { writeLine, writeListing, writeRecord } from "../output/output.js";
 import type { Column } from "../output/tables.js";
 
@@ -31,8 +33,18 @@ const columns: readonly Column[] = [
 const roles = ROLES.map((role) => `  ${role.padEnd(15)}${ROLE_MEANINGS[role]}`).join("\n");
 const ROLES_HELP = `\nRoles (each includes the ones above it):\n${roles}`;
 
+const NEW_KEY_CODES = { ...WRITE_CODES, 4: "the name is taken, or there are too many callers" };
+const KEY_CHANGE_CODES = { ...WRITE_CODES, 3: "no caller has this name" };
+
+const NEW_KEY_EFFECT: Effect = {
+  ...remoteWrite(
+    "Check with `folio keys list`. A new key can't be shown again, but `folio keys rotate NAME` creates another",
+  ),
+  ifUnsaved: "The key was created and can't be shown again, but `folio keys rotate NAME` creates another",
+};
+
 /** `folio keys [list|create|rotate|change|revoke]`. The former names `make` and `end` still work. */
-export function keysCommand(): Command {
+export function keysCommand() {
   return new Command("keys")
     .description("manage API keys and their permissions (administrators)")
     .addCommand(listCommand(), { isDefault: true })
@@ -46,28 +58,20 @@ export function keysCommand(): Command {
     .addHelpText("after", ROLES_HELP);
 }
 
-function listCommand(): Command {
-  const command = new Command("list").description(
+function listCommand() {
+  const command = defineCommand("list", { effect: LISTING, exitCodes: READ_CODES }).description(
     "list the clients that have keys, except those in API_KEYS and ADMIN_API_KEYS",
   );
-  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(
-    async (options: ConnectionOptions) => {
-      const body = await connect(options).call("listKeys", {});
-      writeListing(options.output, body, { list: "callers", what: "keys", columns });
-    },
-  );
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys list"]).action(async (options) => {
+    const body = await connect(options).call("listKeys", {});
+    writeListing(options.output, body, { list: "callers", what: "keys", columns });
+  });
 }
 
-interface Permissions {
-  readonly yes?: true;
-  readonly role?: string;
-  readonly prefixes?: string;
-  readonly sites?: string;
-  readonly callsPerMinute?: number;
-}
+type Permissions = OptionsOf<typeof addPermissionOptions>;
 
-function addPermissionOptions(command: Command): Command {
-  return command
+const addPermissionOptions = optionGroup((command: Command) =>
+  command
     .addOption(new Option("--role <role>", "the client's role").choices(ROLES))
     .option(
       "--prefixes <list>",
@@ -82,51 +86,52 @@ function addPermissionOptions(command: Command): Command {
       "the client's rate limit on each node; 0 for no client-specific limit",
       counter,
     )
-    .option("-y, --yes", "skip the confirmation prompt if this makes API keys mandatory");
-}
+    .option("-y, --yes", "skip the confirmation prompt if this makes API keys mandatory"),
+);
 
-function createCommand(commandName: string): Command {
+function createCommand(commandName: string) {
   const command = addPermissionOptions(
-    new Command(commandName)
+    defineCommand(commandName, { effect: NEW_KEY_EFFECT, exitCodes: NEW_KEY_CODES })
       .description("create a client's first API key; the key is shown only once")
       .argument("<name>", "the client's name in the audit trail"),
   );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys create erp --role drawer --prefixes INV,CN"])
     .addHelpText("after", ROLES_HELP)
-    .action(
-      async (
-        name: string,
-        { role = "drawer", prefixes, sites, callsPerMinute, ...options }: ConnectionOptions & Permissions,
-      ) => {
-        await warnOfLockout(role, options);
-        await warnOfTenantNames(prefixes, options);
-        const request = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
-        writeKey(options, await connect(options).call("makeKey", request));
-      },
-    );
+    .action(async (name, { role = "drawer", prefixes, sites, callsPerMinute, ...options }) => {
+      await warnOfLockout(role, options);
+      await warnOfTenantNames(prefixes, options);
+      const request = { name, role, ...limits({ prefixes, sites, callsPerMinute }) };
+      writeKey(options, await connect(options).call("makeKey", request));
+    });
 }
 
-function rotateCommand(): Command {
-  const command = new Command("rotate")
+function rotateCommand() {
+  const command = defineCommand("rotate", {
+    effect: NEW_KEY_EFFECT,
+    exitCodes: { ...KEY_CHANGE_CODES, 4: "the caller has too many keys" },
+  })
     .description("create a new API key for a client (shown only once); older keys stay valid for the --overlap period")
     .argument("<name>", "the client")
     .option("--overlap <hours>", "how long older keys stay valid; 0 expires them immediately", overlapHours, 24);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys rotate erp --overlap 48"]).action(
-    async (name: string, { overlap, ...options }: ConnectionOptions & { readonly overlap: number }) => {
+    async (name, { overlap, ...options }) => {
       writeKey(options, await connect(options).call("rotateKey", { name, overlap_seconds: overlap * 3600 }));
     },
   );
 }
 
-function changeCommand(): Command {
+function changeCommand() {
   const command = addPermissionOptions(
-    new Command("change")
+    defineCommand("change", {
+      effect: checkFirst("keys list"),
+      exitCodes: { ...KEY_CHANGE_CODES, 4: "the new name is taken" },
+    })
       .description("change a client's name, role or permissions; its keys stay valid")
       .argument("<name>", "the client")
       .option("--name <name>", "the client's new name; it keeps its keys and history"),
   );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys change erp --name erp-emea"]).action(
-    async (name: string, given: ConnectionOptions & Permissions & { readonly name?: string }) => {
+    async (name, given) => {
       const { name: newName, role, prefixes, sites, callsPerMinute, ...options } = given;
       await warnOfLockout(role, options);
       await warnOfTenantNames(prefixes, options);
@@ -136,15 +141,13 @@ function changeCommand(): Command {
   );
 }
 
-function revokeCommand(commandName: string): Command {
-  const command = new Command(commandName)
+function revokeCommand(commandName: string) {
+  const command = defineCommand(commandName, { effect: checkFirst("keys list"), exitCodes: KEY_CHANGE_CODES })
     .description("revoke all keys of a client immediately")
     .argument("<name>", "the client");
-  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(
-    async (name: string, options: ConnectionOptions) => {
-      writeHolder(options, await connect(options).call("endKey", { name }), "no longer has any keys");
-    },
-  );
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(async (name, options) => {
+    writeHolder(options, await connect(options).call("endKey", { name }), "no longer has any keys");
+  });
 }
 
 /** Creating the first non-administrator key locks out every client without a key. @throws CommandFailure if that is declined */
@@ -186,15 +189,17 @@ function parseList(names: string | undefined): readonly string[] | undefined {
   return names === undefined ? undefined : plainList(names).filter((name) => name !== "");
 }
 
+const KEY_CSV = ["name", "role", "prefixes", "sites", "calls_per_minute", "key", "warning"];
+
 /** Prints only the key to stdout, so that a script can capture it. */
 function writeKey(options: ConnectionOptions, body: Body<"makeKey">): void {
   if (options.output === "table") {
     process.stderr.write(`API key for ${body.name} (${body.role}), shown only once:\n`);
     writeLine(body.key);
-  } else writeRecord(options.output, body, CSV_COLUMNS.key);
+  } else writeRecord(options.output, body, KEY_CSV);
 }
 
 function writeHolder(options: ConnectionOptions, body: Body<"changeKey">, what: string): void {
   if (options.output === "table") writeLine(`${body.name} (${body.role}) ${what}.`);
-  else writeRecord(options.output, body, CSV_COLUMNS.key);
+  else writeRecord(options.output, body, KEY_CSV);
 }

@@ -1,13 +1,16 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import type { Body, Cluster, Member } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { checkScaleDown } from "../../doctor/scale-down.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { defineCommand } from "../base/define-command.js";
 import { nodeId } from "../base/option-values.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
+import { CHECK, checkFirst, LOCAL_WRITE, MEMBERS_WRITE } from "../effects.js";
+import { CONNECTED_CODES, READ_CODES, WRITE_CODES } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { type Column, writeRows } from "../output/tables.js";
 import { WAIT_MS, waitForMembers } from "./members-wait.js";
@@ -33,7 +36,14 @@ const columns: readonly Column[] = [
 /** Long enough for a container to start on a busy machine. */
 const ADD_TIMEOUT_MS = 60_000;
 
-export function membersCommand(): Command {
+const NO_MEMBER = "the node is not a member";
+const MEMBER_CHANGE_CODES = {
+  ...WRITE_CODES,
+  3: NO_MEMBER,
+  4: "the cluster rejected the change; the message says why",
+};
+
+export function membersCommand() {
   return new Command("members")
     .description("show, add and remove nodes (changes require an administrator)")
     .addCommand(listCommand(), { isDefault: true })
@@ -47,8 +57,15 @@ export function membersCommand(): Command {
     .hook("preSubcommand", rejectUnknownCommand);
 }
 
-function listCommand(): Command {
-  const command = new Command("list")
+function listCommand() {
+  const command = defineCommand("list", {
+    effect: CHECK,
+    exitCodes: {
+      ...READ_CODES,
+      0: "success; without --wait, even if the cluster is unhealthy",
+      6: "no node responded, or --wait timed out",
+    },
+  })
     .description(
       "list the nodes with their role, term, log indexes, replication lag, version and newest supported feature level",
     )
@@ -60,7 +77,7 @@ function listCommand(): Command {
     "folio members list",
     "folio members --wait",
     "folio members -o json | jq .leader_id",
-  ]).action(async (options: ConnectionOptions & { readonly wait?: true }) => {
+  ]).action(async (options) => {
     const body = options.wait ? await waitForMembers(options) : await connect(options).call("getCluster", {});
     writeListing(options.output, body, { list: "nodes", columns }, () => writeNodes(body));
   });
@@ -90,8 +107,15 @@ function writeNodes(body: Cluster): void {
   else if (body.refusal) writeLine(`node ${body.node_id} can't issue numbers: ${body.refusal}`);
 }
 
-function addCommand(): Command {
-  const command = new Command("add")
+function addCommand() {
+  const command = defineCommand("add", {
+    effect: MEMBERS_WRITE,
+    exitCodes: {
+      ...WRITE_CODES,
+      0: "success; even with --voter, the node stays a learner if it doesn't catch up in time",
+      4: "the new node didn't respond, or the cluster rejected it; the message says why",
+    },
+  })
     .description(
       "add a node that was started with PEERS, as a learner (a node started with JOIN joins automatically). " +
         "If the node is still starting, waits up to a minute (or --deadline)",
@@ -100,26 +124,27 @@ function addCommand(): Command {
     .argument("<address>", "the node's peer address, as host:port")
     .option("--voter", "promote the node to voter once it has caught up");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members add 4 10.0.0.4:7070 --voter"]).action(
-    async (id: number, address: string, options: ConnectionOptions & { readonly voter?: true }) => {
+    async (id, address, options) => {
       const request = { id, address, voter: options.voter === true };
       writeChange(options, await connect(options, ADD_TIMEOUT_MS).call("addMember", request));
     },
   );
 }
 
-function promoteCommand(): Command {
-  const command = new Command("promote")
+function promoteCommand() {
+  const command = defineCommand("promote", { effect: MEMBERS_WRITE, exitCodes: MEMBER_CHANGE_CODES })
     .description("turn a learner into a voter")
     .argument("<id>", "the learner", nodeId);
-  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members promote 4"]).action(
-    async (id: number, options: ConnectionOptions) => {
-      writeChange(options, await connect(options).call("promoteMember", { id: String(id) }));
-    },
-  );
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members promote 4"]).action(async (id, options) => {
+    writeChange(options, await connect(options).call("promoteMember", { id: String(id) }));
+  });
 }
 
-function removeCommand(): Command {
-  const command = new Command("remove")
+function removeCommand() {
+  const command = defineCommand("remove", {
+    effect: MEMBERS_WRITE,
+    exitCodes: { ...MEMBER_CHANGE_CODES, 3: `${NO_MEMBER}, and --final wasn't given` },
+  })
     .description("remove a node, whether or not it is running")
     .argument("<id>", "the node", nodeId)
     .option(
@@ -127,34 +152,41 @@ function removeCommand(): Command {
       "prevent the node from rejoining automatically, even with AUTO_REJOIN; `members add` undoes that",
     );
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members remove 4 --server 10.0.0.1:8080"]).action(
-    async (id: number, options: ConnectionOptions & { readonly final?: true }) => {
+    async (id, options) => {
       writeChange(options, await connect(options).call("removeMember", { id: String(id), final: options.final }));
     },
   );
 }
 
-function dismissCommand(): Command {
-  const command = new Command("dismiss")
+function dismissCommand() {
+  const command = defineCommand("dismiss", {
+    effect: checkFirst("doctor"),
+    exitCodes: { ...WRITE_CODES, 4: MEMBER_CHANGE_CODES[4] },
+  })
     .description(
       "resume issuing numbers after this cluster stopped because it detected an older cluster at the same addresses. " +
         "Use this only if the older cluster's numbers don't matter, because they may be issued again",
     )
     .argument("<cluster-id>", "the id of the older cluster to ignore, as shown by `folio doctor`");
   const example = "FOLIO_API_KEY=admin-demo folio members dismiss 5f0c2a9e41d7483b9a6e0d1c7b38f254";
-  return addServerOptions(command, [example]).action(async (clusterId: string, options: ConnectionOptions) => {
+  return addServerOptions(command, [example]).action(async (clusterId, options) => {
     writeChange(options, await connect(options).call("dismissCluster", { cluster_id: clusterId }));
   });
 }
 
-function resizeCommand(): Command {
-  const command = new Command("resize")
+function resizeCommand() {
+  const command = defineCommand("resize", {
+    // It retries a step whose outcome is unknown until its deadline, so it never exits with 7.
+    effect: LOCAL_WRITE,
+    exitCodes: { ...CONNECTED_CODES, 6: "no node responded, or the size wasn't reached in time; safe to retry" },
+  })
     .description(
       "resize the cluster by removing the voters with the highest ids, or by waiting for more to join. " +
         `Returns once exactly this many voters are ready, and times out after ${WAIT_MS / 1000} s or --deadline`,
     )
     .argument("<voters>", "the number of voters", voterCount);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members resize 3"]).action(
-    async (size: number, options: ConnectionOptions) => {
+    async (size, options) => {
       const body = await resize(size, options);
       writeListing(options.output, body, { list: "nodes", columns }, () => writeNodes(body));
     },
@@ -166,29 +198,30 @@ function voterCount(text: string): number {
   return Number(text);
 }
 
-function transferCommand(): Command {
-  const command = new Command("transfer")
+function transferCommand() {
+  const command = defineCommand("transfer", { effect: MEMBERS_WRITE, exitCodes: MEMBER_CHANGE_CODES })
     .description("transfer leadership to another node without failing client requests")
     .argument("[id]", "the new leader; default: a near voter that is up to date", nodeId);
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members transfer 2"]).action(
-    async (id: number | undefined, options: ConnectionOptions) => {
+    async (id, options) => {
       writeChange(options, await connect(options).call("transferLeadership", { id }));
     },
   );
 }
 
-function trustCommand(): Command {
-  const command = new Command("trust")
+function trustCommand() {
+  const command = defineCommand("trust", {
+    effect: checkFirst("doctor"),
+    exitCodes: { ...MEMBER_CHANGE_CODES, 4: "the node's state isn't disputed, or can't be trusted" },
+  })
     .description(
       "mark a voter's data as correct when nodes have diverged and no majority agrees. " +
         "Nodes that differ from it stop serving until their data is replaced",
     )
     .argument("<id>", "the node whose data is correct", nodeId);
-  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members trust 1"]).action(
-    async (id: number, options: ConnectionOptions) => {
-      writeChange(options, await connect(options).call("trustMember", { id: String(id) }));
-    },
-  );
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio members trust 1"]).action(async (id, options) => {
+    writeChange(options, await connect(options).call("trustMember", { id: String(id) }));
+  });
 }
 
 function writeChange(options: ConnectionOptions, body: Body<"addMember">): void {

@@ -1,20 +1,19 @@
-import { Command } from "commander";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
+import { defineCommand } from "../base/define-command.js";
 import { keysMax } from "../base/option-values.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { CLUSTER_WRITE } from "../effects.js";
+import { WRITE_CODES } from "../exit-codes.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
-interface ChangeOptions extends ConnectionOptions {
-  readonly autoCreate?: boolean;
-  readonly idempotencyKeysMax?: number;
-  readonly reason: string;
-  readonly clientId?: string;
-}
+const SETTINGS_CHANGED_CSV = ["message", "auto_create", "idempotency_keys_max"];
 
-export function changeSettingsCommand(): Command {
-  const command = new Command("change-settings")
+export function changeSettingsCommand() {
+  const command = defineCommand("change-settings", {
+    effect: CLUSTER_WRITE,
+    exitCodes: { ...WRITE_CODES, 4: "the idempotency keys in use don't fit below the new maximum" },
+  })
     .description("change AUTO_CREATE or IDEMPOTENCY_KEYS_MAX of a running cluster (administrators)")
     .option("--auto-create", "let the first draw of an unknown prefix create its sequence")
     .option("--no-auto-create", "turn --auto-create off")
@@ -23,13 +22,13 @@ export function changeSettingsCommand(): Command {
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio change-settings --no-auto-create --reason 'all sequences are defined'",
-  ]).action(async ({ autoCreate, idempotencyKeysMax, reason, clientId, ...options }: ChangeOptions) => {
+  ]).action(async ({ autoCreate, idempotencyKeysMax, reason, clientId, ...options }) => {
     if (autoCreate === undefined && idempotencyKeysMax === undefined) {
       throw new CommandFailure(exitCode.usage, "pass --auto-create, --no-auto-create or --idempotency-keys-max");
     }
     const settings = { auto_create: autoCreate, idempotency_keys_max: idempotencyKeysMax };
     const body = await connect(options).call("changeSettings", { ...settings, reason, client_id: clientId });
     if (options.output === "table") writeLine(body.message);
-    else writeRecord(options.output, body, CSV_COLUMNS.settingsChanged);
+    else writeRecord(options.output, body, SETTINGS_CHANGED_CSV);
   });
 }

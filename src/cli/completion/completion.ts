@@ -1,9 +1,14 @@
-import { Argument, Command } from "commander";
+import { Argument, type CommandUnknownOpts } from "@commander-js/extra-typings";
+import { defineCommand } from "../base/define-command.js";
+import { LISTING } from "../effects.js";
+import { LOCAL_CODES } from "../exit-codes.js";
 
-export function completionCommand(): Command {
-  return new Command("completion")
+export function completionCommand() {
+  return defineCommand("completion", { effect: LISTING, exitCodes: { ...LOCAL_CODES, 2: "invalid command or shell" } })
     .description("print a shell completion script")
-    .addArgument(new Argument("<shell>").choices(Object.keys(COMPLETION_SCRIPTS)))
+    .addArgument(
+      new Argument("<shell>").choices(Object.keys(COMPLETION_SCRIPTS) as (keyof typeof COMPLETION_SCRIPTS)[]),
+    )
     .addHelpText(
       "after",
       `
@@ -14,7 +19,7 @@ To install it permanently:
 For the current bash session only:
   $ source <(folio completion bash)`,
     )
-    .action((shell: keyof typeof COMPLETION_SCRIPTS, _options: object, command: Command) => {
+    .action((shell, _options, command) => {
       if (command.parent === null) throw new Error("the completion command has no parent command");
       process.stdout.write(COMPLETION_SCRIPTS[shell](collectWords(command.parent)));
     });
@@ -178,7 +183,7 @@ interface OptionWords {
 }
 
 /** Collects the words of a command and all its subcommands. */
-function collectWords(command: Command, above = ""): readonly CommandWords[] {
+function collectWords(command: CommandUnknownOpts, above = ""): readonly CommandWords[] {
   const path = `${above} ${command.name()}`.trimStart();
   const help = command.createHelp();
   const commands = help.visibleCommands(command).filter((each) => each.name() !== "help" || above === "");

@@ -2,7 +2,7 @@ import { constants } from "node:fs";
 import { open, readdir, stat, writeFile } from "node:fs/promises";
 import { arch, cpus, release, totalmem } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { Command } from "commander";
+import { Command } from "@commander-js/extra-typings";
 import { strToU8, zipSync } from "fflate";
 import { secretsOf } from "../../api/auth/caller-name.js";
 import { CommandFailure } from "../../api-calls/errors.js";
@@ -16,25 +16,27 @@ import type { NodeReport } from "../../doctor/node-report.js";
 import { errorText } from "../../lib/thrown.js";
 import { fileStamp } from "../../lib/time.js";
 import { addServerOptions } from "../base/connection.js";
+import { defineCommand } from "../base/define-command.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { LOCAL_WRITE } from "../effects.js";
+import { FILE_EXISTS, LOCAL_CODES } from "../exit-codes.js";
 import { writeRecord } from "../output/output.js";
-import { addMonitoringKeyOption, type ProbeOptions, probeNodes } from "./probe-nodes.js";
+import { addMonitoringKeyOption, probeNodes } from "./probe-nodes.js";
 
-interface BundleOptions extends ProbeOptions {
-  readonly dataDir?: string;
-  readonly env?: string;
-}
-
-export function debugCommand(version: string): Command {
+export function debugCommand(version: string) {
   return new Command("debug")
     .description("collect information for a bug report")
     .addCommand(bundleCommand(version))
     .hook("preSubcommand", rejectUnknownCommand);
 }
 
-function bundleCommand(version: string): Command {
-  const command = new Command("bundle")
+const BUNDLE_CSV = ["file", "bytes", "nodes"];
+
+function bundleCommand(version: string) {
+  const command = defineCommand("bundle", {
+    effect: LOCAL_WRITE,
+    exitCodes: { ...LOCAL_CODES, 0: "success, even if no node responded", 4: FILE_EXISTS },
+  })
     .description(
       "collect node status, metrics, versions, settings and recent logs into a ZIP file. " +
         "It excludes keys and user names, but includes sequence, site and host names",
@@ -45,7 +47,7 @@ function bundleCommand(version: string): Command {
   return addServerOptions(addMonitoringKeyOption(command), [
     "folio debug bundle",
     "FOLIO_API_KEY=KEY folio debug bundle fault.zip --data-dir ./data/cluster",
-  ]).action(async (file: string | undefined, { dataDir, env, ...options }: BundleOptions) => {
+  ]).action(async (file, { dataDir, env, ...options }) => {
     if (env !== undefined) readVariables(env);
     const now = new Date();
     const reports = await probeNodes(options);
@@ -66,7 +68,7 @@ function bundleCommand(version: string): Command {
         bytes: bytes.length,
         nodes: reports.filter(({ failure }) => failure === "").length,
       },
-      CSV_COLUMNS.bundle,
+      BUNDLE_CSV,
     );
   });
 }

@@ -1,5 +1,4 @@
 import { stat, statfs } from "node:fs/promises";
-import { Command } from "commander";
 import { type Api, isUnsupported } from "../../api-calls/calls.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -28,12 +27,11 @@ import { compareMessageIds } from "../../sequence/report/records.js";
 import { tenantFindings } from "../../sequence/tenant-typos.js";
 import { ANY } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { defineCommand } from "../base/define-command.js";
+import { CHECK } from "../effects.js";
+import { LOCAL_CODES } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
-import { addMonitoringKeyOption, onlyAt, type ProbeOptions, probeAgain, probeNodes } from "./probe-nodes.js";
-
-interface DoctorOptions extends ProbeOptions {
-  readonly dataDir?: string;
-}
+import { addMonitoringKeyOption, onlyAt, probeAgain, probeNodes } from "./probe-nodes.js";
 
 /** Leaves 2 s for starting the process, so that `folio doctor` ends within 15 s. */
 const DEADLINE_MS = 13_000;
@@ -50,15 +48,23 @@ const FINDINGS: Listing = {
   ],
 };
 
-export function doctorCommand(): Command {
-  const command = new Command("doctor")
+export function doctorCommand() {
+  const command = defineCommand("doctor", {
+    effect: CHECK,
+    exitCodes: {
+      ...LOCAL_CODES,
+      0: "everything is fine",
+      1: "the cluster has problems or is not safe, --data-dir has problems, or the check itself failed",
+      6: "no node responded, or none accepted the API key",
+    },
+  })
     .description("check a cluster's health and security, and optionally a node's data folder (read-only)")
     .option("--data-dir <folder>", "also check a node's data");
   return addServerOptions(addMonitoringKeyOption(command), [
     "folio doctor",
     "FOLIO_API_KEY=KEY folio doctor --server https://10.0.0.1:8080,https://10.0.0.2:8080 --ca ca.crt",
     "folio doctor --data-dir /var/lib/folio",
-  ]).action(async ({ dataDir, ...given }: DoctorOptions) => {
+  ]).action(async ({ dataDir, ...given }) => {
     const startedAt = performance.now();
     const { reports, hasResumed } = await recheckOutage(await probeNodes(given), (one) => probeAgain(given, one));
     // Only query the ready nodes. A call to any other would be retried until the deadline.

@@ -1,25 +1,23 @@
-import { type Command, Option } from "commander";
+import { type Command, Option } from "@commander-js/extra-typings";
 import type { Cluster } from "../../api-calls/responses.js";
 import { originOf } from "../../client/rest/core.js";
 import { trustedFetch } from "../../client/rest/fetch.js";
 import { plainText } from "../../config/parsers.js";
 import type { NodeReport } from "../../doctor/node-report.js";
 import { type ConnectionOptions, credentialHeaders, resolveServers } from "../base/connection.js";
+import { type OptionsOf, optionGroup } from "../base/define-command.js";
 import { localServers } from "../launcher/control.js";
 
-export interface ProbeOptions extends ConnectionOptions {
-  /** Defaults to the API key. */
-  readonly monitoringKey?: string;
-}
+export type ProbeOptions = ConnectionOptions & OptionsOf<typeof addMonitoringKeyOption>;
 
 /** Adds --monitoring-key, for commands that probe nodes. */
-export function addMonitoringKeyOption(command: Command): Command {
+export const addMonitoringKeyOption = optionGroup((command: Command) => {
   const about =
     "one of the nodes' MONITORING_KEYS, used to read their metrics and health; default: the value of --api-key";
   return command.addOption(
     new Option("--monitoring-key <key>", about).env("FOLIO_MONITORING_KEY").argParser(plainText),
   );
-}
+});
 
 /**
  * Short enough that two rounds of probes (the given nodes, then the members that they name) leave `folio doctor` time

@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, errorCause, FORBIDDEN } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
@@ -25,19 +25,22 @@ import {
 } from "../../imports/importing/preview.js";
 import { type Counts, dryRunImport, type Sender } from "../../imports/importing/send.js";
 import { nearMissesJson, nearMissProblem } from "../../imports/near-misses.js";
-import { fileNames, type JoinedList, type ReadOptions } from "../../imports/read-files.js";
+import { fileNames, type JoinedList } from "../../imports/read-files.js";
 import type { Finding } from "../../imports/reconciling/findings.js";
 import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { type Tally, withLeftOut } from "../../imports/tally.js";
 import { creationLines, readSingleTarget, readTarget, type Target } from "../../imports/target.js";
 import { type UnfinishedImport, unfinishedLines } from "../../imports/unfinished.js";
-import { CLOSING_MODES, type ClosingMode, daysOfPeriod, dayText } from "../../sequence/definition/closed-periods.js";
+import { CLOSING_MODES, daysOfPeriod, dayText } from "../../sequence/definition/closed-periods.js";
 import type { Definition } from "../../sequence/definition/definition.js";
 import { localName, tenantOf } from "../../sequence/tenants.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { forEach, type Note } from "../base/many-sequences.js";
 import { isOutage } from "../base/sequence-outcomes.js";
+import { REPEATABLE_WRITE } from "../effects.js";
+import { NOT_SHARED, PARTLY_DONE, TOO_NEW, WRITE_CODES } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { explainInterruption } from "./interruption.js";
@@ -47,16 +50,17 @@ import { isForTenants, missingSequenceLines, readTenantLists, TENANTS_AT_ONCE } 
 /** Generous, because one call can take seconds over a slow link, and the client divides this time among its retries. */
 const IMPORT_DEADLINE_MS = 60_000;
 
-interface ImportOptions extends ConnectionOptions, ReadOptions {
-  readonly write?: true;
-  readonly reason?: string;
-  readonly clientId?: string;
-  readonly skipOthers?: true;
-  readonly close?: ClosingMode;
-}
-
-export function importCommand(): Command {
-  const command = new Command("import")
+function declareImport() {
+  const command = defineCommand("import", {
+    effect: REPEATABLE_WRITE,
+    exitCodes: {
+      ...WRITE_CODES,
+      2: "invalid command, value or list, or not confirmed",
+      3: NOT_SHARED,
+      4: `the list conflicts with the sequence's numbers, documents or closed periods, the definition changed meanwhile, the tenant is suspended, or ${TOO_NEW}`,
+      6: PARTLY_DONE,
+    },
+  })
     .description("import numbers from a previous system (operators); without --write, only preview the import")
     .argument(
       "<prefix>",
@@ -75,7 +79,13 @@ export function importCommand(): Command {
     "folio import INV export.xlsx --number-column Belegnummer --sheet 2025",
     "folio import INV 2025.csv 2026.csv --only Serie=A --void Status=cancelled",
     "folio import '*:INV' all-customers.csv --tenant-column Company",
-  ]).action(importNumbers);
+  ]);
+}
+
+type ImportOptions = OptionsOf<typeof declareImport>;
+
+export function importCommand() {
+  return declareImport().action(importNumbers);
 }
 
 async function importNumbers(prefix: string, path: string, more: readonly string[], given: ImportOptions) {

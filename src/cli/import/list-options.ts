@@ -1,7 +1,7 @@
-import { type Command, Option } from "commander";
+import { type Command, Option } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { COLUMN_ROLES } from "../../imports/number-lists/column-names.js";
+import { COLUMN_ROLES, type ColumnRole } from "../../imports/number-lists/column-names.js";
 import { DATE_ORDERS } from "../../imports/number-lists/parse-date.js";
 import {
   type Answer,
@@ -20,6 +20,7 @@ import {
 import { ListError } from "../../imports/spreadsheet/errors.js";
 import { LIST_BYTES_MAX, readListFile } from "../../imports/spreadsheet/read-file.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { optionGroup } from "../base/define-command.js";
 import { ask, isInteractive } from "../base/prompt.js";
 import { formatCell } from "../output/tables.js";
 
@@ -40,8 +41,8 @@ export function collect(value: string, before: readonly string[] = []): readonly
 }
 
 /** Adds the files of a list, and the options that say how to read them. */
-export function addListOptions(command: Command): Command {
-  return addReadOptions(command)
+export const addListOptions = optionGroup((command: Command) =>
+  addReadOptions(command)
     .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
     .argument("[files...]", "additional files, combined into one list")
     .option("--no-near-miss-check", "with --skip-others, also ignore rows such as n-004 that only look like N-0004")
@@ -49,16 +50,17 @@ export function addListOptions(command: Command): Command {
       "--void <column=value>",
       "void the numbers in rows that match a filter, such as Status=cancelled; repeatable",
       collect,
-    );
-}
+    ),
+);
 
 /** Adds the options that choose a list's columns and rows. */
-export function addReadOptions(command: Command): Command {
+export const addReadOptions = optionGroup((command: Command) => {
   for (const role of COLUMN_ROLES) {
     const option = new Option(`--${role}-column <column>`, `${MEANINGS[role]}, by name or position (such as 3 or C)`);
     command.addOption(role === "number" ? option.argParser(collect) : option);
   }
-  return command
+  // The compiler can't follow the loop.
+  return (command as Command<[], Pick<ReadOptions, `${ColumnRole}Column`>>)
     .option("--no-tenant-column", "all rows are this tenant's, even if a column seems to name others")
     .option("--no-word-check", "every word that fits a counter with letters is a number, even one such as TOTAL")
     .option("--only <column=value>", "only read rows that match a filter, such as Serie=A; repeatable", collect)
@@ -75,7 +77,7 @@ export function addReadOptions(command: Command): Command {
       "the sheet, or the array of a JSON object, to read; repeatable; default: all sheets that contain the list",
       collect,
     );
-}
+});
 
 /**
  * Reads the files. At a terminal it asks about each ambiguity; a script gets an error that names the option.

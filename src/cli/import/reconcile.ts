@@ -1,4 +1,3 @@
-import { Command } from "commander";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -6,26 +5,36 @@ import { readFormats } from "../../api-calls/format-history.js";
 import { describeDates, sourceLines } from "../../imports/importing/preview.js";
 import { nearMissesJson } from "../../imports/near-misses.js";
 import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../imports/read-files.js";
-import { type CompareOptions, compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
+import { compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
 import { describeOmissions, type Omission, sortOmissions } from "../../imports/reconciling/coverage.js";
 import type { Finding } from "../../imports/reconciling/findings.js";
 import type { Reconciliation } from "../../imports/reconciling/reconcile.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { withLeftOut } from "../../imports/tally.js";
 import { readComparedSequence } from "../../imports/target.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrTime, noteZone, period, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { forEach } from "../base/many-sequences.js";
 import type { Row } from "../base/sequence-outcomes.js";
+import { CHECK } from "../effects.js";
+import { NOT_SHARED, READ_CODES, TOO_NEW } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";
 import { addListOptions, columnsJson, readList, warn, withFileName } from "./list-options.js";
 import { isForTenants, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
-interface ReconcileOptions extends ConnectionOptions, CompareOptions {}
-
-export function reconcileCommand(): Command {
-  const command = new Command("reconcile")
+function declareReconcile() {
+  const command = defineCommand("reconcile", {
+    effect: CHECK,
+    exitCodes: {
+      ...READ_CODES,
+      0: "no differences were found; the output says what wasn't compared",
+      2: "invalid command, value or list",
+      3: NOT_SHARED,
+      4: `the list differs from the issued numbers, nothing was compared because they are misspelt, or ${TOO_NEW}`,
+    },
+  })
     .description("compare a list of document numbers, such as an ERP export, with the numbers that Folio issued")
     .argument("<prefix>", "the sequence, or '*:INV' with --tenant-column")
     .option(
@@ -46,7 +55,13 @@ export function reconcileCommand(): Command {
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",
     "folio reconcile INV ledger-february.csv --period 2026-02 --skip-others",
     "folio reconcile '*:INV' all-customers.csv --tenant-column Company",
-  ]).action(reconcile);
+  ]);
+}
+
+type ReconcileOptions = OptionsOf<typeof declareReconcile>;
+
+export function reconcileCommand() {
+  return declareReconcile().action(reconcile);
 }
 
 async function reconcile(

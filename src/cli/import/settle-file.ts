@@ -1,6 +1,6 @@
 // `folio confirm`, `release` and `void` with --file.
 
-import type { Command } from "commander";
+import type { Command } from "@commander-js/extra-typings";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { type ExitCode, exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
@@ -9,7 +9,7 @@ import { list as listIn, property } from "../../api-calls/json.js";
 import { FolioError } from "../../client/error.js";
 import { sourceLines } from "../../imports/importing/preview.js";
 import { readDashTwins } from "../../imports/other-formats.js";
-import { fileNames, type ListedSequence, type ReadOptions } from "../../imports/read-files.js";
+import { fileNames, type ListedSequence } from "../../imports/read-files.js";
 import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
 import {
   type Action,
@@ -21,6 +21,7 @@ import {
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { withLeftOut } from "../../imports/tally.js";
 import { type ConnectionOptions, connect } from "../base/connection.js";
+import { type OptionsOf, optionGroup } from "../base/define-command.js";
 import { type AuthorOptions, authorFields } from "../base/scope-options.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
@@ -33,17 +34,13 @@ const NUMBERS_PER_CALL = 1000;
 /** A table shows this many problems. JSON and CSV have every number. */
 const PROBLEMS_SHOWN = 50;
 
-export interface FileOptions extends ConnectionOptions, AuthorOptions, ReadOptions {
-  readonly file?: readonly string[];
-  readonly write?: true;
-  readonly skipOthers?: true;
-  readonly reason?: string;
-}
+/** Only `release` and `void` have a reason. */
+type FileOptions = ConnectionOptions & AuthorOptions & OptionsOf<typeof addFileOptions> & { readonly reason?: string };
 
 /** Adds --file and the options that only make sense with it, and rejects those without it. */
-export function addFileOptions(command: Command, action: Action): Command {
+export const addFileOptions = optionGroup((command: Command, action: Action) => {
   const before = command.options.length;
-  command
+  const withFile = command
     .option(
       "--file <file>",
       `${action} the numbers in a CSV, xlsx or NDJSON file; - for standard input; repeatable`,
@@ -52,14 +49,15 @@ export function addFileOptions(command: Command, action: Action): Command {
     .option("--write", `with --file: ${action} the numbers, instead of only showing what would happen`)
     .option("--no-documents", "with --file: don't compare its document references with Folio's")
     .option("--skip-others", "with --file: ignore numbers that don't match the sequence's format");
-  const added = addReadOptions(command).options.slice(before);
-  return command.hook("preAction", () => {
+  const withAll = addReadOptions(withFile);
+  const added = withAll.options.slice(before);
+  return withAll.hook("preAction", () => {
     const given = added.find((option) => command.getOptionValueSource(option.attributeName()) === "cli");
     if (given !== undefined && command.getOptionValue("file") === undefined) {
       throw new CommandFailure(exitCode.usage, `${given.long} needs --file`);
     }
   });
-}
+});
 
 /** Checks every number of the files, and changes them only if none has a problem. */
 export async function settleFile(action: Action, prefix: string, given: FileOptions): Promise<void> {

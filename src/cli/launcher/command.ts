@@ -1,7 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Command, type HelpConfiguration, InvalidArgumentError, Option } from "commander";
+import {
+  type CommandUnknownOpts,
+  type HelpConfiguration,
+  InvalidArgumentError,
+  Option,
+} from "@commander-js/extra-typings";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { FolioRestClient } from "../../client/rest/client.js";
@@ -9,10 +14,13 @@ import { misspeltVariables, nodeEnvironment, variableNames } from "../../config/
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { byName } from "../base/connection.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { nodeId } from "../base/option-values.js";
 import { PROGRAM_NAME, shellPath, shellQuote } from "../base/program-name.js";
 import { stopSignals } from "../base/signals.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
+import { LOCAL_WRITE } from "../effects.js";
+import { LOCAL_CODES } from "../exit-codes.js";
 import {
   askLauncher,
   CLUSTER_FOLDER,
@@ -114,9 +122,17 @@ const SHOWS_DATA_DIR: HelpConfiguration = {
   visibleGlobalOptions: (command) => command.parent?.options.filter(({ long }) => long === "--data-dir") ?? [],
 };
 
-/** `folio cluster`: a whole cluster on this machine, one process per node, until Ctrl-C. */
-export function clusterCommand(): Command {
-  return new Command("cluster")
+const LAUNCHER_CODES = { 0: LOCAL_CODES[0], 1: "failed; the message says why", 2: "invalid command or value" };
+
+function declareCluster() {
+  return defineCommand("cluster", {
+    effect: LOCAL_WRITE,
+    exitCodes: {
+      ...LAUNCHER_CODES,
+      0: "the cluster was stopped by a signal",
+      2: "invalid command, value or data folder",
+    },
+  })
     .description("run a local cluster, one process per node, with sample sequences; Ctrl-C stops it")
     .addOption(new Option("--nodes <count>", "how many nodes").choices(["3", "5"]).default(3).argParser(nodeCount))
     .option("--data-dir <folder>", "where the nodes keep their data and logs", CLUSTER_FOLDER)
@@ -143,26 +159,35 @@ export function clusterCommand(): Command {
     )
     .addCommand(addCommand())
     .addCommand(removeCommand())
-    .allowExcessArguments()
-    .action(async (options: ClusterOptions, command: Command) => {
-      rejectUnknownCommand(command);
-      process.exitCode = await runCluster(options);
-    });
+    .allowExcessArguments();
+}
+
+export type ClusterOptions = OptionsOf<typeof declareCluster>;
+
+/** `folio cluster`: a whole cluster on this machine, one process per node, until Ctrl-C. */
+export function clusterCommand() {
+  return declareCluster().action(async (options, command) => {
+    rejectUnknownCommand(command);
+    process.exitCode = await runCluster(options);
+  });
 }
 
 /** `folio cluster add`: sends a request to the `folio cluster` that runs on the same data folder. */
-function addCommand(): Command {
-  return new Command("add")
+function addCommand() {
+  return defineCommand("add", { effect: LOCAL_WRITE, exitCodes: LAUNCHER_CODES })
     .description("add a node to the local cluster running in --data-dir")
     .configureHelp(SHOWS_DATA_DIR)
-    .action(async (_options: object, command: Command) => {
+    .action(async (_options, command) => {
       process.stderr.write("Adding a node; this takes up to two minutes.\n");
       process.exitCode = await sendRequest(command, { kind: "add" });
     });
 }
 
-function removeCommand(): Command {
-  return new Command("remove")
+function removeCommand() {
+  return defineCommand("remove", {
+    effect: LOCAL_WRITE,
+    exitCodes: { ...LAUNCHER_CODES, 2: "invalid command or value, or no such node" },
+  })
     .description("stop a node and remove it from the local cluster running in --data-dir")
     .argument("<id>", "the node", nodeId)
     .configureHelp(SHOWS_DATA_DIR)
@@ -170,13 +195,13 @@ function removeCommand(): Command {
       "after",
       "\nThe node is not removed if too few of the remaining voters are reachable. Start or remove the unreachable ones first.",
     )
-    .action(async (id: number, _options: object, command: Command) => {
+    .action(async (id, _options, command) => {
       process.exitCode = await sendRequest(command, { kind: "remove", id });
     });
 }
 
-async function sendRequest(command: Command, request: ControlRequest): Promise<number> {
-  const { dataDir } = command.optsWithGlobals<ClusterOptions>();
+async function sendRequest(command: CommandUnknownOpts, request: ControlRequest): Promise<number> {
+  const { dataDir } = command.optsWithGlobals() as ClusterOptions;
   try {
     say(await askLauncher(dataDir, request));
     return 0;
@@ -205,18 +230,6 @@ function portOffset(text: string): number {
 
 function say(text: string): void {
   process.stdout.write(`${text}\n`);
-}
-
-/** The options of `folio cluster`. */
-export interface ClusterOptions {
-  readonly nodes: number;
-  readonly dataDir: string;
-  readonly portOffset: number;
-  readonly tls?: true;
-  /** How many stores to start. With any, the nodes move to other ports to free those of the old inventory system. */
-  readonly stores: number;
-  /** Whether to restart nodes that exit unexpectedly. */
-  readonly restart: boolean;
 }
 
 /** Store i uses the ports of node STORE_NODES + i. A local cluster never has this many nodes, so they can't collide. */

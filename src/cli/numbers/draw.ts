@@ -1,35 +1,22 @@
-import { Command, Option } from "commander";
+import { type Command, Option } from "@commander-js/extra-typings";
 import type { Body, Replayable } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { unfinishedLines } from "../../imports/unfinished.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";
 import { count } from "../base/option-values.js";
-import {
-  type AuthorOptions,
-  addScopeOptions,
-  authorFields,
-  type ScopeOptions,
-  scopeFields,
-} from "../base/scope-options.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { addAuthorOptions, addScopeOptions, authorFields, scopeFields } from "../base/scope-options.js";
+import { type Effect, LISTING, remoteWrite } from "../effects.js";
+import { DRAW_CODES, SEQUENCE_READ_CODES } from "../exit-codes.js";
 import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 import { confirmNewPrefix, YES_OPTION } from "./confirm-new-prefix.js";
 
-interface DrawOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
-  readonly plain?: true;
-  readonly documentDate?: string;
-  readonly documentRef?: string;
-  readonly idempotencyKey?: string;
-}
+type DrawOptions = ConnectionOptions & OptionsOf<typeof addDrawOptions>;
 
-function addDrawOptions(command: Command): Command {
-  command
-    .option("--client-id <text>", "the client id to record in the audit trail")
-    .option("--generated-by <text>", "the user name to record in the audit trail")
-    .option("--correlation-id <text>", "your transaction's id, for the audit trail");
-  return addScopeOptions(command)
+const addDrawOptions = optionGroup((command: Command) =>
+  addScopeOptions(addAuthorOptions(command))
     .option(
       "--document-date <date>",
       "the document's date, such as 2026-12-18 or 18.12.2026; determines the period; default: today",
@@ -38,8 +25,8 @@ function addDrawOptions(command: Command): Command {
     .option("--document-ref <text>", "your document's id; a retry with the same id gets the same number")
     .option("--idempotency-key <key>", "a retry with the same key gets the same response; generated if omitted")
     .option(...YES_OPTION)
-    .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output"));
-}
+    .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output")),
+);
 
 function drawBody(prefix: string, options: DrawOptions) {
   return {
@@ -64,27 +51,39 @@ function noteReplay(body: Replayable<{ readonly document_date?: string }>, optio
   process.stderr.write(`not a new number: it was already issued for ${whose}${dated}\n`);
 }
 
-export function nextCommand(): Command {
+const DRAW_EFFECT: Effect = {
+  ...remoteWrite("Only run this again with the same --idempotency-key or --document-ref, or it may draw twice"),
+  ifUnsaved: "The numbers were drawn: `folio audit PREFIX --newest-first` shows them",
+};
+
+const DRAWN_CSV = [
+  ...["full_number", "counter", "prefix", "period", "generated_at", "message_id"],
+  ...["created", "remaining", "replayed", "document_date"],
+];
+
+export function nextCommand() {
   const command = addDrawOptions(
-    new Command("next").description("draw the next number").argument("<prefix>", "the sequence"),
+    defineCommand("next", { effect: DRAW_EFFECT, exitCodes: DRAW_CODES })
+      .description("draw the next number")
+      .argument("<prefix>", "the sequence"),
   );
   return addServerOptions(command, [
     "folio next SG",
     "NUMBER=$(folio next SG --plain)",
     "folio next INV --document-date 2026-11-20 --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
-  ]).action(async (prefix: string, given: DrawOptions) => {
+  ]).action(async (prefix, given) => {
     await confirmNewPrefix(prefix, given);
     const options = await withDates(prefix, given);
     const body = await connect(options).call("drawNumber", drawBody(prefix, options), keyed(options));
     noteReplay(body, options);
     const isAtTerminal = options.output === "table" && command.getOptionValueSource("output") === "default";
     if (options.plain || isAtTerminal) writeLine(body.full_number);
-    else writeRecord(options.output, body, CSV_COLUMNS.drawn);
+    else writeRecord(options.output, body, DRAWN_CSV);
   });
 }
 
-export function batchCommand(): Command {
-  const command = new Command("batch")
+export function batchCommand() {
+  const command = defineCommand("batch", { effect: DRAW_EFFECT, exitCodes: DRAW_CODES })
     .description("draw many numbers at once")
     .argument("<prefix>", "the sequence")
     .argument(
@@ -96,7 +95,7 @@ export function batchCommand(): Command {
   return addServerOptions(addDrawOptions(command), [
     "folio batch SG 100",
     "folio batch SG 100 --plain > numbers.txt",
-  ]).action(async (prefix: string, amount: number, given: DrawOptions & { readonly contiguous?: true }) => {
+  ]).action(async (prefix, amount, given) => {
     if (given.plain && amount > LISTED_MAX) {
       throw new FolioError("VALIDATION_ERROR", `with --plain, count must be an integer from 1 to ${LISTED_MAX}`);
     }
@@ -149,23 +148,30 @@ function writeBatch(output: OutputFormat, body: Body<"drawNumbers">): void {
 /** Redundant status fields that only exist for clients of the older counter service. */
 const LEGACY_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
 
-export function statusCommand(): Command {
-  const command = new Command("status")
+const STATUS_CSV = [
+  ...["prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released"],
+  ...["reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id"],
+  ...["applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"],
+  ...["refusal", "refusal_code", "unfinished_imports"],
+];
+
+export function statusCommand() {
+  const command = defineCommand("status", { effect: LISTING, exitCodes: SEQUENCE_READ_CODES })
     .description("show a sequence's next number and status")
     .argument("<prefix>", "the sequence");
-  addScopeOptions(command).addOption(
+  const scoped = addScopeOptions(command).addOption(
     new Option(
       "--consistency <kind>",
       "the read consistency: linearizable, or local (reads this node's own state, which may be stale)",
     ).choices(["linearizable", "local"]),
   );
-  return addServerOptions(command, ["folio status SG", "folio status SG --consistency local -o json"]).action(
-    async (prefix: string, options: DrawOptions & { readonly consistency?: "linearizable" | "local" }) => {
+  return addServerOptions(scoped, ["folio status SG", "folio status SG --consistency local -o json"]).action(
+    async (prefix, options) => {
       const request = { prefix, consistency: options.consistency, ...scopeFields(options) };
       const body = await connect(options).call("getStatus", request);
-      if (options.output !== "table") return writeRecord(options.output, body, CSV_COLUMNS.status);
+      if (options.output !== "table") return writeRecord(options.output, body, STATUS_CSV);
       const { unfinished_imports: unfinished = [], ...status } = body;
-      writeRecord(options.output, status, CSV_COLUMNS.status, process.stdout.isTTY ? LEGACY_FIELDS : []);
+      writeRecord(options.output, status, STATUS_CSV, process.stdout.isTTY ? LEGACY_FIELDS : []);
       for (const line of unfinishedLines(unfinished)) writeLine(line);
     },
   );

@@ -1,30 +1,29 @@
-import { Command } from "commander";
 import type { Api } from "../../api-calls/calls.js";
 import { errorCode, unless } from "../../api-calls/errors.js";
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { isUuid } from "../../sequence/state/normalize.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
+import { defineCommand } from "../base/define-command.js";
 import { count } from "../base/option-values.js";
-import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
+import { addScopeOptions, scopeFields } from "../base/scope-options.js";
+import { CHECK } from "../effects.js";
+import { READ_CODES, SEQUENCE_READ_CODES } from "../exit-codes.js";
 import { type Listing, writeJson, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 
-interface PreviewOptions extends ConnectionOptions, ScopeOptions {
-  readonly count: number;
-  readonly documentDate?: string;
-}
-
-export function previewCommand(): Command {
-  const command = new Command("preview")
+export function previewCommand() {
+  const command = defineCommand("preview", {
+    effect: CHECK,
+    exitCodes: { ...SEQUENCE_READ_CODES, 0: "success, even if a draw would be refused" },
+  })
     .description("show the next numbers without drawing them")
     .argument("<prefix>", "the sequence")
     .option("--count <count>", "how many numbers to show", count, 10)
     .option("--document-date <date>", "show the numbers for a document of this date; default: today", day);
-  addScopeOptions(command);
-  return addServerOptions(command, ["folio preview INV", "folio preview INV --count 3"]).action(
-    async (prefix: string, given: PreviewOptions) => {
+  return addServerOptions(addScopeOptions(command), ["folio preview INV", "folio preview INV --count 3"]).action(
+    async (prefix, given) => {
       const options = await withDates(prefix, given);
       const request = { prefix, count: options.count, document_date: options.documentDate, ...scopeFields(options) };
       const body = await connect(options).call("previewNumbers", request);
@@ -38,8 +37,11 @@ export function previewCommand(): Command {
 }
 
 /** `folio find NUMBER`, `folio find PREFIX --document-ref REF` */
-export function findCommand(): Command {
-  const command = new Command("find")
+export function findCommand() {
+  const command = defineCommand("find", {
+    effect: CHECK,
+    exitCodes: { ...READ_CODES, 3: "no such sequence, number or document" },
+  })
     .description("look up a number's details, or the numbers issued for a document")
     .argument("<number-or-prefix>", "the full number, a document's UUID, or the sequence if --document-ref is given")
     .option("--document-ref <text>", "look up the numbers of this document")
@@ -47,28 +49,26 @@ export function findCommand(): Command {
   return addServerOptions(command, [
     "folio find INV2026-0001",
     "folio find INV --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
-  ]).action(
-    async (subject: string, options: ConnectionOptions & { readonly documentRef?: string; readonly in?: string }) => {
-      const { documentRef, output } = options;
-      const query =
-        documentRef === undefined
-          ? { full_number: subject, prefix: options.in }
-          : { prefix: subject, document_ref: documentRef };
-      const client = connect(options);
-      const body = await client
-        .call("findNumbers", query)
-        .catch((error: unknown) =>
-          documentRef === undefined && isUuid(subject) && errorCode(error) === "NOT_FOUND"
-            ? findDocument(client, subject, options.in)
-            : Promise.reject(error),
-        );
-      if ("truncated" in body)
-        process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
-      if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
-      else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
-      else writeRecord(output, body, [], ["ranges"]);
-    },
-  );
+  ]).action(async (subject, options) => {
+    const { documentRef, output } = options;
+    const query =
+      documentRef === undefined
+        ? { full_number: subject, prefix: options.in }
+        : { prefix: subject, document_ref: documentRef };
+    const client = connect(options);
+    const body = await client
+      .call("findNumbers", query)
+      .catch((error: unknown) =>
+        documentRef === undefined && isUuid(subject) && errorCode(error) === "NOT_FOUND"
+          ? findDocument(client, subject, options.in)
+          : Promise.reject(error),
+      );
+    if ("truncated" in body)
+      process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
+    if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
+    else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
+    else writeRecord(output, body, [], ["ranges"]);
+  });
 }
 
 /** Looks a document up without its sequence, and returns the first of its numbers in each one. */

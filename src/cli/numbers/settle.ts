@@ -1,51 +1,40 @@
 import { randomUUID } from "node:crypto";
-import { Command, Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import { rejectsKey } from "../../api-calls/errors.js";
 import type { Request } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { day, period, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { count, seconds } from "../base/option-values.js";
-import {
-  type AuthorOptions,
-  addScopeOptions,
-  authorFields,
-  type ScopeOptions,
-  scopeFields,
-} from "../base/scope-options.js";
+import { addAuthorOptions, addScopeOptions, authorFields, scopeFields } from "../base/scope-options.js";
 import { COUNTER_HELP, counterOrText, withTyped } from "../base/typed-counters.js";
-import { addFileOptions, type FileOptions, settleFile } from "../import/settle-file.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { remoteWrite } from "../effects.js";
+import type { ExitCodes } from "../exit-codes.js";
+import { DRAW_CODES, UNAVAILABLE, WRITE_CODES } from "../exit-codes.js";
+import { addFileOptions, settleFile } from "../import/settle-file.js";
 import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix, YES_OPTION } from "./confirm-new-prefix.js";
 import { typedNumber, type WhichNumber } from "./typed-number.js";
 
-interface ReserveOptions extends ConnectionOptions, AuthorOptions, ScopeOptions {
-  readonly ttl: number;
-  readonly count?: number;
-  readonly late?: true;
-  readonly documentDate?: string;
-  readonly idempotencyKey?: string;
-  readonly plain?: true;
-}
+const RESERVED_CSV = [
+  ...["reservation_id", "prefix", "binding", "count", "counter", "full_number", "period", "expires_at"],
+  ...["created", "replayed"],
+];
 
-interface SettleOptions extends FileOptions, ScopeOptions {
-  readonly counter?: string;
-  readonly yes?: true;
-  readonly period?: string;
-  readonly messageId?: string;
-  readonly documentRef?: string;
-}
-
-function addAuditOptions(command: Command): Command {
-  return addScopeOptions(command)
-    .option("--client-id <text>", "the client id to record in the audit trail")
-    .option("--generated-by <text>", "the user name to record in the audit trail")
-    .option("--correlation-id <text>", "your transaction's id, for the audit trail");
-}
-
-export function reserveCommand(): Command {
-  const command = new Command("reserve")
+function declareReserve() {
+  const command = defineCommand("reserve", {
+    effect: {
+      ...remoteWrite(
+        "Only run this again with the same --idempotency-key. If there is none, check with `folio audit PREFIX --newest-first`",
+      ),
+      ifUnsaved: "The reservation was made: `folio audit PREFIX --newest-first` shows it",
+    },
+    exitCodes: {
+      ...DRAW_CODES,
+      4: "the sequence is inactive, suspended or used up, its rules or a closed period forbid the reservation, or the key can't be used again",
+    },
+  })
     .description("reserve numbers for a limited time; they are released unless you confirm them in time")
     .argument("<prefix>", "the sequence")
     .requiredOption("--ttl <seconds>", "how long to hold the numbers (required)", seconds)
@@ -59,11 +48,17 @@ export function reserveCommand(): Command {
     .option("--idempotency-key <key>", "a retry with the same key gets the same reservation; generated if omitted")
     .option(...YES_OPTION)
     .addOption(new Option("--plain", "print only the numbers, one per line").conflicts("output"));
-  return addServerOptions(addAuditOptions(command), [
+  return addServerOptions(addAuthorOptions(addScopeOptions(command)), [
     "folio reserve INV --ttl 900",
     "folio reserve INV --ttl 86400 --late",
     "folio confirm INV~31-0 --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
-  ]).action(async (prefix: string, options: ReserveOptions) => {
+  ]);
+}
+
+type ReserveOptions = OptionsOf<typeof declareReserve>;
+
+export function reserveCommand() {
+  return declareReserve().action(async (prefix, options) => {
     await confirmNewPrefix(prefix, options);
     const body = await reserve(options, {
       prefix,
@@ -77,7 +72,7 @@ export function reserveCommand(): Command {
     if (body.replayed) process.stderr.write("not a new reservation: it was already made for this idempotency key\n");
     if (options.plain) for (const number of body.full_numbers) writeLine(number);
     else if (options.output === "csv" && !options.late) writeNumbers(body.full_numbers);
-    else writeRecord(options.output, body, CSV_COLUMNS.reserved, ["full_numbers"]);
+    else writeRecord(options.output, body, RESERVED_CSV, ["full_numbers"]);
   });
 }
 
@@ -94,27 +89,70 @@ function reserve(options: ReserveOptions, request: Request<"reserve">) {
   });
 }
 
+const NO_NUMBER = "no such sequence, number or reservation";
+const SETTLE_CONFLICT =
+  "the number's state or a closed period forbids it, it belongs to another draw or scope, or the counter is ambiguous";
+const SETTLE_CODES = {
+  ...WRITE_CODES,
+  2: "invalid command, value or list, or not confirmed",
+  6: `not executed: ${UNAVAILABLE}; safe to retry. With --file, some numbers may have changed`,
+};
+const IN_FILE = "; with --file, any number has a problem";
+
+const SETTLE_EFFECT = remoteWrite(
+  "With a reservation's id or --message-id, it is safe to run this again. " +
+    "Otherwise check with `folio find NUMBER` first, because the number may now belong to another document",
+);
+
+type Verb = "confirm" | "release" | "void";
+
 /** `folio confirm RESERVATION`, `folio confirm PREFIX NUMBER` */
-export function confirmCommand(): Command {
-  const command = settleCommand("confirm", "mark reserved or drawn numbers as used");
+function declareConfirm() {
+  const command = declareSettle("confirm", "mark reserved or drawn numbers as used", {
+    ...SETTLE_CODES,
+    3: NO_NUMBER,
+    4: `the reservation has expired or can't draw its numbers, the document has another number, ${SETTLE_CONFLICT}${IN_FILE}`,
+  });
   return command.option("--document-ref <text>", "the document to assign the reserved numbers to");
 }
 
+export function confirmCommand() {
+  return declareConfirm().action((subject, number, options) => settleNumbers("confirm", subject, number, options));
+}
+
 /** `folio release RESERVATION`, `folio release PREFIX NUMBER --reason …` */
-export function releaseCommand(): Command {
-  const command = settleCommand("release", "release an unused number or a reservation");
+function declareRelease() {
+  const command = declareSettle("release", "release an unused number or a reservation", {
+    ...SETTLE_CODES,
+    3: NO_NUMBER,
+    4: `a shop document uses the number, ${SETTLE_CONFLICT}${IN_FILE}`,
+  });
   return command.option("--reason <text>", "the reason to record in the audit trail; required except for reservations");
 }
 
-export function voidCommand(): Command {
-  const command = settleCommand("void", "void a number: it becomes a permanent gap");
+export function releaseCommand() {
+  return declareRelease().action((subject, number, options) => settleNumbers("release", subject, number, options));
+}
+
+function declareVoid() {
+  const command = declareSettle("void", "void a number: it becomes a permanent gap", {
+    ...SETTLE_CODES,
+    3: "no such sequence or number",
+    4: `${SETTLE_CONFLICT}${IN_FILE}`,
+  });
   return command.requiredOption("--reason <text>", "the reason to record in the audit trail (required)");
 }
 
-function settleCommand(verb: "confirm" | "release" | "void", description: string): Command {
+export function voidCommand() {
+  return declareVoid().action((subject, number, options) => settleNumbers("void", subject, number, options));
+}
+
+const SETTLED_CSV = ["state", "prefix", "period", "count", "counter", "full_number", "replayed", "note"];
+
+function declareSettle(verb: Verb, description: string, exitCodes: ExitCodes) {
   const acceptsReservations = verb !== "void";
   const what = acceptsReservations ? "the sequence, or the id of a reservation" : "the sequence";
-  const command = new Command(verb)
+  const command = defineCommand(verb, { effect: SETTLE_EFFECT, exitCodes })
     .description(description)
     .argument(acceptsReservations ? "<prefix-or-reservation>" : "<prefix>", what)
     .argument("[number]", "the full number; omit it if you pass --counter or --file")
@@ -133,41 +171,45 @@ function settleCommand(verb: "confirm" | "release" | "void", description: string
     `folio ${verb} INV --file run.csv${reason} --write`,
   ];
   return addServerOptions(
-    addFileOptions(addAuditOptions(command), verb),
+    addFileOptions(addAuthorOptions(addScopeOptions(command)), verb),
     acceptsReservations ? [`folio ${verb} INV~31-0`, ...examples] : examples,
-  ).action(async (subject: string, number: string | undefined, options: SettleOptions) => {
-    if (options.file !== undefined) {
-      requireWholeFile(subject, number, options);
-      return settleFile(verb, subject, options);
-    }
-    const { reason, documentRef, counter, messageId } = options;
-    const audit = { reason, document_ref: documentRef, ...authorFields(options) };
-    // A reservation's id looks like INV~31-0, and no prefix contains a tilde.
-    const isReservation = verb !== "void" && subject.includes("~");
-    if (!isReservation && (counter === undefined) === (number === undefined)) {
-      throw new FolioError("VALIDATION_ERROR", "specify either the full number or --counter", { field: "number" });
-    }
-    const client = connect(options);
-    const { period } = isReservation ? options : await withDates(subject, options);
-    const settle = async (which: WhichNumber) => {
-      const inSequence = {
-        prefix: subject,
-        ...which,
-        period,
-        message_id: messageId,
-        ...scopeFields(options),
-        ...audit,
-      };
-      // A retry is safe if a reservation or message id names the draw. Without one, a retry
-      // could settle a number that was released and has since been drawn for another document.
-      const body = isReservation
-        ? await client.call(`${verb}Reservation`, { id: subject, ...which, ...audit }, { repeatability: "idempotent" })
-        : await client.call(verb, inSequence, { repeatability: messageId === undefined ? "once" : "idempotent" });
-      writeRecord(options.output, body, CSV_COLUMNS.settled, ["full_numbers"]);
+  );
+}
+
+type SettleOptions = OptionsOf<typeof declareConfirm> & OptionsOf<typeof declareRelease>;
+
+async function settleNumbers(verb: Verb, subject: string, number: string | undefined, options: SettleOptions) {
+  if (options.file !== undefined) {
+    requireWholeFile(subject, number, options);
+    return settleFile(verb, subject, options);
+  }
+  const { reason, documentRef, counter, messageId } = options;
+  const audit = { reason, document_ref: documentRef, ...authorFields(options) };
+  // A reservation's id looks like INV~31-0, and no prefix contains a tilde.
+  const isReservation = verb !== "void" && subject.includes("~");
+  if (!isReservation && (counter === undefined) === (number === undefined)) {
+    throw new FolioError("VALIDATION_ERROR", "specify either the full number or --counter", { field: "number" });
+  }
+  const client = connect(options);
+  const { period } = isReservation ? options : await withDates(subject, options);
+  const settle = async (which: WhichNumber) => {
+    const inSequence = {
+      prefix: subject,
+      ...which,
+      period,
+      message_id: messageId,
+      ...scopeFields(options),
+      ...audit,
     };
-    if (counter === undefined) return settle({ full_number: number });
-    await withTyped(typedNumber(client, subject.replace(/~.*/, ""), counter, number), options, settle);
-  });
+    // A retry is safe if a reservation or message id names the draw. Without one, a retry
+    // could settle a number that was released and has since been drawn for another document.
+    const body = isReservation
+      ? await client.call(`${verb}Reservation`, { id: subject, ...which, ...audit }, { repeatability: "idempotent" })
+      : await client.call(verb, inSequence, { repeatability: messageId === undefined ? "once" : "idempotent" });
+    writeRecord(options.output, body, SETTLED_CSV, ["full_numbers"]);
+  };
+  if (counter === undefined) return settle({ full_number: number });
+  await withTyped(typedNumber(client, subject.replace(/~.*/, ""), counter, number), options, settle);
 }
 
 /** Rejects what names a single number or a reservation, which --file would ignore. */

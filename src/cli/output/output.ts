@@ -1,28 +1,31 @@
-import { type Command, Option } from "commander";
+import { type Command, Option } from "@commander-js/extra-typings";
 import { list, property } from "../../api-calls/json.js";
 import { PAGE, type Page } from "../../api-calls/pages.js";
 import type { Request } from "../../api-calls/responses.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { propertiesOf } from "../../lib/properties.js";
+import { optionGroup } from "../base/define-command.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";
 
 export type OutputFormat = "table" | "json" | "csv";
 
 /** Adds --output, which every command has that prints more than one line. */
-export function addOutputOption(
-  command: Command,
-  json = "the report, with stable field names",
-  formats: readonly OutputFormat[] = ["table", "json"],
-): Command {
-  const isTerminal = process.stdout.isTTY;
-  const csv = formats.includes("csv") ? ", csv: for a spreadsheet" : "";
-  return command.addOption(
-    new Option("-o, --output <format>", `table${csv}, or json: ${json}`)
-      .choices(formats)
-      .default(isTerminal ? "table" : "json", "table on a terminal, otherwise json"),
-  );
-}
+export const addOutputOption = optionGroup(
+  (
+    command: Command,
+    json: string = "the report, with stable field names",
+    formats: readonly OutputFormat[] = ["table", "json"],
+  ) => {
+    const isTerminal = process.stdout.isTTY;
+    const csv = formats.includes("csv") ? ", csv: for a spreadsheet" : "";
+    return command.addOption(
+      new Option("-o, --output <format>", `table${csv}, or json: ${json}`)
+        .choices(formats)
+        .default(isTerminal ? "table" : "json", "table on a terminal, otherwise json"),
+    );
+  },
+);
 
 export function writeJson(body: unknown): void {
   writeLine(JSON.stringify(body, undefined, 2));
@@ -35,6 +38,7 @@ export function writeLine(text: string): void {
 /**
  * Writes one object.
  * @param csvColumns the order in CSV. Those that the object lacks are left out, and a newer node's properties go last.
+ * Scripts read columns by position, so only ever append to such a list, and don't derive it from an object's keys.
  * @param without properties to leave out of tables and CSV, such as redundant lists
  */
 export function writeRecord(

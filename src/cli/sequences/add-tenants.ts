@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import type { Body } from "../../api-calls/responses.js";
@@ -7,25 +7,38 @@ import { restartWarnings } from "../../imports/deleted.js";
 import { describeMisspelling, findMisspeltTenants } from "../../imports/target.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { isTenant } from "../../sequence/text.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { REPEATABLE_WRITE } from "../effects.js";
+import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
 import { writeCsv, writeJson, writeLine, writeRecord } from "../output/output.js";
 
-interface AddOptions extends ConnectionOptions {
-  readonly clientId?: string;
-  readonly restartDeleted?: true;
-}
+const TENANT_ADDED_CSV = ["tenant", "created", "existing", "restarted"];
 
-export function addTenantsCommand(): Command {
-  const command = new Command("add")
+function declareAddTenants() {
+  const command = defineCommand("add", {
+    effect: REPEATABLE_WRITE,
+    exitCodes: {
+      ...WRITE_CODES,
+      3: "there is no per-tenant definition to copy",
+      4: "it would restart a deleted sequence",
+      6: PARTLY_DONE,
+    },
+  })
     .description("copy every shared definition for one or more tenants (operators)")
     .argument("<tenant>", "the tenant's id; letter case counts")
     .argument("[tenants...]", "more ids")
     .option("--restart-deleted", "start deleted sequences again without asking, although that repeats their numbers")
     .addOption(new Option("-y, --yes", "the same as --restart-deleted").implies({ restartDeleted: true }))
     .option("--client-id <text>", "the client id to record in the audit trail");
-  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio tenants add acme"]).action(addTenants);
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio tenants add acme"]);
+}
+
+type AddOptions = OptionsOf<typeof declareAddTenants>;
+
+export function addTenantsCommand() {
+  return declareAddTenants().action(addTenants);
 }
 
 async function addTenants(first: string, more: readonly string[], options: AddOptions): Promise<void> {
@@ -46,9 +59,9 @@ async function addTenants(first: string, more: readonly string[], options: AddOp
     if (added.length < ids.length && ids.length > 1)
       warn(`Stopped at ${ids[added.length]}, after ${added.length} of ${ids.length} tenants.`);
     if (more.length === 0 && added[0] && options.output !== "table")
-      writeRecord(options.output, added[0], CSV_COLUMNS.tenantAdded);
+      writeRecord(options.output, added[0], TENANT_ADDED_CSV);
     else if (more.length > 0 && options.output === "json") writeJson({ tenants: added });
-    else if (more.length > 0 && options.output === "csv") writeCsv(added, CSV_COLUMNS.tenantAdded);
+    else if (more.length > 0 && options.output === "csv") writeCsv(added, TENANT_ADDED_CSV);
   }
 }
 

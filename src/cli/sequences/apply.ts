@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { localDayReader } from "../../api-calls/local-day.js";
@@ -9,27 +9,26 @@ import { readTextFile, SequencesFileError } from "../../node/bootstrap/read-text
 import { type FileEntry, parseEntries } from "../../node/bootstrap/sequences-file.js";
 import { localName } from "../../sequence/tenants.js";
 import { addServerOptions, connect } from "../base/connection.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { requireYes } from "../base/prompt.js";
 import { confirmReading, mayAsk, writeWarnings } from "../base/typed-counters.js";
+import { checkFirst } from "../effects.js";
+import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
 import { writeCsv, writeJson, writeLine } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 import { type FilePlan, planFile } from "./apply-plan.js";
-import {
-  type ChangeOptions,
-  checkProtections,
-  confirmPlan,
-  keepProtectionsOption,
-  makeChange,
-  planWarnings,
-} from "./changes.js";
+import { checkProtections, confirmPlan, keepProtectionsOption, makeChange, planWarnings } from "./changes.js";
 
-interface ApplyOptions extends ChangeOptions {
-  readonly check?: true;
-}
-
-/** `folio apply FILE`: updates a running cluster's definitions to match the file. */
-export function applyCommand(): Command {
-  const command = new Command("apply")
+function declareApply() {
+  const command = defineCommand("apply", {
+    effect: checkFirst("apply FILE --dry-run"),
+    exitCodes: {
+      ...WRITE_CODES,
+      2: "invalid command, file or definition, or not confirmed",
+      4: "a definition conflicts with the cluster or changed meanwhile, --check found a difference, or --keep-protections stopped it",
+      6: PARTLY_DONE,
+    },
+  })
     .description("update a cluster's sequences from a file (operators); sequences not in the file are unchanged")
     .argument(
       "<file>",
@@ -44,7 +43,14 @@ export function applyCommand(): Command {
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml --dry-run",
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml",
-  ]).action(async (path: string, options: ApplyOptions) => {
+  ]);
+}
+
+type ApplyOptions = OptionsOf<typeof declareApply>;
+
+/** `folio apply FILE`: updates a running cluster's definitions to match the file. */
+export function applyCommand() {
+  return declareApply().action(async (path, options) => {
     const isInput = path === "-";
     const name = isInput ? "standard input" : path;
     try {

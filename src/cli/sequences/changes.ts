@@ -1,4 +1,4 @@
-import { Option } from "commander";
+import { Option } from "@commander-js/extra-typings";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -44,7 +44,7 @@ export function questionFor(planned: Planned): string | undefined {
   return planned.removed_protections?.length ? "Remove this protection?" : undefined;
 }
 
-export function keepProtectionsOption(): Option {
+export function keepProtectionsOption() {
   const description =
     "change nothing and exit with 4 if a protection would be removed: a start, ranges, an inactive or deleted sequence, or the overlap check";
   return new Option("--keep-protections", description);

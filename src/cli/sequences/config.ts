@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Command, Option } from "@commander-js/extra-typings";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { letterText } from "../../api-calls/counter-labels.js";
 import { CommandFailure, unless } from "../../api-calls/errors.js";
@@ -17,16 +17,17 @@ import {
 } from "../../sequence/definition/definition.js";
 import { COUNTER_SETTINGS, typedCounters } from "../../sequence/format/typed-counter.js";
 import { ANY, isPattern, localName, tenantOf } from "../../sequence/tenants.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
-import { type Dated, dayOrNone, isRelative, withDates } from "../base/dates.js";
+import { addServerOptions, connect } from "../base/connection.js";
+import { dayOrNone, isRelative, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";
 import { addDryRun, forEach, forEachSequence, type Note, PATTERN_HELP, previewOne } from "../base/many-sequences.js";
 import { counter, version } from "../base/option-values.js";
 import { COUNTER_HELP, counterOrText, mayAsk, withTypedSettings, writeWarnings } from "../base/typed-counters.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { checkFirst, DEFINITION_WRITE, LISTING, REPEATABLE_WRITE } from "../effects.js";
+import { NO_SEQUENCE, PARTLY_DONE, READ_CODES, SEQUENCE_READ_CODES, UNAVAILABLE, WRITE_CODES } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing, writePages, writeRecord } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 import {
-  type ChangeOptions,
   checkProtections,
   confirmPlan,
   keepProtectionsOption,
@@ -40,12 +41,6 @@ import { exportDefinitionsCommand } from "./export-definitions.js";
 import { readNextNumber } from "./next-number.js";
 import { addRangeCommand, rangeList, removeRangeCommand } from "./ranges.js";
 
-interface SetOptions extends ChangeOptions, Pick<Dated, "validFrom" | "validUntil"> {
-  readonly timeZone?: string;
-  readonly allowOverlap?: true;
-  readonly ifVersion?: number;
-}
-
 /** The allowed values of settings whose rules don't list them. */
 const WORDS: Readonly<Partial<Record<SettingName, readonly string[]>>> = { profile: ["", ...PROFILE_NAMES] };
 
@@ -53,6 +48,12 @@ const WORDS: Readonly<Partial<Record<SettingName, readonly string[]>>> = { profi
 const settingOptions = Object.fromEntries(SETTING_NAMES.map((name) => [name, optionsForSetting(name)])) as Readonly<
   Record<SettingName, readonly Option[]>
 >;
+
+/** The compiler can't follow a loop, so the type names the settings that are read one by one. */
+const addSettingOptions = optionGroup((command: Command) => {
+  for (const option of Object.values(settingOptions).flat()) command.addOption(option);
+  return command as Command<[], { [Name in SettingName & ("timeZone" | "validFrom" | "validUntil")]?: string }>;
+});
 
 function optionsForSetting(name: SettingName): readonly Option[] {
   const rule = DEFINITION_SETTINGS[name];
@@ -72,7 +73,7 @@ function optionsForSetting(name: SettingName): readonly Option[] {
   return [words === undefined ? option : option.choices(words)];
 }
 
-export function configCommand(): Command {
+export function configCommand() {
   return new Command("config")
     .description("view and change sequence definitions")
     .addCommand(getCommand())
@@ -85,12 +86,26 @@ export function configCommand(): Command {
     .addCommand(refreshZonesCommand());
 }
 
-function getCommand(): Command {
-  const command = new Command("get").description("show a definition").argument("<prefix>", "the sequence");
+/** Don't add to these: that would shift the CSV columns that follow them, which scripts read by position. */
+const FIRST_SETTINGS = [
+  ...["format_template", "padding_length", "separator", "start", "step", "maximum", "reset_rule", "time_zone"],
+  ...["fiscal_year_start", "fiscal_year_start_day", "scope", "gap_policy", "profile", "is_active", "description"],
+  ...["any_date", "days_ahead", "days_back", "chronological", "valid_from", "valid_until", "suppressed_seconds"],
+  ...["series_code", "document_required", "per_tenant"],
+];
+const DEFINITION_CSV = [
+  ...["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
+  ...["tenant_required", "ranges", "start_text", "maximum_text", "next_full_number", "notice"],
+];
+
+function getCommand() {
+  const command = defineCommand("get", { effect: LISTING, exitCodes: SEQUENCE_READ_CODES })
+    .description("show a definition")
+    .argument("<prefix>", "the sequence");
   return addServerOptions(command, ["folio config get INV", "folio config get INV -o json"]).action(
-    async (prefix: string, options: ConnectionOptions) => {
+    async (prefix, options) => {
       const body = await connect(options).call("getDefinition", { prefix });
-      writeRecord(options.output, withCounterTexts(body), CSV_COLUMNS.definition);
+      writeRecord(options.output, withCounterTexts(body), DEFINITION_CSV);
     },
   );
 }
@@ -102,12 +117,19 @@ function withCounterTexts(config: Definition): object {
   return { ...config, start_text: start, maximum_text: letterText(config, config.maximum) };
 }
 
-function setCommand(): Command {
-  const command = new Command("set")
+function declareSet() {
+  const command = defineCommand("set", {
+    effect: DEFINITION_WRITE,
+    exitCodes: {
+      ...WRITE_CODES,
+      3: "no sequence matches the pattern, or the sequence for --update-copies doesn't exist",
+      4: "the change conflicts with issued numbers or another sequence, the version differs, or --keep-protections stopped it",
+      6: `${UNAVAILABLE}; with a pattern or --update-copies, some sequences may have changed`,
+    },
+  })
     .description("create or change a definition (operators); settings you omit stay unchanged")
     .argument("<prefix>", PATTERN_HELP);
-  for (const option of Object.values(settingOptions).flat()) command.addOption(option);
-  addDryRun(command)
+  const withSettings = addDryRun(addSettingOptions(command))
     .option("--update-copies", "also change the tenants' copies that still have this definition's old values")
     .option(
       "-y, --yes",
@@ -117,12 +139,18 @@ function setCommand(): Command {
     .option("--allow-overlap", "allow a format whose numbers could collide with another sequence's")
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
     .option("--client-id <text>", "the client id to record in the audit trail");
-  return addServerOptions(command, [
+  return addServerOptions(withSettings, [
     "FOLIO_API_KEY=admin-demo folio config set INV --template '{PREFIX}{YYYY}-{SEQ:4}' --reset-rule yearly",
     "folio config set SG --no-active --if-version 3",
     "folio config set '*:INV' --document-required --dry-run",
     "folio config set INV --template '{PREFIX}/{YYYY}/{SEQ:4}' --update-copies --dry-run",
-  ]).action(async (prefix: string, options: SetOptions) => {
+  ]);
+}
+
+type SetOptions = OptionsOf<typeof declareSet>;
+
+function setCommand() {
+  return declareSet().action(async (prefix, options) => {
     const changes = givenSettings(await withValidity(prefix, options));
     if (options.allowOverlap !== true && Object.values(changes).every((value) => value === undefined)) {
       throw new FolioError(
@@ -156,7 +184,7 @@ async function setOne(prefix: string, settings: Settings, options: SetOptions): 
   const mayMove = MOVING_SETTINGS.some((name) => settings[name] !== undefined);
   const next = mayMove && { next_full_number: await readNextNumber(client, prefix, {}) };
   const protections = options.output === "json" && { removed_protections: removed };
-  writeRecord(options.output, { ...withCounterTexts(body), ...next, ...protections }, CSV_COLUMNS.definition);
+  writeRecord(options.output, { ...withCounterTexts(body), ...next, ...protections }, DEFINITION_CSV);
   if (body.notice) writeWarnings([body.notice]);
   if (removed && !mayAsk(options)) writeWarnings(removed.map(({ message }) => message));
 }
@@ -318,22 +346,27 @@ function givenSettings(options: object): Record<string, unknown> {
   );
 }
 
-function listCommand(): Command {
-  const command = new Command("list")
+function listCommand() {
+  const command = defineCommand("list", { effect: LISTING, exitCodes: READ_CODES })
     .description("list all sequences (paginated)")
     .argument("[pattern]", "filter by pattern: 'acme:*', '*:INV', or '*' for all sequences that have no tenant")
     .option("--after <prefix>", "continue after this sequence")
     .option("--limit <count>", "sequences per page, up to 1000", counter);
-  return addServerOptions(command, ["folio config list"]).action(
-    async (
-      prefix: string | undefined,
-      options: ConnectionOptions & { readonly after?: string; readonly limit?: number },
-    ) => {
-      const client = connect(options);
-      await writePages(options, DEFINITIONS, (page) => pages(client, "listSequences", { prefix, ...page }));
-    },
-  );
+  return addServerOptions(command, ["folio config list"]).action(async (prefix, options) => {
+    const client = connect(options);
+    await writePages(options, DEFINITIONS, (page) => pages(client, "listSequences", { prefix, ...page }));
+  });
 }
+
+const DEFINITIONS_CSV = [
+  "prefix",
+  ...FIRST_SETTINGS,
+  "version",
+  "created_at",
+  "updated_at",
+  "tenant_required",
+  "ranges",
+];
 
 const DEFINITIONS: Listing = {
   list: "sequences",
@@ -347,18 +380,20 @@ const DEFINITIONS: Listing = {
     ["ACTIVE", "is_active"],
     ["VERSION", "version"],
   ],
-  names: CSV_COLUMNS.definitions,
+  names: DEFINITIONS_CSV,
 };
 
-interface DeleteOptions extends ConnectionOptions {
-  readonly reason: string;
-  readonly force?: true;
-  readonly ifVersion?: number;
-  readonly clientId?: string;
-}
+const DELETED_CSV = ["message", "version", "issued"];
 
-function deleteCommand(): Command {
-  const command = new Command("delete")
+function deleteCommand() {
+  const command = defineCommand("delete", {
+    effect: checkFirst("audit PREFIX --kind deleted"),
+    exitCodes: {
+      ...WRITE_CODES,
+      3: NO_SEQUENCE,
+      4: "it has issued numbers and needs --force, a profile or a permanent close forbids it, or the version differs",
+    },
+  })
     .description("delete a sequence created by mistake (operators); its history stays readable")
     .argument("<prefix>", "the sequence")
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
@@ -369,11 +404,11 @@ function deleteCommand(): Command {
     .option("--if-version <version>", "fail unless this is the definition's current version", version)
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config delete INVV --reason 'a typo'"]).action(
-    async (prefix: string, options: DeleteOptions) => {
+    async (prefix, options) => {
       const { reason, force, ifVersion, clientId } = options;
       const request = { prefix, reason, force, expected_version: ifVersion, client_id: clientId };
       const body = await connect(options).call("deleteSequence", request);
-      writeRecord(options.output, body, CSV_COLUMNS.deleted);
+      writeRecord(options.output, body, DELETED_CSV);
       if (body.issued > 0)
         process.stderr.write(`Warning: if ${prefix} is created again, it can repeat the numbers that it has issued.\n`);
     },
@@ -390,24 +425,25 @@ const RENEWED: Listing = {
 };
 
 /** `folio config refresh-zones`: sets each definition's time zone again, which stores that zone's current rules. */
-function refreshZonesCommand(): Command {
-  const command = new Command("refresh-zones")
+function refreshZonesCommand() {
+  const command = defineCommand("refresh-zones", {
+    effect: REPEATABLE_WRITE,
+    exitCodes: { ...WRITE_CODES, 4: "a definition was changed at the same time", 6: PARTLY_DONE },
+  })
     .description("update the time zone rules of all sequences after upgrading Node.js on every node (operators)")
     .option("--client-id <text>", "the client id to record in the audit trail");
-  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(
-    async (options: SetOptions) => {
-      const renewed: Definition[] = [];
-      for await (const definition of items(connect(options), "listSequences", {})) {
-        if (definition.time_zone === "UTC") continue;
-        const { prefix, version, time_zone } = definition;
-        // Don't overwrite a zone that another operator has just changed.
-        const body = await makeChange({ prefix, settings: { time_zone } }, version, options);
-        if (body.version !== version) renewed.push(body);
-      }
-      writeListing(options.output, { renewed }, RENEWED, (rows) => {
-        if (rows.length > 0) writeRows(rows, RENEWED.columns);
-        else writeLine("all sequences already use the nodes' latest time zone data");
-      });
-    },
-  );
+  return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio config refresh-zones"]).action(async (options) => {
+    const renewed: Definition[] = [];
+    for await (const definition of items(connect(options), "listSequences", {})) {
+      if (definition.time_zone === "UTC") continue;
+      const { prefix, version, time_zone } = definition;
+      // Don't overwrite a zone that another operator has just changed.
+      const body = await makeChange({ prefix, settings: { time_zone } }, version, options);
+      if (body.version !== version) renewed.push(body);
+    }
+    writeListing(options.output, { renewed }, RENEWED, (rows) => {
+      if (rows.length > 0) writeRows(rows, RENEWED.columns);
+      else writeLine("all sequences already use the nodes' latest time zone data");
+    });
+  });
 }

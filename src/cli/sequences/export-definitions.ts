@@ -1,4 +1,4 @@
-import { Command, type Option } from "commander";
+import type { Option } from "@commander-js/extra-typings";
 import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
 import { CommandFailure, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -15,26 +15,32 @@ import { SPAN_SETTINGS } from "../../sequence/definition/ranges.js";
 import { COUNTER_SETTINGS, unambiguousCounter } from "../../sequence/format/typed-counter.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { listSequences, PATTERN_HELP, requireMatch } from "../base/many-sequences.js";
+import { LISTING } from "../effects.js";
+import { READ_CODES, TOO_NEW } from "../exit-codes.js";
 import { writeLine } from "../output/output.js";
 import { portableSettings } from "./portable.js";
 
 type Entry = readonly [prefix: string, settings: object];
 
-interface ExportOptions extends ConnectionOptions {
-  readonly portable?: true;
-}
-
-/** `folio config export`: prints a cluster's definitions as a sequences file. */
-export function exportDefinitionsCommand(): Command {
-  const command = new Command("export")
+function declareExportDefinitions() {
+  const command = defineCommand("export", {
+    effect: LISTING,
+    exitCodes: {
+      ...READ_CODES,
+      2: "invalid command or value, or the definitions don't fit in one file",
+      3: "there is no matching sequence to export",
+      4: TOO_NEW,
+    },
+  })
     .description("print definitions as a file for folio apply, without their current counters")
     .argument("[pattern]", `${PATTERN_HELP}; default: all sequences`)
     .option(
       "--portable",
       "for another cluster: leave out tenants, sequences that a draw created, start, ranges and other local values",
     );
-  addServerOptions(command, [
+  const connected = addServerOptions(command, [
     "folio config export",
     "folio config export --portable",
     "folio config export 'acme:*' -o json",
@@ -42,7 +48,14 @@ export function exportDefinitionsCommand(): Command {
   // A sequences file has other formats than a response.
   const output = command.options.find(({ long }) => long === "--output") as Option;
   output.choices(["yaml", "json"]).default("yaml").description = "the file's format";
-  return command.setOptionValueWithSource("output", "yaml", "default").action(exportDefinitions);
+  return connected.setOptionValueWithSource("output", "yaml", "default");
+}
+
+type ExportOptions = OptionsOf<typeof declareExportDefinitions>;
+
+/** `folio config export`: prints a cluster's definitions as a sequences file. */
+export function exportDefinitionsCommand() {
+  return declareExportDefinitions().action(exportDefinitions);
 }
 
 async function exportDefinitions(pattern: string | undefined, options: ExportOptions): Promise<void> {

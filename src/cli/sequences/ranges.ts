@@ -1,21 +1,17 @@
-import { Command, InvalidArgumentError } from "commander";
+import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { addedGapsWarning, addRange, removeRange } from "../../api-calls/ranges.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { dayOrNone, withDates } from "../base/dates.js";
+import { defineCommand } from "../base/define-command.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { counterOrText, withTypedSettings, writeWarnings } from "../base/typed-counters.js";
+import { DEFINITION_WRITE } from "../effects.js";
+import { NO_SEQUENCE, WRITE_CODES } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { writeRows } from "../output/tables.js";
 import { readNextNumber } from "./next-number.js";
-
-interface RangeOptions extends ConnectionOptions {
-  readonly validFrom?: string;
-  readonly validUntil?: string;
-  readonly yes?: true;
-  readonly clientId?: string;
-}
 
 const CLIENT_ID = ["--client-id <text>", "the client id to record in the audit trail"] as const;
 
@@ -29,8 +25,16 @@ const RANGES: Listing = {
   ],
 };
 
-export function addRangeCommand(): Command {
-  const command = new Command("add-range")
+export function addRangeCommand() {
+  const command = defineCommand("add-range", {
+    effect: DEFINITION_WRITE,
+    exitCodes: {
+      ...WRITE_CODES,
+      2: "invalid command or value, the range overlaps another, or not confirmed",
+      3: NO_SEQUENCE,
+      4: "the range conflicts with the counter, or the definition kept changing",
+    },
+  })
     .description("add a granted range of numbers to a sequence, and keep its other ranges (operators)")
     .argument("<prefix>", "the sequence")
     .argument("<start>", "the range's first number, as a counter or in full", counterOrText)
@@ -40,7 +44,7 @@ export function addRangeCommand(): Command {
     .option("-y, --yes", "skip the confirmation prompt for a range below the counter, or digits with two readings")
     .option(...CLIENT_ID);
   return addServerOptions(command, ["folio config add-range FE 501 600 --valid-until 2027-06-30"]).action(
-    async (prefix: string, start: string, maximum: string, options: RangeOptions) => {
+    async (prefix, start, maximum, options) => {
       const { validFrom = "", validUntil = "" } = await withDates(prefix, options);
       await withTypedSettings(prefix, { start, maximum }, options, async (ends) => {
         const range = {
@@ -56,23 +60,25 @@ export function addRangeCommand(): Command {
   );
 }
 
-export function removeRangeCommand(): Command {
-  const command = new Command("remove-range")
+export function removeRangeCommand() {
+  const command = defineCommand("remove-range", {
+    effect: DEFINITION_WRITE,
+    exitCodes: {
+      ...WRITE_CODES,
+      3: "no such sequence or range",
+      4: "the range is in use or is the only one, or the definition kept changing",
+    },
+  })
     .description("remove a range that is used up or was added by mistake (operators)")
     .argument("<prefix>", "the sequence")
     .argument("<start>", "the range's first number, as a counter or in full", counterOrText)
     .option("-y, --yes", "skip the confirmation prompt for digits with two readings")
     .option(...CLIENT_ID);
-  return addServerOptions(command, ["folio config remove-range FE 101"]).action(
-    async (prefix: string, start: string, options: RangeOptions) => {
-      await withTypedSettings(prefix, { start }, options, async (ends) => {
-        await writeRanges(
-          options,
-          await removeRange(connect(options), prefix, Number(ends["start"]), options.clientId),
-        );
-      });
-    },
-  );
+  return addServerOptions(command, ["folio config remove-range FE 101"]).action(async (prefix, start, options) => {
+    await withTypedSettings(prefix, { start }, options, async (ends) => {
+      await writeRanges(options, await removeRange(connect(options), prefix, Number(ends["start"]), options.clientId));
+    });
+  });
 }
 
 /** Asks for confirmation if a new range would create gaps, because removing the range again wouldn't undo them. */
@@ -80,7 +86,10 @@ async function confirmGaps(warning: string | undefined): Promise<void> {
   if (warning) await requireYes(`Warning: ${escapeInvisible(warning)}.\nAdd it anyway?`, "nothing was changed");
 }
 
-async function writeRanges(options: RangeOptions, config: Definition & { readonly notice?: string }): Promise<void> {
+async function writeRanges(
+  options: ConnectionOptions,
+  config: Definition & { readonly notice?: string },
+): Promise<void> {
   const { prefix, version, ranges, warning, notice } = config;
   const next = await readNextNumber(connect(options), prefix, {});
   writeListing(options.output, { prefix, version, ranges, warning, next_full_number: next }, RANGES, (rows) => {

@@ -1,5 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { Command } from "commander";
 import { orShared } from "../../api-calls/audit-reader.js";
 import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, rejectsKey, unless } from "../../api-calls/errors.js";
@@ -13,28 +12,32 @@ import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { plainCounter } from "../../sequence/format/typed-counter.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
 import { tenantOf } from "../../sequence/tenants.js";
-import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { period, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { version } from "../base/option-values.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { COUNTER_HELP, counterOrText, withTyped } from "../base/typed-counters.js";
-import { CSV_COLUMNS } from "../output/csv-columns.js";
+import { remoteWrite } from "../effects.js";
+import { NO_SEQUENCE, WRITE_CODES } from "../exit-codes.js";
 import { writeRecord } from "../output/output.js";
 import { plainPeriod, readNextNumber } from "./next-number.js";
 
-interface ResetOptions extends ConnectionOptions, ScopeOptions {
-  readonly reason: string;
-  readonly force?: true;
-  readonly yes?: true;
-  readonly expectedVersion?: number;
-  readonly period?: string;
-  readonly resetKey?: string;
-  readonly clientId?: string;
-}
+const RESET_CSV = ["success", "message", "old_value", "new_value", "reset_id", "next_full_number"];
 
-export function resetCommand(): Command {
-  const command = new Command("reset")
+function declareReset() {
+  const command = defineCommand("reset", {
+    effect: remoteWrite(
+      "Only run this again with the same --reset-key. If there is none, check with `folio audit PREFIX --kind reset`: " +
+        "a second forced reset would repeat the numbers drawn since the first",
+    ),
+    exitCodes: {
+      ...WRITE_CODES,
+      3: NO_SEQUENCE,
+      4: "it needs --force, a profile or a permanent close forbids it, the version differs, or the key was used for a different reset",
+    },
+  })
     .description("set a counter (operators); the next number is NEW_VALUE + step")
     .argument("<prefix>", "the sequence")
     .argument("<new-value>", `the last used number: ${COUNTER_HELP}`, counterOrText)
@@ -47,11 +50,17 @@ export function resetCommand(): Command {
     .option("--expected-version <version>", "fail unless this is the definition's current version", version)
     .option("--reset-key <key>", "running the command again with this key changes nothing; generated if omitted")
     .option("--period <period>", "the period to reset, such as 2026 or 2026-11; default: the current one", period);
-  addScopeOptions(command).option("--client-id <text>", "the client id to record in the audit trail");
-  return addServerOptions(command, [
+  const scoped = addScopeOptions(command).option("--client-id <text>", "the client id to record in the audit trail");
+  return addServerOptions(scoped, [
     'FOLIO_API_KEY="$ADMIN_KEY" folio reset SG 1000 --reason "numbers up to 1000 were issued by the old system"',
     "FOLIO_API_KEY=admin-demo folio reset SG 0 --force --reason 'test data'",
-  ]).action(async (prefix: string, text: string, options: ResetOptions) => {
+  ]);
+}
+
+type ResetOptions = OptionsOf<typeof declareReset>;
+
+export function resetCommand() {
+  return declareReset().action(async (prefix, text, options) => {
     const client = connect(options);
     const { period } = await withDates(prefix, options);
     await checkTenant(client, prefix);
@@ -77,7 +86,7 @@ async function reset(client: Api, { prefix, newValue, period }: Move, options: R
     client_id: options.clientId,
   });
   const next = await readNextNumber(client, prefix, options, period);
-  writeRecord(options.output, { ...body, next_full_number: next }, CSV_COLUMNS.reset);
+  writeRecord(options.output, { ...body, next_full_number: next }, RESET_CSV);
   if (!isInteractive()) await warnScript(client, prefix, body, options);
 }
 

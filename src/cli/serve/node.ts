@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import type { Writable } from "node:stream";
+import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import closeWithGrace from "close-with-grace";
-import { Command } from "commander";
 import type { Logger } from "pino";
 import type { ClusterView } from "../../api/backend.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -23,7 +23,9 @@ import { hasData } from "../../raft/data-dir/local-folders.js";
 import { Interrupted } from "../../raft/host.js";
 import { StorageFailure } from "../../raft/offline.js";
 import { isFolderHanging } from "../../recovery/archive/target.js";
+import { defineCommand } from "../base/define-command.js";
 import { stopSignals } from "../base/signals.js";
+import { LOCAL_WRITE } from "../effects.js";
 import { buildProgram, runProgram } from "../program.js";
 import { keepTicksFast } from "./fast-ticks.js";
 import { collectLessOften } from "./heap-growth.js";
@@ -53,21 +55,28 @@ export function runFolio(version: string, args: readonly string[], saveCode: () 
 }
 
 /** `folio node`: one node, configured by environment only, until SIGTERM or SIGINT. */
-export function nodeCommand(version: string, saveCode?: () => void): Command {
+export function nodeCommand(version: string, saveCode?: () => void) {
   return (
-    new Command("node")
+    defineCommand("node", {
+      effect: LOCAL_WRITE,
+      exitCodes: {
+        0: "stopped gracefully by SIGTERM, SIGINT or (on a terminal) SIGHUP; a second signal exits immediately with 1",
+        1: "failed to start, or hit a fatal error; see the last log line (stderr if LOG_LEVEL=silent)",
+        2: "invalid command or configuration",
+      },
+    })
       .description("run one node, configured by environment variables")
       // Not --env-file: Node.js looks for that one everywhere on the command line, and reads it itself.
       .option("--env <file>", "also read variables from a file; the environment takes precedence")
       .addHelpText("after", HELP)
-      .action(({ env }: { readonly env?: string }, command: Command) => {
+      .action(({ env }, command) => {
         if (env !== undefined) readVariables(env, command);
         return runNode(version, saveCode);
       })
   );
 }
 
-function readVariables(file: string, command: Command): void {
+function readVariables(file: string, command: CommandUnknownOpts): void {
   try {
     process.loadEnvFile(file);
   } catch (error) {

@@ -1,32 +1,49 @@
-import { Command } from "commander";
 import { follow } from "../../api-calls/pages.js";
 import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { dayOrTime, isRelative, noteZone, resolveDates } from "../../cli/base/dates.js";
+import { defineCommand, type OptionsOf } from "../../cli/base/define-command.js";
 import { count, counter, pageLimit } from "../../cli/base/option-values.js";
+import { LISTING, remoteWrite } from "../../cli/effects.js";
+import type { ExitCodes } from "../../cli/exit-codes.js";
+import { CONNECTED_CODES, NO_SHOP, WRITE_CODES } from "../../cli/exit-codes.js";
 import { type Listing, writeLine, writePages, writeRecord } from "../../cli/output/output.js";
 import { propertiesOf } from "../../lib/properties.js";
 import { callList, connectToStock, readStockToday, withStockServer } from "./stock-connection.js";
 
-interface ChangeOptions extends ConnectionOptions {
-  readonly reason?: string;
-  readonly reference?: string;
-  readonly generatedBy?: string;
-  readonly idempotencyKey?: string;
-  readonly force?: true;
-}
+type ChangeOptions = ConnectionOptions & OptionsOf<typeof changeCommand>;
+
+const NO_PRODUCT = "no such product, or the node doesn't serve the shop";
+const STOCK_CHANGE_CODES = { ...WRITE_CODES, 3: NO_PRODUCT };
+
+const STOCK_CHANGE_EFFECT = remoteWrite(
+  "Only run this again with the same --idempotency-key, or it may change the stock twice",
+);
 
 /** `folio stock add`, `take`, `count`, `move` and `history` */
-export function stockChangeCommands(): readonly Command[] {
-  const add = changeCommand("add", "add received stock to a product").argument("<pieces>", "the quantity", count);
-  const take = changeCommand("take", "remove stock, such as damaged items").argument("<pieces>", "the quantity", count);
-  const counted = changeCommand("count", "record a physical stock count, including items held for orders") //
+export function stockChangeCommands() {
+  const add = changeCommand("add", "add received stock to a product", {
+    ...STOCK_CHANGE_CODES,
+    4: "the key was used for a different change",
+  }).argument("<pieces>", "the quantity", count);
+  const take = changeCommand("take", "remove stock, such as damaged items", {
+    ...STOCK_CHANGE_CODES,
+    4: "there is too little stock, or the key was used for a different change",
+  }).argument("<pieces>", "the quantity", count);
+  const counted = changeCommand("count", "record a physical stock count, including items held for orders", {
+    ...STOCK_CHANGE_CODES,
+    4: "orders hold more than was counted, the stock kept changing, or the key was used for a different change",
+  }) //
     .argument("<pieces>", "the counted quantity", counter)
     .option(
       "--subtract-unshipped",
       "the count includes sold items that haven't shipped yet (this is the default once any order has shipped)",
     )
     .option("--no-subtract-unshipped", "the count excludes sold items");
-  const move = changeCommand("move", "move stock between stores") //
+  const move = changeCommand("move", "move stock between stores", {
+    ...STOCK_CHANGE_CODES,
+    3: "no such product or store, or the node doesn't serve the shop",
+    4: "there is too little stock, --from needs --force, or the key was used for a different change",
+  }) //
     .argument("<pieces>", "the quantity", count)
     .option("--from <store>", "the source store; default: the shared stock")
     .option("--to <store>", "the destination store; default: the shared stock")
@@ -42,14 +59,18 @@ export function stockChangeCommands(): readonly Command[] {
       change({ product_id: id, counted: pieces, subtract_unshipped: options.subtractUnshipped }, options),
     ),
     withStockServer(move, ["folio stock move SKU-001 5 --from s1 --to s2 --force"]).action((id, pieces, options) =>
-      change({ product_id: id, pieces, from_store: options.from ?? "", to_store: options.to ?? "" }, options),
+      change(
+        { product_id: id, pieces, from_store: options.from ?? "", to_store: options.to ?? "" },
+        options,
+        options.force,
+      ),
     ),
     historyCommand(),
   ];
 }
 
-function changeCommand(name: string, description: string): Command {
-  return new Command(name)
+function changeCommand(name: string, description: string, exitCodes: ExitCodes) {
+  return defineCommand(name, { effect: STOCK_CHANGE_EFFECT, exitCodes })
     .description(description)
     .argument("<product>", "the product's id")
     .option("--reason <text>", "the reason to record in the stock history")
@@ -68,8 +89,8 @@ interface Changed {
 
 const CHANGED_COLUMNS = ["product_id", "available", "version", "updated_at", "pieces", "held"];
 
-async function change(wanted: object, options: ChangeOptions): Promise<void> {
-  const { reason, reference, generatedBy, idempotencyKey, force, output } = options;
+async function change(wanted: object, options: ChangeOptions, force?: true): Promise<void> {
+  const { reason, reference, generatedBy, idempotencyKey, output } = options;
   const body = { ...wanted, reason, reference, force, generated_by: generatedBy };
   const call = { method: "POST", path: "/stock/changes", body, repeatability: "keyed", idempotencyKey } as const;
   const { data } = (await connectToStock(options).call(call)) as { readonly data: Changed };
@@ -110,16 +131,16 @@ const CHANGES: Listing = {
   ],
 };
 
-interface HistoryOptions extends ConnectionOptions {
-  readonly from?: string;
-  readonly to?: string;
-  readonly limit?: number;
-  readonly after?: string;
-  readonly all?: true;
-}
-
-function historyCommand(): Command {
-  const command = new Command("history")
+function historyCommand() {
+  const command = defineCommand("history", {
+    effect: LISTING,
+    exitCodes: {
+      ...CONNECTED_CODES,
+      0: "success, even if the product doesn't exist",
+      2: NO_SHOP,
+      3: "the server isn't Folio, so a day such as yesterday can't be resolved",
+    },
+  })
     .description("show who changed stock, when and why, newest first")
     .argument("[product]", "the product's id; default: all products")
     .option("--from <time>", "start date or time, such as 2026-12-01, yesterday or 2026-12-01T08:00:00Z", dayOrTime)
@@ -130,7 +151,7 @@ function historyCommand(): Command {
   return withStockServer(command, [
     "folio stock history SKU-001 -o table",
     "folio stock history --from 2026-12-01 --to 2026-12-31 -o csv > december.csv",
-  ]).action(async (productId: string | undefined, options: HistoryOptions) => {
+  ]).action(async (productId, options) => {
     const client = connectToStock(options);
     // A day such as "yesterday" depends on the time zone, so the node is asked for today's date if that is needed.
     noteZone(options.from, options.to);

@@ -1,12 +1,15 @@
-import { Command, Option } from "commander";
+import { Command, Option } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { BackupTarget } from "../../cli/base/backup-target.js";
 import type { ConnectionOptions } from "../../cli/base/connection.js";
+import { defineCommand, type OptionsOf } from "../../cli/base/define-command.js";
 import { asCommandFailure } from "../../cli/base/file-errors.js";
 import { counter } from "../../cli/base/option-values.js";
+import { checkFirst, LISTING, LOCAL_WRITE } from "../../cli/effects.js";
+import { CONNECTED_CODES, FILE_EXISTS, NO_SHOP, PARTLY_DONE, READ_CODES, WRITE_CODES } from "../../cli/exit-codes.js";
 import { warn, withFileName } from "../../cli/import/list-options.js";
-import { addOutputOption, type OutputFormat, writeLine, writeListing } from "../../cli/output/output.js";
+import { addOutputOption, writeLine, writeListing } from "../../cli/output/output.js";
 import type { Column } from "../../cli/output/tables.js";
 import { readListFile } from "../../imports/spreadsheet/read-file.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
@@ -30,7 +33,6 @@ import {
   callStock,
   connectToStock,
   eachListed,
-  type StockConnection,
   withInventoryPort,
   withStockServer,
 } from "./stock-connection.js";
@@ -141,34 +143,49 @@ const columns: readonly Column[] = [
   ["LEFT", "quantity"],
 ];
 
-function allotmentsCommand(): Command {
-  const command = new Command("allotments")
+const REST_PORT = "invalid command or value, or the address is a REST port instead of an inventory port";
+
+function allotmentsCommand() {
+  const command = defineCommand("allotments", {
+    effect: LISTING,
+    exitCodes: { ...READ_CODES, 2: REST_PORT, 3: "the server has no inventory API" },
+  })
     .description("show the stock reserved for stores (operators)")
     .option("--store <id>", "only this store");
   return withInventoryPort(addOutputOption(command), ["FOLIO_API_KEY=admin-demo folio stock allotments"]).action(
-    async ({ store = "", output, ...connection }: StockConnection & { store?: string; output: OutputFormat }) => {
+    async ({ store = "", output, ...connection }) => {
       const body = await callStock(connection, `admin/allotments?${new URLSearchParams({ storeId: store })}`);
       writeListing(output, body, { list: "allotments", columns });
     },
   );
 }
 
-function allotCommand(): Command {
-  const command = new Command("allot")
+function declareAllot() {
+  const command = defineCommand("allot", {
+    effect: checkFirst("stock allotments"),
+    exitCodes: {
+      ...WRITE_CODES,
+      2: REST_PORT,
+      3: "no such product, or the server has no inventory API",
+      4: "there is too little stock, or a smaller allotment needs --force",
+    },
+  })
     .description("reserve stock that a store can sell even while offline (operators)")
     .argument("<store>", "its STORE_ID")
     .argument("<product>", "the product's id")
     .argument("<quantity>", "the store's new allotment", counter)
     .option("--force", "allow a smaller allotment, even if the store may have sold some of it in the meantime");
-  return withInventoryPort(command, ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]).action(allot);
+  return withInventoryPort(command, ["FOLIO_API_KEY=admin-demo folio stock allot s1 SKU-001 5"]);
 }
 
-async function allot(
-  storeId: string,
-  productId: string,
-  quantity: number,
-  { force = false, ...connection }: StockConnection & { readonly force?: boolean },
-): Promise<void> {
+type AllotOptions = OptionsOf<typeof declareAllot>;
+
+function allotCommand() {
+  return declareAllot().action(allot);
+}
+
+async function allot(storeId: string, productId: string, quantity: number, options: AllotOptions): Promise<void> {
+  const { force = false, ...connection } = options;
   const { results } = await callStock<{
     readonly results: readonly { readonly errorType?: string; readonly errorMessage?: string }[];
   }>(connection, "admin/allotments/set", { allotments: [{ storeId, productId, quantity, force }] }, "PUT");
@@ -186,7 +203,7 @@ async function allot(
 
 const SHOWN_MAX = 10;
 
-export function stockCommand(): Command {
+export function stockCommand() {
   const command = new Command("stock").description("manage stock and store allotments");
   for (const item of stockChangeCommands()) command.addCommand(item);
   return command
@@ -196,17 +213,6 @@ export function stockCommand(): Command {
     .addCommand(allotCommand());
 }
 
-interface ImportOptions extends ConnectionOptions {
-  readonly samples?: true;
-  readonly update?: true;
-  readonly dryRun?: true;
-  readonly skipBadRows?: true;
-  readonly decimalMark?: DecimalMark;
-  readonly reason?: string;
-  readonly encoding?: string;
-  readonly separator?: string;
-}
-
 /** The option that names each field's column. */
 const COLUMN_OPTIONS = PRODUCT_FIELDS.map(({ name }) => {
   const none = name === "product_id" ? "" : '; "" for none';
@@ -214,8 +220,18 @@ const COLUMN_OPTIONS = PRODUCT_FIELDS.map(({ name }) => {
   return { name, option: new Option(`${columnOption(name)} <column>`, description) };
 });
 
-function importCommand(): Command {
-  const command = new Command("import")
+function declareImport() {
+  const command = defineCommand("import", {
+    effect: checkFirst("stock import FILE --dry-run"),
+    exitCodes: {
+      ...CONNECTED_CODES,
+      0: "success, even if existing products or bad rows were skipped",
+      2: NO_SHOP,
+      4: "some products were rejected, or would be in a dry run",
+      6: PARTLY_DONE,
+      7: WRITE_CODES[7],
+    },
+  })
     .description("create products from a file (operators)")
     .argument("[file]", "CSV, xlsx or JSON with a product_id or sku column, or the output of `folio stock export`")
     .option("--samples", "import 100 sample products instead of a file")
@@ -224,7 +240,7 @@ function importCommand(): Command {
     .option("--skip-bad-rows", "import the valid rows, and list the others; a repeated id keeps its first row")
     .addOption(
       new Option("--decimal-mark <mark>", "how to read a quantity or price such as 1.200").choices(
-        Object.keys(DECIMAL_MARKS),
+        Object.keys(DECIMAL_MARKS) as DecimalMark[],
       ),
     )
     .option("--reason <text>", "the reason to record in the stock history")
@@ -235,7 +251,13 @@ function importCommand(): Command {
     "FOLIO_API_KEY=admin-demo folio stock import products.csv --price-column 'Sale price' --dry-run",
     "FOLIO_API_KEY=admin-demo folio stock import inventory.xlsx --update",
     "FOLIO_API_KEY=admin-demo folio stock import --samples",
-  ]).action(importProducts);
+  ]);
+}
+
+type ImportOptions = OptionsOf<typeof declareImport>;
+
+function importCommand() {
+  return declareImport().action(importProducts);
 }
 
 async function importProducts(path: string | undefined, options: ImportOptions): Promise<void> {
@@ -294,20 +316,24 @@ function abridge(texts: readonly string[]): string {
   return texts.slice(0, SHOWN_MAX).join(", ") + others;
 }
 
-function exportCommand(): Command {
-  const command = new Command("export")
+function declareExport() {
+  const command = defineCommand("export", {
+    effect: LOCAL_WRITE,
+    exitCodes: { ...CONNECTED_CODES, 2: NO_SHOP, 4: FILE_EXISTS },
+  })
     .description("write all products to a file")
     .argument("[file]", "the output file (.csv, .xlsx or .json); default: standard output")
     .option("--force", "replace an existing file");
-  return withStockServer(command, ["folio stock export inventory.xlsx", "folio stock export -o csv"]).action(
-    exportProducts,
-  );
+  return withStockServer(command, ["folio stock export inventory.xlsx", "folio stock export -o csv"]);
 }
 
-async function exportProducts(
-  path: string | undefined,
-  options: ConnectionOptions & { readonly force?: true },
-): Promise<void> {
+type ExportOptions = OptionsOf<typeof declareExport>;
+
+function exportCommand() {
+  return declareExport().action(exportProducts);
+}
+
+async function exportProducts(path: string | undefined, options: ExportOptions): Promise<void> {
   if (path === undefined || path === "-") {
     process.stdout.write(await allProducts(options, options.output === "csv" ? "csv" : "json"));
     return;

@@ -1,4 +1,4 @@
-import { type Command, Option } from "commander";
+import { type Command, Option } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { readToday } from "../../api-calls/today.js";
@@ -11,6 +11,7 @@ import {
   credentialHeaders,
 } from "../../cli/base/connection.js";
 import { localZone } from "../../cli/base/dates.js";
+import { type OptionsOf, optionGroup } from "../../cli/base/define-command.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
 import { RestError, sendJson } from "../../client/rest/core.js";
@@ -24,9 +25,9 @@ const INVENTORY_PORT_HINT =
   "pass the inventory port with --server. Set INVENTORY_PORT to open one, for example: INVENTORY_PORT=8090 npm start";
 
 /** Adds the connection options. Both the REST port and the inventory port serve stock. */
-export function withStockServer(command: Command, examples: readonly string[]): Command {
-  return addServerOptions(command, examples, SERVER);
-}
+export const withStockServer = optionGroup((command: Command, examples: readonly string[]) =>
+  addServerOptions(command, examples, SERVER),
+);
 
 /**
  * Connects to the given server, with the demo key unless a key is given. Without a server, it uses the usual defaults.
@@ -81,24 +82,19 @@ export async function* eachListed<Item extends object>(client: FolioRestClient, 
   }
 }
 
-export interface StockConnection {
-  /** Base address of a node's port for stock. */
-  readonly server?: string;
-  readonly apiKey: string;
-  readonly token?: string | undefined;
-}
+export type StockConnection = OptionsOf<typeof withInventoryPort>;
 
 /** Adds the options that connect a command to the inventory port. */
-export function withInventoryPort(command: Command, examples: readonly string[]): Command {
-  return addKeyOption(command, "")
+export const withInventoryPort = optionGroup((command: Command, examples: readonly string[]) =>
+  addKeyOption(command, "")
     .addOption(
       new Option(
         "--server <address>",
         `the address of a node's inventory API (INVENTORY_PORT); default: FOLIO_SERVER, or ${DEFAULT_SERVER}`,
       ).env(SERVER),
     )
-    .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}`);
-}
+    .addHelpText("after", `\nExamples:\n${examples.map((example) => `  $ ${example}`).join("\n")}`),
+);
 
 /**
  * Calls the inventory port once.

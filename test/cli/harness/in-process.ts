@@ -2,9 +2,11 @@ import { ok } from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
-import { runFolio } from "../../../src/cli/commands.js";
-import { EXIT_CODES, GENERAL_CODES } from "../../../src/cli/exit-codes.js";
+import { outcomesOf } from "../../../src/cli/base/define-command.js";
+import { folioProgram, runFolio } from "../../../src/cli/commands.js";
+import { GENERAL_CODES } from "../../../src/cli/exit-codes.js";
 import { within } from "../../cluster/harness/wait.js";
+import { commandsBelow, fullName } from "./command-tree.js";
 
 export interface Outcome {
   readonly code: number;
@@ -54,7 +56,7 @@ async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed:
       running.run(written, () => runFolio(version, parameters)),
     );
     const code = returned === 0 ? Number(process.exitCode ?? 0) : returned;
-    ok(isDocumented(parameters, code), `the help of folio ${parameters.join(" ")} omits exit code ${code}`);
+    ok(await isDocumented(parameters, code), `the help of folio ${parameters.join(" ")} omits exit code ${code}`);
     return { code, stdout: written.stdout.join(""), stderr: written.stderr.join("") };
   } finally {
     for (const restore of undo) restore();
@@ -64,9 +66,10 @@ async function run(parameters: readonly string[], env: NodeJS.ProcessEnv, typed:
 }
 
 /** Whether the command's help lists the exit code. A group such as `keys` runs its `list` command by default. */
-function isDocumented([first = "", second = ""]: readonly string[], code: number): boolean {
-  const name = [`${first} ${second}`, first, `${first} list`].find((one) => Object.hasOwn(EXIT_CODES, one));
-  return code in (EXIT_CODES[name ?? ""] ?? GENERAL_CODES);
+async function isDocumented([first = "", second = ""]: readonly string[], code: number): Promise<boolean> {
+  const commands = commandsBelow(await folioProgram(version, [first]));
+  const codes = new Map(commands.map((command) => [fullName(command), outcomesOf(command)?.exitCodes]));
+  return code in (codes.get(`${first} ${second}`) ?? codes.get(first) ?? codes.get(`${first} list`) ?? GENERAL_CODES);
 }
 
 /** Fakes a terminal. @returns functions that restore the process's streams */

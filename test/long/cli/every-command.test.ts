@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import type { Command } from "commander";
+import type { CommandUnknownOpts as Command } from "@commander-js/extra-typings";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
+import { outcomesOf } from "../../../src/cli/base/define-command.js";
 import { folioProgram } from "../../../src/cli/commands.js";
-import { EFFECTS, fullName } from "../../../src/cli/effects.js";
-import { EXIT_CODES } from "../../../src/cli/exit-codes.js";
 import { folio, restNode } from "../../cli/harness/command-line.js";
+import { commandsBelow, fullName } from "../../cli/harness/command-tree.js";
 import { gateway, signOnPage } from "../../cli/harness/gateway.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
@@ -131,8 +131,7 @@ const FILES = {
 
 /** All commands by their full names, except those that only group others. */
 async function allCommands(): Promise<ReadonlyMap<string, Command>> {
-  const below = (command: Command): Command[] => command.commands.flatMap((one) => [one, ...below(one)]);
-  const all = below(await folioProgram("1.0.0", ["completion"]));
+  const all = commandsBelow(await folioProgram("1.0.0", ["completion"]));
   const runnable = all.filter(({ commands, options }) => commands.length === 0 || options.length > 0);
   return new Map(runnable.map((command) => [fullName(command), command]));
 }
@@ -157,20 +156,25 @@ function signOnGateway(t: Test, node?: string): Promise<string> {
 t.test("every command has an effect and a step, and its advice names real commands and options", async (t) => {
   const commands = await allCommands();
   const names = [...commands.keys()].sort();
-  t.same(Object.keys(EFFECTS).sort(), names);
-  t.same(Object.keys(EXIT_CODES).sort(), names);
-  const isListed = (name: string, code = 0) => code in (EXIT_CODES[name] ?? {});
+  const outcomes = new Map([...commands].map(([name, command]) => [name, outcomesOf(command)]));
+  t.same(
+    names.filter((name) => outcomes.get(name) === undefined),
+    [],
+    "each is declared with defineCommand",
+  );
+  const isListed = (name: string, code = 0) => code in (outcomes.get(name)?.exitCodes ?? {});
   const fitsHelp = (name: string) =>
     isListed(name, STEPS[name]?.code) &&
     isListed(name, STEPS[name]?.behindGateway) &&
-    isListed(name, 7) === (EFFECTS[name]?.ifUnknown !== undefined);
+    isListed(name, 7) === (outcomes.get(name)?.effect.ifUnknown !== undefined);
   t.same(
     names.filter((name) => !fitsHelp(name)),
     [],
     "each help lists the codes that its step returns",
   );
   t.same([...Object.keys(STEPS), ...SERVERS].sort(), names);
-  const advised = [...JSON.stringify(EFFECTS).matchAll(/`folio ([a-z-]+(?: [a-z][a-z-]+)?)([^`]*)`/g)];
+  const effects = names.map((name) => outcomes.get(name)?.effect);
+  const advised = [...JSON.stringify(effects).matchAll(/`folio ([a-z-]+(?: [a-z][a-z-]+)?)([^`]*)`/g)];
   const isReal = ([, name = "", rest = ""]: string[]) =>
     commands.has(name) && [...rest.matchAll(/--\S+/g)].every(([option]) => hasOption(commands.get(name), option));
   t.ok(advised.length > 0);
@@ -190,7 +194,8 @@ t.test("no command takes a gateway's 200 for success, or loses its work or verdi
   const peer = JSON.parse((await folio(`members --server ${servers.rest}`)).stdout).nodes[0].address;
   t.chdir(t.testdir(FILES));
   for (const [name, step] of Object.entries(STEPS)) {
-    const { kind, ifUnknown } = EFFECTS[name] ?? {};
+    const declared = commands.get(name);
+    const { kind, ifUnknown } = (declared && outcomesOf(declared))?.effect ?? {};
     const given = step.given?.replace("PEER", peer);
     // Tables are printed while a command works, and JSON only at its end.
     const hasTable = commands.get(name)?.options.some(({ argChoices }) => argChoices?.includes("table"));
