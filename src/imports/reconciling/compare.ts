@@ -21,8 +21,9 @@ import { readUnfinished, unfinishedLines } from "../unfinished.js";
 import { describeOmissions } from "./coverage.js";
 import { dateAdvice } from "./date-advice.js";
 import { FINDING_TEXTS, type Finding } from "./findings.js";
-import { addIssuedNumbers } from "./issued-numbers.js";
-import { Reconciliation } from "./reconcile.js";
+import { issuedNumbers } from "./issued-numbers.js";
+import { prepareList } from "./prepare-list.js";
+import { type Reconciliation, reconcile } from "./reconcile.js";
 
 /** The field names match the command-line options. */
 export interface CompareOptions extends ReadOptions {
@@ -43,20 +44,18 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
     hasDocumentIds: hasDocumentIds(list, options),
     lacking: lackingReasons(list, options),
   };
-  let reconciliation = new Reconciliation(formats, list, settings);
-  const lostRange = await findLostRange(client, formats[0].prefix, reconciliation.tally);
-  const isChecked = reconciliation.tally.countOf("rows", "other_format") > 0 && options.nearMissCheck !== false;
+  let prepared = prepareList(formats, list, settings);
+  const lostRange = await findLostRange(client, formats[0].prefix, prepared.index.tally);
+  const isChecked = prepared.index.tally.countOf("rows", "other_format") > 0 && options.nearMissCheck !== false;
   const nearMisses: NearMisses = isChecked ? await findNearMisses(client, formats, list) : new Map();
   const informed = { ...settings, nearMisses, mayLackRange: lostRange !== undefined };
-  if (informed.mayLackRange || nearMisses.size > 0) reconciliation = new Reconciliation(formats, list, informed);
-  await addIssuedNumbers(client, sequence, reconciliation, asOf);
-  let findings = reconciliation.findings();
+  if (informed.mayLackRange || nearMisses.size > 0) prepared = prepareList(formats, list, informed);
+  const reconciliation = await reconcile(prepared, issuedNumbers(client, sequence, asOf));
+  let { findings } = reconciliation;
   if (asOf !== undefined && findings.some(({ kind }) => kind === "unknown")) {
-    const current = new Reconciliation(formats, list, informed);
-    await addIssuedNumbers(client, sequence, current);
-    findings = markIssuedLater(findings, current.findings());
+    const current = await reconcile(prepareList(formats, list, informed), issuedNumbers(client, sequence));
+    findings = markIssuedLater(findings, current.findings);
   }
-  reconciliation.countRows(findings);
   const { numbersListed, numbersIssued, omissions, tally } = reconciliation;
   const leftOut = [describeOmissions(omissions), ...tally.describe()].filter((phrase) => phrase !== "");
   // Imports that stopped halfway. One is `skipped` once a draw has passed its last number, and then needs no warning.

@@ -9,9 +9,10 @@ import { isStoredId } from "../id-spellings.js";
 import type { ImportPlan } from "../importing/plan.js";
 import type { DocumentUse, JoinedList, ListedSequence } from "../read-files.js";
 import { readUnfinished } from "../unfinished.js";
-import type { Ended, Finding, Issue } from "./findings.js";
-import { slotId } from "./later-events.js";
-import { Reconciliation } from "./reconcile.js";
+import type { Dating, Ended, Finding, Issue } from "./findings.js";
+import { LaterEvents, type Reuse, slotId } from "./later-events.js";
+import { prepareList } from "./prepare-list.js";
+import { type IssueSource, reconcile } from "./reconcile.js";
 import { openTrail, type Trail } from "./trail.js";
 
 /**
@@ -40,38 +41,45 @@ async function usesDocuments(client: Api, prefix: string, before?: string): Prom
 }
 
 /**
- * Streams every number that the sequence has issued, released or voided into the reconciliation.
+ * The source of every number that the sequence has issued, released or voided.
  * @param asOf when the list was made, in RFC 3339; later numbers need not be in it
  */
-export async function addIssuedNumbers(
-  client: Api,
-  { formats: [{ prefix }], timeZone, mayHaveReused }: ListedSequence,
-  reconciliation: Reconciliation,
-  asOf?: string,
-): Promise<void> {
-  const localDay = localDayReader(timeZone);
-  const toIssue = (record: AuditEntry): Issue => {
-    const issue = parseIssue(record);
-    if (!reconciliation.needsDates) return issue;
-    const date = record.document_date ?? "";
-    const isUndated = date === "" && record.kind === "takenOver";
-    return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
+export function issuedNumbers(client: Api, sequence: ListedSequence, asOf?: string): IssueSource {
+  const [{ prefix }] = sequence.formats;
+  return async (needsDates) => {
+    const trail = await openTrail(client, prefix, asOf);
+    const events = new LaterEvents({
+      ended: await readEnded(client, trail, prefix, asOf),
+      corrections: needsDates ? await readCorrections(trail) : new Map(),
+      reuses: sequence.mayHaveReused ? await readReuses(trail) : [],
+    });
+    const localDay = localDayReader(sequence.timeZone);
+    const toIssue = (record: AuditEntry): Issue => {
+      const issue = parseIssue(record);
+      if (!needsDates) return issue;
+      const date = record.document_date ?? "";
+      const isUndated = date === "" && record.kind === "takenOver";
+      return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
+    };
+    async function* eachIssue() {
+      yield* reservedIssues(client, trail, { prefix, to: asOf }, toIssue);
+      for (const kind of ["drawn", "takenOver"] as const) {
+        for await (const record of trail.records(kind)) yield toIssue(record);
+      }
+    }
+    return { events, issues: eachIssue() };
   };
-  const trail = await openTrail(client, prefix, asOf);
-  // "Ended" numbers are those that no document carries: released, void or only reserved.
+}
+
+/** "Ended" numbers are those that no document carries: released, void or only reserved. */
+async function readEnded(client: Api, trail: Trail, prefix: string, asOf: string | undefined) {
   const allEnded = (await hasForgottenNumbers(trail)) ? replayEnded(client, prefix) : listEnded(client, prefix);
+  const found: Ended[] = [];
   for await (const ended of allEnded) {
-    const isLater = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
-    if (!isLater) reconciliation.end(ended);
+    const isAfterList = asOf !== undefined && Date.parse(ended.time) >= Date.parse(asOf);
+    if (!isAfterList) found.push(ended);
   }
-  if (reconciliation.needsDates) await addCorrections(trail, reconciliation);
-  if (mayHaveReused) await addReuses(trail, reconciliation);
-  for await (const issue of reservedIssues(client, trail, { prefix, to: asOf }, toIssue)) reconciliation.issue(issue);
-  for (const kind of ["drawn", "takenOver"] as const) {
-    for await (const record of trail.records(kind)) reconciliation.issue(toIssue(record));
-  }
-  reconciliation.settleDates();
-  reconciliation.settleDocuments();
+  return found;
 }
 
 /**
@@ -175,15 +183,17 @@ function replayRecord(unused: Map<string, Unused>, record: AuditEntry): void {
 }
 
 /**
- * Tells the reconciliation which released counters were drawn again. The list of gaps no longer includes them, so their
+ * Finds the released counters that were drawn again. The list of gaps no longer includes them, so their
  * first use would otherwise seem to be valid still.
  */
-async function addReuses(trail: Trail, reconciliation: Reconciliation) {
+async function readReuses(trail: Trail): Promise<readonly Reuse[]> {
+  const reuses: Reuse[] = [];
   for (const kind of ["drawn", "reserved"] as const) {
     for await (const record of trail.records(kind)) {
-      if (record.reused) reconciliation.reuse(parseIssue(withReusedOnly(record)), record.step ?? 1);
+      if (record.reused) reuses.push({ issue: parseIssue(withReusedOnly(record)), step: record.step ?? 1 });
     }
   }
+  return reuses;
 }
 
 /**
@@ -196,10 +206,12 @@ function withReusedOnly(record: AuditEntry): AuditEntry {
   return { ...record, ranges: ranges.map((range) => ({ ...range, last_counter: Math.min(end, range.last_counter) })) };
 }
 
-async function addCorrections(trail: Trail, reconciliation: Reconciliation) {
+async function readCorrections(trail: Trail): Promise<ReadonlyMap<string, Dating>> {
+  const corrections = new Map<string, Dating>();
   for await (const record of trail.records("dateCorrected")) {
-    reconciliation.correct(record.first_full_number ?? "", { date: record.document_date ?? "", time: record.time });
+    corrections.set(record.first_full_number ?? "", { date: record.document_date ?? "", time: record.time });
   }
+  return corrections;
 }
 
 /** Finds the numbers that Folio already has under another date than the list, where the list's date fits the number. */
@@ -213,16 +225,14 @@ export async function findCorrections(
     group.numbers.filter(({ documentDate, isVoid }) => documentDate !== "" && !isVoid),
   );
   if (dated.length === 0) return [];
-  const reconciliation = new Reconciliation(sequence.formats, numbers, { skipsOthers: true });
-  await addIssuedNumbers(client, sequence, reconciliation);
+  const list = prepareList(sequence.formats, numbers, { skipsOthers: true });
+  const { findings } = await reconcile(list, issuedNumbers(client, sequence));
   // If the listed date is outside the number's period, the plan has substituted another day. Don't overwrite Folio's
   // date with that one.
   const planned = new Map(dated.map(({ fullNumber, documentDate }) => [fullNumber, documentDate]));
-  return reconciliation
-    .findings()
-    .filter(
-      ({ kind, firstFullNumber, listedDates }) => kind === "date" && planned.get(firstFullNumber) === listedDates[0],
-    );
+  return findings.filter(
+    ({ kind, firstFullNumber, listedDates }) => kind === "date" && planned.get(firstFullNumber) === listedDates[0],
+  );
 }
 
 /** Returns the findings about a wrong date whose number was confirmed and has a document id in Folio. */

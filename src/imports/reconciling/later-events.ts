@@ -1,26 +1,41 @@
 import { compareMessageIds } from "../../sequence/report/records.js";
 import type { Dating, Ended, Issue } from "./findings.js";
 
+/** A draw of released counters. */
+export interface Reuse {
+  readonly issue: Issue;
+  readonly step: number;
+}
+
+interface Events {
+  readonly ended?: readonly Ended[];
+  /** The latest corrected date of each full number. */
+  readonly corrections?: ReadonlyMap<string, Dating>;
+  readonly reuses?: readonly Reuse[];
+}
+
 /** What happened to numbers after they were issued: releases, voids, reuses and corrected dates. */
 export class LaterEvents {
   /** The released, void and reserved numbers, by series and ascending. */
   readonly #ended = new Map<string, Ended[]>();
   /** The latest draw of each counter that was reused, by series and counter. */
   readonly #reuses = new Map<string, Pick<Issue, "messageId" | "time">>();
-  readonly #corrections = new Map<string, Dating>();
+  readonly #corrections: ReadonlyMap<string, Dating>;
 
-  end(ended: Ended): void {
+  constructor({ ended = [], corrections = new Map(), reuses = [] }: Events = {}) {
+    this.#corrections = corrections;
+    for (const range of ended.toSorted((a, b) => a.first - b.first)) this.#addEnded(range);
+    for (const reuse of reuses) this.#addReuse(reuse);
+  }
+
+  #addEnded(ended: Ended): void {
     const series = `${ended.period}/${ended.epoch}/${ended.scopeKey}`;
     const known = this.#ended.get(series);
     if (known === undefined) this.#ended.set(series, [ended]);
     else known.push(ended);
   }
 
-  correct(fullNumber: string, correction: Dating): void {
-    this.#corrections.set(fullNumber, correction);
-  }
-
-  reuse(issue: Issue, step: number): void {
+  #addReuse({ issue, step }: Reuse): void {
     const { messageId, time } = issue;
     for (const { first, last } of issue.ranges) {
       for (let counter = first; counter <= last; counter += step) {

@@ -4,8 +4,9 @@ import { type Book, BOOK as prefix, writeBook } from "../../../bench/endurance/b
 import { readFormats } from "../../../src/api-calls/format-history.js";
 import { collect, items } from "../../../src/api-calls/pages.js";
 import { readUnsettled, SHOWN } from "../../../src/api-calls/unconfirmed.js";
-import { addIssuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
-import { Reconciliation } from "../../../src/imports/reconciling/reconcile.js";
+import { issuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
+import { prepareList } from "../../../src/imports/reconciling/prepare-list.js";
+import { reconcile } from "../../../src/imports/reconciling/reconcile.js";
 import { openTrail } from "../../../src/imports/reconciling/trail.js";
 import { sealText } from "../../../src/sequence/checkpoint-text.js";
 import { RestDriver } from "../../sequence/model/rest.js";
@@ -70,11 +71,13 @@ t.test("a reconciliation reads the trail once, and once more for the texts of re
   const api = rest.reader(world);
   const sequence = await readFormats(api, prefix);
   const days = { first: LAST_DAY + 1, last: LAST_DAY + 1 };
-  const reconciliation = new Reconciliation(sequence.formats, { hasCounters: false, each: () => undefined }, { days });
-  const keys = await rowsRead(world, () => addIssuedNumbers(api, sequence, reconciliation));
+  const list = prepareList(sequence.formats, { hasCounters: false, each: () => undefined }, { days });
+  const keys = await rowsRead(world, async () => {
+    const { omissions } = await reconcile(list, issuedNumbers(api, sequence));
+    t.match(omissions, [{ reason: "earlier", count: 6 * 94 }]);
+  });
   const entries = keys.filter((key) => key.startsWith("j/")).length;
   t.ok(entries < 2.5 * world.index, `${entries} reads of ${world.index} entries`);
-  t.match(reconciliation.omissions, [{ reason: "earlier", count: 6 * 94 }]);
   const small = await openTrail(api, prefix, undefined, 50);
   for (const kind of ["drawn", "reserved", "dateCorrected"] as const) {
     const expected = await collect(items(api, "listRecords", { prefix, kind }));

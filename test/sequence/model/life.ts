@@ -1,8 +1,9 @@
 import type { Api } from "../../../src/api-calls/calls.js";
 import { readFormats } from "../../../src/api-calls/format-history.js";
 import type { Finding } from "../../../src/imports/reconciling/findings.js";
-import { addIssuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
-import { Reconciliation } from "../../../src/imports/reconciling/reconcile.js";
+import { issuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
+import { prepareList } from "../../../src/imports/reconciling/prepare-list.js";
+import { reconcile as reconcileList } from "../../../src/imports/reconciling/reconcile.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { beyond, readReaches } from "../../../src/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
@@ -309,12 +310,11 @@ function verify(lines: readonly string[], isPart: boolean): readonly unknown[] {
 async function reconcile(reader: Api, prefix: string, texts: readonly string[]): Promise<readonly Finding[]> {
   const sequence = await readFormats(reader, prefix);
   const blank = { last: "", date: "", documentRef: "", site: "", partition: "", documentType: "" };
-  const reconciliation = new Reconciliation(sequence.formats, {
+  const list = prepareList(sequence.formats, {
     hasCounters: false,
     each: (visit) => {
       for (const [index, text] of texts.entries()) visit({ ...blank, text, line: index + 1 });
     },
   });
-  await addIssuedNumbers(reader, sequence, reconciliation);
-  return reconciliation.findings();
+  return (await reconcileList(list, issuedNumbers(reader, sequence))).findings;
 }
