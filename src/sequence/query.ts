@@ -20,5 +20,5 @@ type Any<Part extends "fields" | "found"> = {
   [Name in QueryKind]: { readonly kind: Name } & Queries[Name][Part];
 }[QueryKind];
 
-/** All queries. A kind without a line in the table of machine/queries/queries.ts is a compile error. */
+/** All queries. A kind without a line in the table of machine/queries/handlers.ts is a compile error. */
 interface Queries extends SequenceQueries, NumberQueries, GapQueries, PeriodQueries, AuditQueries, DryRunQueries {}

@@ -191,14 +191,14 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "unconfirmed-throws",
     "the list of unconfirmed numbers throws",
-    "machine/queries/queries",
-    "new UnconfirmedScan(",
-    "new undefined(",
+    "machine/queries/gap-scan",
+    ": addUnconfirmed",
+    ": undefined",
   ),
   mutant(
     "preview-throws",
     "a preview throws",
-    "machine/queries/queries",
+    "machine/queries/status",
     "...upcoming, period",
     "...upcoming, period: null.period",
   ),

@@ -1,11 +1,11 @@
-import { type JournalEntry, readJournal, type StateStore } from "../../../raft/machine.js";
+import type { JournalEntry } from "../../../raft/machine.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import type { EventRecord, FormattedNumber } from "../../queries/audit.js";
 import type { Query } from "../../query.js";
 import type { CommandResult } from "../../result.js";
 import type { Written } from "../../settlement/result.js";
 import type { NumberRange } from "../../state/series.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Reading } from "../reading.js";
 import type { JournalPage } from "./reader.js";
 
 /** A page has at most this many numbers. A larger draw is split into parts. */
@@ -23,18 +23,15 @@ interface HandedOut extends Written {
  * id includes the count so far, as in `12-0-1000`, so that a client can resume with the next number.
  */
 export class EventNumbers {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
   /** The last entry read. Consecutive events mostly share one. */
   #entry: JournalEntry | undefined;
 
-  constructor(state: StateStore, machine: SequenceMachine) {
-    this.#state = state;
-    this.#machine = machine;
-  }
-
   /** @param read reads a page without the numbers */
-  async page(query: Query<"events">, read: (query: Query<"events">) => Promise<JournalPage>): Promise<JournalPage> {
+  async page(
+    reading: Reading,
+    query: Query<"events">,
+    read: (query: Query<"events">) => Promise<JournalPage>,
+  ): Promise<JournalPage> {
     const partCursor = PART.exec(query.after)?.slice(1).map(Number) ?? [];
     const [index = 0, ordinal = 0, count = 0] = partCursor;
     // To resume inside a split draw, read from the message id just before it, and skip the numbers already delivered.
@@ -44,7 +41,7 @@ export class EventNumbers {
     let room = NUMBERS_PER_PAGE;
     for (const record of page.records) {
       const skipped = record.messageId === `${index}-${ordinal}` ? count : 0;
-      const { numbers, isLast } = this.#numbersOf(record, { skipped, room });
+      const { numbers, isLast } = this.#numbersOf(reading, record, { skipped, room });
       room -= numbers.length;
       if (isLast) {
         records.push(numbers.length === 0 ? record : { ...record, numbers });
@@ -59,14 +56,15 @@ export class EventNumbers {
   }
 
   #numbersOf(
+    reading: Reading,
     record: AuditRecord,
     { skipped, room }: { readonly skipped: number; readonly room: number },
   ): { readonly numbers: readonly FormattedNumber[]; readonly isLast: boolean } {
-    const outcome = this.#outcomeOf(record);
+    const outcome = this.#outcomeOf(reading, record);
     const handedOut = outcome && handedOutBy(outcome);
     if (handedOut === undefined) return { numbers: [], isLast: true };
-    const { definition, date, scope, ranges } = handedOut;
-    const render = this.#machine.history.renderers.renderer(definition, date, scope);
+    const { definition, ranges } = handedOut;
+    const render = reading.renderer(handedOut);
     const numbers: FormattedNumber[] = [];
     let before = skipped;
     for (const { first, last } of ranges) {
@@ -81,13 +79,13 @@ export class EventNumbers {
     return { numbers, isLast: true };
   }
 
-  #outcomeOf({ messageId }: AuditRecord): CommandResult | undefined {
+  #outcomeOf(reading: Reading, { messageId }: AuditRecord): CommandResult | undefined {
     const [index = 0, ordinal = 0] = messageId.split("-").map(Number);
-    if (this.#entry?.index !== index) this.#entry = readJournal(this.#state, index);
+    if (this.#entry?.index !== index) this.#entry = reading.entry(index);
     const entry = this.#entry;
     const command = entry?.commands[ordinal];
     if (entry === undefined || command === undefined) return undefined;
-    return this.#machine.outcomeOf(command.payload, command.record, { index, ordinal, time: entry.time });
+    return reading.machine.outcomeOf(command.payload, command.record, { index, ordinal, time: entry.time });
   }
 }
 

@@ -1,19 +1,16 @@
 import { StoredAuditLink } from "../../../generated/folio/sequence/v1/sequence.js";
 import { instantText } from "../../../lib/time.js";
-import { type JournalEntry, type StateRow, type StateStore, scanRows } from "../../../raft/machine.js";
+import type { JournalEntry, StateRow } from "../../../raft/machine.js";
 import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
-import type { ChainHead } from "../../queries/audit.js";
 import type { Found, Query } from "../../query.js";
 import { indexFrom } from "../../state/slot-ranges.js";
 import { decodeCommand } from "../codec/commands.js";
 import { decodeResult } from "../codec/results.js";
 import { auditIndexOf, auditKey, auditRange } from "../codec/row-keys.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Reading } from "../reading.js";
 import { auditRows, commandsFor, entryOfRow } from "./audit-rows.js";
-import { EarlierRecords, withLinks } from "./hash-link.js";
+import { withLinks } from "./hash-link.js";
 import { type Span, spansOf, spansWithin } from "./journal-scan.js";
-import { pacing } from "./pace.js";
-import type { Pause, ReadingNode } from "./reader.js";
 import { auditEntryOf } from "./record.js";
 
 const ENTRIES_PER_PAGE = 32;
@@ -27,144 +24,99 @@ const COMMANDS_PER_SLICE = 64;
 
 /**
  * Reads a sequence's records in the form that its chain hashes: whole entries, with none left out between the first and
- * the last, unless the query selects some.
+ * the last, unless the query selects some. Every page but the last has at least one record.
  */
-export class AuditExport {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
-  readonly #node: ReadingNode;
-  /** Caches the hash of each prefix's records from before the chain. They never change, and take a while to read. */
-  readonly #earlier = new Map<string, Promise<ChainHead>>();
-
-  constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
-    this.#state = state;
-    this.#machine = machine;
-    this.#node = node;
+export async function readExportPage(reading: Reading, query: Query<"export">): Promise<Found<"export">> {
+  const { after } = query;
+  const until = query.until === 0 ? reading.node.appliedIndex() : query.until;
+  let first = after === 0 ? firstEntry(reading, query, until) : after + 1;
+  for (;;) {
+    const rows = await rowsOfPage(reading, query, { first, last: until });
+    const { lines, isOver, reached } = await readLines(reading, rows, query);
+    const last = rows.at(-1);
+    const isLast = last === undefined || (rows.length < ENTRIES_PER_PAGE && auditIndexOf(last.key) === reached);
+    if (isOver || isLast) return { kind: "export", lines, next: undefined, until };
+    if (lines.length > 0) return { kind: "export", lines, next: reached, until };
+    first = reached + 1;
   }
+}
 
-  /** Reads a page. Every page but the last has at least one record. */
-  async page(query: Query<"export">, pause = this.#node.pause): Promise<Found<"export">> {
-    const { after } = query;
-    const until = query.until === 0 ? this.#node.appliedIndex() : query.until;
-    let first = after === 0 ? this.#beginning(query, until) : after + 1;
-    for (;;) {
-      const rows = await this.#rows(query, { first, last: until });
-      const { lines, isOver, reached } = await this.#read(rows, query, pause);
-      const last = rows.at(-1);
-      const isLast = last === undefined || (rows.length < ENTRIES_PER_PAGE && auditIndexOf(last.key) === reached);
-      if (isOver || isLast) return { kind: "export", lines, next: undefined, until };
-      if (lines.length > 0) return { kind: "export", lines, next: reached, until };
-      first = reached + 1;
+async function rowsOfPage(
+  reading: Reading,
+  { prefix, entries }: Query<"export">,
+  bounds: Span,
+): Promise<readonly StateRow[]> {
+  const rows: StateRow[] = [];
+  for await (const more of auditRows(reading, prefix, spansWithin(entries ?? [bounds], bounds), ENTRIES_PER_PAGE)) {
+    if (rows.push(...more) >= ENTRIES_PER_PAGE) break;
+  }
+  return rows;
+}
+
+/** Finds the first entry that may be in the requested time range. */
+function firstEntry(reading: Reading, { from }: Query<"export">, newest: number): number {
+  const clockSetBackAt = reading.tables.clockSetBackAt();
+  // If the clock was ever set back, times may not ascend.
+  if (from === undefined || clockSetBackAt > 0) return 1;
+  return spansOf(reading, { from }, { newest, clockSetBackAt }).at(-1)?.first ?? 1;
+}
+
+async function readLines(
+  reading: Reading,
+  rows: readonly StateRow[],
+  { prefix, from = 0, to = Number.POSITIVE_INFINITY, after, entries = [] }: Query<"export">,
+): Promise<{ readonly lines: readonly string[]; readonly isOver: boolean; readonly reached: number }> {
+  const lines: string[] = [];
+  let length = 0;
+  let reached = 0;
+  let previous = "";
+  const pace = reading.pace(COMMANDS_PER_SLICE);
+  for (const row of rows) {
+    if (length >= PAGE_LENGTH) break;
+    const entry = entryOfRow(reading, row);
+    const beginsSpan = reached === 0 || indexFrom(entries, reached) !== indexFrom(entries, entry.index);
+    if (beginsSpan) previous = await linkBefore(reading, prefix, entry.index);
+    reached = entry.index;
+    if (entry.time >= to && entry.index > reading.tables.clockSetBackAt()) return { lines, isOver: true, reached };
+    const link = linkOf(row);
+    // Once the export has begun, every later entry belongs to it, so that the chain has no holes.
+    if (after > 0 || lines.length > 0 || entry.time >= from) {
+      const read = await entryLines(reading, { prefix, row, entry });
+      const linked = link === "" ? -1 : read.length - 1;
+      lines.push(...read.map((line, index) => (index === linked ? withLinks(line, { previous, link }) : line)));
+      length += read.reduce((sum, line) => sum + line.length, 0);
     }
+    previous = link;
+    await pace(entry.commands.length);
   }
+  return { lines, isOver: false, reached };
+}
 
-  async #rows({ prefix, entries }: Query<"export">, bounds: Span): Promise<readonly StateRow[]> {
-    const rows: StateRow[] = [];
-    for await (const more of auditRows(
-      this.#state,
-      prefix,
-      spansWithin(entries ?? [bounds], bounds),
-      ENTRIES_PER_PAGE,
-    )) {
-      if (rows.push(...more) >= ENTRIES_PER_PAGE) break;
-    }
-    return rows;
-  }
-
-  /** Counts and hashes a sequence's records from before the cluster had audit chains (the rule `auditChain`). */
-  async earlier(prefix: string): Promise<ChainHead> {
-    const [first] = await scanRows(this.#state, {
-      ...auditRange(prefix, { first: 0, last: this.#node.appliedIndex() }),
-      limit: 1,
-    });
-    // Audit rows from before the chain are empty. If the first one isn't, there are no such records.
-    if (first === undefined || first.value.length > 0) return headOf(prefix, new EarlierRecords());
-    let reading = this.#earlier.get(prefix);
-    if (reading === undefined) {
-      reading = this.#readEarlier(prefix);
-      this.#earlier.set(prefix, reading);
-      reading.catch(() => this.#earlier.delete(prefix));
-    }
-    return reading;
-  }
-
-  async #readEarlier(prefix: string): Promise<ChainHead> {
-    const earlier = new EarlierRecords();
-    for (let after = 0, until = 0; ; ) {
-      const page = await this.page({ kind: "export", prefix, after, until });
-      for (const line of page.lines) {
-        // Records from before the chain have the number 0.
-        if (!line.startsWith('{"record":0,')) return headOf(prefix, earlier);
-        earlier.add(line);
-      }
-      if (page.next === undefined) return headOf(prefix, earlier);
-      after = page.next;
-      until = page.until;
-    }
-  }
-
-  /** Finds the first entry that may be in the requested time range. */
-  #beginning({ from }: Query<"export">, newest: number): number {
-    const clockSetBackAt = this.#machine.tables.clockSetBackAt();
-    // If the clock was ever set back, times may not ascend.
-    if (from === undefined || clockSetBackAt > 0) return 1;
-    return spansOf(this.#state, { from }, { newest, clockSetBackAt }).at(-1)?.first ?? 1;
-  }
-
-  async #read(
-    rows: readonly StateRow[],
-    { prefix, from = 0, to = Number.POSITIVE_INFINITY, after, entries = [] }: Query<"export">,
-    pause: Pause,
-  ): Promise<{ readonly lines: readonly string[]; readonly isOver: boolean; readonly reached: number }> {
-    const lines: string[] = [];
-    let length = 0;
-    let reached = 0;
-    let previous = "";
-    const pace = pacing(pause, COMMANDS_PER_SLICE);
-    for (const row of rows) {
-      if (length >= PAGE_LENGTH) break;
-      const entry = entryOfRow(this.#state, row);
-      const beginsSpan = reached === 0 || indexFrom(entries, reached) !== indexFrom(entries, entry.index);
-      if (beginsSpan) previous = await this.#linkBefore(prefix, entry.index);
-      reached = entry.index;
-      if (entry.time >= to && entry.index > this.#machine.tables.clockSetBackAt())
-        return { lines, isOver: true, reached };
-      const link = linkOf(row);
-      // Once the export has begun, every later entry belongs to it, so that the chain has no holes.
-      if (after > 0 || lines.length > 0 || entry.time >= from) {
-        const read = await entryLines(this.#machine, { prefix, row, entry }, pause);
-        const linked = link === "" ? -1 : read.length - 1;
-        lines.push(...read.map((line, index) => (index === linked ? withLinks(line, { previous, link }) : line)));
-        length += read.reduce((sum, line) => sum + line.length, 0);
-      }
-      previous = link;
-      await pace(entry.commands.length);
-    }
-    return { lines, isOver: false, reached };
-  }
-
-  /** The link before an entry; "" if there is none. */
-  async #linkBefore(prefix: string, index: number): Promise<string> {
-    const key = auditKey(prefix, index - 1);
-    const value = this.#state.get(key);
-    if (value !== undefined) return linkOf({ key, value });
-    const range = { ...auditRange(prefix, { first: 0, last: index - 1 }), limit: 1, reverse: true };
-    const [row] = await scanRows(this.#state, range);
-    return row === undefined ? "" : linkOf(row);
-  }
+/** The link before an entry; "" if there is none. */
+async function linkBefore(reading: Reading, prefix: string, index: number): Promise<string> {
+  const key = auditKey(prefix, index - 1);
+  const value = reading.get(key);
+  if (value !== undefined) return linkOf({ key, value });
+  const range = { ...auditRange(prefix, { first: 0, last: index - 1 }), limit: 1, reverse: true };
+  const [row] = await reading.page(range);
+  return row === undefined ? "" : linkOf(row);
 }
 
 /** Renders the records that an audit row stands for, without their links. */
 export async function entryLines(
-  machine: SequenceMachine,
+  reading: Reading,
   { prefix, row, entry }: { prefix: string; row: StateRow; entry: JournalEntry },
-  pause: Pause,
 ): Promise<string[]> {
   const { index, time } = entry;
   const audited: AuditEntry[] = [];
-  for (const { ordinal, payload, record } of commandsFor(prefix, entry, machine)) {
-    const one = auditEntryOf(decodeCommand(payload), decodeResult(record), { index, ordinal, time }, machine.history);
-    if (one !== undefined && audited.push(one) % COMMANDS_PER_SLICE === 0) await pause();
+  for (const { ordinal, payload, record } of commandsFor(prefix, entry)) {
+    const one = auditEntryOf(
+      decodeCommand(payload),
+      decodeResult(record),
+      { index, ordinal, time },
+      reading.machine.history,
+    );
+    if (one !== undefined && audited.push(one) % COMMANDS_PER_SLICE === 0) await reading.pause();
   }
   const { records } = decodeAuditRow(row);
   const instant = instantText(time);
@@ -180,8 +132,4 @@ export function decodeAuditRow({ value }: StateRow): StoredAuditLink {
 
 function linkOf(row: StateRow): string {
   return Buffer.from(decodeAuditRow(row).link).toString("hex");
-}
-
-function headOf(prefix: string, earlier: EarlierRecords): ChainHead {
-  return { prefix, record: earlier.records, link: earlier.link() };
 }

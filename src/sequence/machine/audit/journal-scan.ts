@@ -1,8 +1,8 @@
-import { readJournal, type StateStore, scanRows } from "../../../raft/machine.js";
 import type { AuditFilter } from "../../queries/audit.js";
 import { indexFrom } from "../../state/slot-ranges.js";
 import { auditIndexOf, auditRange } from "../codec/row-keys.js";
-import type { Candidates } from "../tables/documents.js";
+import type { Reading } from "../reading.js";
+import type { Candidates } from "./document-entries.js";
 
 /** A range of entries, both ends included; empty if `last` is before `first`. */
 export interface Span {
@@ -41,9 +41,9 @@ const NEAR = 64;
  * Yields a walk's entries in its order, starting with `index`. Some have no journal block, such as those for a new
  * leader or member.
  */
-export async function* entriesFrom(state: StateStore, walk: Walk, index: number): AsyncGenerator<number> {
+export async function* entriesFrom(reading: Reading, walk: Walk, index: number): AsyncGenerator<number> {
   for (let from = index, step = FIRST_STEP; ; step = Math.min(STEP_MAX, step * 4)) {
-    const entries = await nextEntries(state, walk, from, step);
+    const entries = await nextEntries(reading, walk, from, step);
     yield* entries;
     const last = entries.at(-1);
     if (last === undefined) return;
@@ -52,21 +52,21 @@ export async function* entriesFrom(state: StateStore, walk: Walk, index: number)
 }
 
 /** Returns the walk's next few entries; none at its end. */
-async function nextEntries(state: StateStore, walk: Walk, index: number, step: number): Promise<readonly number[]> {
+async function nextEntries(reading: Reading, walk: Walk, index: number, step: number): Promise<readonly number[]> {
   const { newestFirst } = walk;
   const spans = newestFirst ? walk.spans.toReversed() : walk.spans;
   for (const span of spans) {
     const first = newestFirst ? span.first : Math.max(index, span.first);
     const last = Math.min(newestFirst ? index : walk.newest(), span.last);
     if (first > last) continue;
-    const entries = await entriesWithin(state, { first, last }, walk, step);
+    const entries = await entriesWithin(reading, { first, last }, walk, step);
     if (entries.length > 0) return entries;
   }
   return [];
 }
 
 async function entriesWithin(
-  state: StateStore,
+  reading: Reading,
   { first, last }: Span,
   { newestFirst, among, sequences }: Walk,
   step: number,
@@ -82,7 +82,7 @@ async function entriesWithin(
   const found = new Set<number>();
   for (const prefix of sequences) {
     const range = { ...auditRange(prefix, { first, last }), limit: step, reverse: newestFirst };
-    for (const { key } of await scanRows(state, range)) found.add(auditIndexOf(key));
+    for (const { key } of await reading.page(range)) found.add(auditIndexOf(key));
   }
   return [...found].sort((a, b) => (newestFirst ? b - a : a - b)).slice(0, step);
 }
@@ -92,18 +92,18 @@ async function entriesWithin(
  * from before the clock was last set back may be out of order, and are all included.
  */
 export function spansOf(
-  state: StateStore,
+  reading: Reading,
   { from, to }: AuditFilter,
   { newest, clockSetBackAt }: { readonly newest: number; readonly clockSetBackAt: number },
 ): readonly Span[] {
   const last = Number.POSITIVE_INFINITY;
   if (from === undefined && to === undefined) return [{ first: 1, last }];
   const ascending = { first: clockSetBackAt + 1, last: newest };
-  const end = to === undefined ? undefined : firstAt(state, to, ascending);
+  const end = to === undefined ? undefined : firstAt(reading, to, ascending);
   return [
     { first: 1, last: clockSetBackAt },
     {
-      first: from === undefined ? ascending.first : firstAt(state, from, ascending),
+      first: from === undefined ? ascending.first : firstAt(reading, from, ascending),
       last: end === undefined || end > newest ? last : end - 1,
     },
   ];
@@ -148,14 +148,14 @@ export function withOwnSpan(index: number, spans: readonly Span[]): readonly Spa
  * Finds the first entry at `time` or later, or one right before it that has no journal block. Returns the end of the
  * span plus one if there is none.
  */
-function firstAt(state: StateStore, time: number, { first, last }: Span): number {
+function firstAt(reading: Reading, time: number, { first, last }: Span): number {
   let low = first;
   let high = last + 1;
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     let next = middle;
-    let entry = readJournal(state, next);
-    while (entry === undefined && ++next < high) entry = readJournal(state, next);
+    let entry = reading.entry(next);
+    while (entry === undefined && ++next < high) entry = reading.entry(next);
     if (entry === undefined || entry.time >= time) high = middle;
     else low = next + 1;
   }

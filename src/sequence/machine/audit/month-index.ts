@@ -1,17 +1,15 @@
 import { invariant } from "../../../lib/assert.js";
 import { DAY_MS } from "../../../lib/time.js";
-import { eachRow, type StateRow, type StateStore, scanRows } from "../../../raft/machine.js";
+import type { StateRow } from "../../../raft/machine.js";
 import { rulesAt } from "../../levels.js";
 import { NumbersByDate } from "../../report/numbers-by-date.js";
 import { type ExportedRecord, monthText, readDay, readRanges } from "../../report/records.js";
 import { auditIndexOf, auditRange, monthOfKey, monthRange } from "../codec/row-keys.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Reading } from "../reading.js";
 import { auditRows, entryOfRow } from "./audit-rows.js";
 import { EVERY_MONTH } from "./chain.js";
 import { decodeAuditRow, entryLines } from "./export.js";
 import { mergeSpans, type Span } from "./journal-scan.js";
-import { pacing } from "./pace.js";
-import type { Pause, ReadingNode } from "./reader.js";
 
 const ROWS_PER_SCAN = 500;
 /** The records that are read without a pause: about a millisecond. */
@@ -34,26 +32,17 @@ type SpansByMonth = ReadonlyMap<string, readonly Span[]>;
  * before the rule `monthIndex` aren't in it. They are indexed in memory instead, on first use after the node starts.
  */
 export class MonthIndex {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
-  readonly #node: ReadingNode;
   readonly #unindexed = new Map<string, { readonly until: number; readonly months: SpansByMonth }>();
-
-  constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode) {
-    this.#state = state;
-    this.#machine = machine;
-    this.#node = node;
-  }
 
   /** Reads the entries that affect the selected months or every month, oldest first. Some others may be among them. */
   async read(
+    reading: Reading,
     prefix: string,
     selection: Selection,
     visit: (records: readonly ExportedRecord[]) => void,
-    pause: Pause,
   ): Promise<void> {
     const { months, lastRecord = Number.POSITIVE_INFINITY, mayMergeDraws = () => false } = selection;
-    const read = this.#entryReader(prefix, pause);
+    const read = entryReader(reading, prefix);
     let previous: readonly ExportedRecord[] = [];
     /** The last of the entries that continue the run of `previous`. */
     let runEnd: StateRow | undefined;
@@ -61,7 +50,7 @@ export class MonthIndex {
       if (runEnd !== undefined) visit(extendRun(previous, await read(runEnd)));
       runEnd = undefined;
     };
-    scan: for await (const rows of auditRows(this.#state, prefix, await this.spans(prefix, months, pause))) {
+    scan: for await (const rows of auditRows(reading, prefix, await this.spans(reading, prefix, months))) {
       for (const row of rows) {
         const { records, continuesRun } = decodeAuditRow(row);
         if (records > lastRecord) break scan;
@@ -78,10 +67,10 @@ export class MonthIndex {
   }
 
   /** The latest month before the given one that has records. */
-  async monthBefore(prefix: string, month: string, pause: Pause): Promise<string | undefined> {
+  async monthBefore(reading: Reading, prefix: string, month: string): Promise<string | undefined> {
     const range = { gte: monthRange(prefix, "0", "0").gte, lt: monthRange(prefix, month, month).gte };
-    const rows = await scanRows(this.#state, { ...range, limit: 1, reverse: true });
-    const months = [...rows.map(({ key }) => monthOfKey(key)), ...(await this.#readUnindexed(prefix, pause)).keys()];
+    const rows = await reading.page({ ...range, limit: 1, reverse: true });
+    const months = [...rows.map(({ key }) => monthOfKey(key)), ...(await this.#readUnindexed(reading, prefix)).keys()];
     return months
       .filter((candidate) => candidate < month)
       .sort()
@@ -92,59 +81,34 @@ export class MonthIndex {
    * The entries that affect every month, such as resets; undefined if finding them would take a scan, because the
    * sequence is older than the index.
    */
-  async everyMonth(prefix: string, pause: Pause): Promise<readonly Span[] | undefined> {
-    if (await this.#hasUnindexed(prefix)) return undefined;
-    return mergeSpans(await this.#indexedSpans(prefix, EVERY_MONTH, EVERY_MONTH, pause));
+  async everyMonth(reading: Reading, prefix: string): Promise<readonly Span[] | undefined> {
+    if (await hasUnindexed(reading, prefix)) return undefined;
+    return mergeSpans(await indexedSpans(reading, prefix, EVERY_MONTH, EVERY_MONTH));
   }
 
   /** The entries that `read` reads, ascending. */
-  async spans(prefix: string, months: Selection["months"], pause: Pause): Promise<readonly Span[]> {
+  async spans(reading: Reading, prefix: string, months: Selection["months"]): Promise<readonly Span[]> {
     const spans: (readonly Span[])[] = [];
-    const unindexed = await this.#readUnindexed(prefix, pause);
+    const unindexed = await this.#readUnindexed(reading, prefix);
     for (const { first, last } of [{ first: EVERY_MONTH, last: EVERY_MONTH }, ...(months ? [months] : [])]) {
       for (const [month, found] of unindexed) if (month >= first && month <= last) spans.push(found);
-      spans.push(await this.#indexedSpans(prefix, first, last, pause));
+      spans.push(await indexedSpans(reading, prefix, first, last));
     }
     return mergeSpans(spans.flat());
   }
 
-  /**
-   * Turns the stored index rows into ranges of entries. A non-empty row opens a range, and the month's next row ends
-   * it.
-   */
-  async #indexedSpans(prefix: string, from: string, to: string, pause: Pause): Promise<readonly Span[]> {
-    const spans: Span[] = [];
-    let openMonth: string | undefined;
-    const range = { ...monthRange(prefix, from, to), limit: ROWS_PER_SCAN };
-    for await (const { key, value } of eachRow(this.#state, range, pause)) {
-      const [index, month] = [auditIndexOf(key), monthOfKey(key)];
-      const first = (openMonth === month ? spans.pop()?.first : undefined) ?? index;
-      openMonth = value.length > 0 ? month : undefined;
-      spans.push({ first, last: openMonth === undefined ? index : this.#node.appliedIndex() });
-    }
-    return spans;
-  }
-
-  async #hasUnindexed(prefix: string): Promise<boolean> {
-    const [head] = await scanRows(this.#state, {
-      ...auditRange(prefix, { first: 0, last: this.#node.appliedIndex() }),
-      limit: 1,
-    });
-    return head !== undefined && !rulesAt(decodeAuditRow(head).level).monthIndex;
-  }
-
   /** Builds the in-memory index for the sequence's entries from before the rule `monthIndex`. */
-  async #readUnindexed(prefix: string, pause: Pause): Promise<SpansByMonth> {
-    if (!(await this.#hasUnindexed(prefix))) return new Map();
+  async #readUnindexed(reading: Reading, prefix: string): Promise<SpansByMonth> {
+    if (!(await hasUnindexed(reading, prefix))) return new Map();
     const known = this.#unindexed.get(prefix);
-    const newest = this.#machine.chain.head(prefix)?.index ?? this.#node.appliedIndex();
+    const newest = reading.chain.head(prefix)?.index ?? reading.node.appliedIndex();
     if (known !== undefined && known.until >= newest) return known.months;
     const months = new Map<string, Span[]>();
     const numbers = new NumbersByDate((record) => possibleMonths(record).join());
     let previous = 0;
     let until = newest;
-    const read = this.#entryReader(prefix, pause);
-    scan: for await (const rows of auditRows(this.#state, prefix, [{ first: 1, last: newest }])) {
+    const read = entryReader(reading, prefix);
+    scan: for await (const rows of auditRows(reading, prefix, [{ first: 1, last: newest }])) {
       for (const row of rows) {
         if (rulesAt(decodeAuditRow(row).level).monthIndex) {
           until = Number.POSITIVE_INFINITY;
@@ -159,17 +123,42 @@ export class MonthIndex {
     this.#unindexed.set(prefix, { until, months });
     return months;
   }
+}
 
-  /** Returns a function that reads an entry's records, and pauses now and then. */
-  #entryReader(prefix: string, pause: Pause): (row: StateRow) => Promise<readonly ExportedRecord[]> {
-    const pace = pacing(pause, RECORDS_PER_SLICE);
-    return async (row) => {
-      const entry = entryOfRow(this.#state, row);
-      const lines = await entryLines(this.#machine, { prefix, row, entry }, pause);
-      await pace(entry.commands.length);
-      return lines.map((line) => JSON.parse(line));
-    };
+/**
+ * Turns the stored index rows into ranges of entries. A non-empty row opens a range, and the month's next row ends
+ * it.
+ */
+async function indexedSpans(reading: Reading, prefix: string, from: string, to: string): Promise<readonly Span[]> {
+  const spans: Span[] = [];
+  let openMonth: string | undefined;
+  const range = { ...monthRange(prefix, from, to), limit: ROWS_PER_SCAN };
+  for await (const { key, value } of reading.rows(range)) {
+    const [index, month] = [auditIndexOf(key), monthOfKey(key)];
+    const first = (openMonth === month ? spans.pop()?.first : undefined) ?? index;
+    openMonth = value.length > 0 ? month : undefined;
+    spans.push({ first, last: openMonth === undefined ? index : reading.node.appliedIndex() });
   }
+  return spans;
+}
+
+async function hasUnindexed(reading: Reading, prefix: string): Promise<boolean> {
+  const [head] = await reading.page({
+    ...auditRange(prefix, { first: 0, last: reading.node.appliedIndex() }),
+    limit: 1,
+  });
+  return head !== undefined && !rulesAt(decodeAuditRow(head).level).monthIndex;
+}
+
+/** Returns a function that reads an entry's records, and pauses now and then. */
+function entryReader(reading: Reading, prefix: string): (row: StateRow) => Promise<readonly ExportedRecord[]> {
+  const pace = reading.pace(RECORDS_PER_SLICE);
+  return async (row) => {
+    const entry = entryOfRow(reading, row);
+    const lines = await entryLines(reading, { prefix, row, entry });
+    await pace(entry.commands.length);
+    return lines.map((line) => JSON.parse(line));
+  };
 }
 
 /**

@@ -1,16 +1,8 @@
-import {
-  type JournalEntry,
-  type JournaledCommand,
-  journalKey,
-  readJournal,
-  type StateStore,
-} from "../../../raft/machine.js";
-import type { AuditKind, AuditRecord } from "../../audit-trail.js";
-import { COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
+import { type JournalEntry, type JournaledCommand, journalKey } from "../../../raft/machine.js";
+import { type AuditKind, type AuditRecord, COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
 import { type AuditFilter, type EventRecord, LATEST } from "../../queries/audit.js";
-import type { DocumentOwner } from "../../queries/numbers.js";
 import type { Query } from "../../query.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { foldedDocument, isUuid, normalForms, normalizedDocument } from "../../state/normalize.js";
@@ -18,11 +10,16 @@ import { scopeValuesOf } from "../../state/series-identity.js";
 import { ANY, isOneSequence, isPattern, selects, tenantOf } from "../../tenants.js";
 import { CLUSTER } from "../../text.js";
 import { decodeProvenance, NO_PROVENANCE, prefixOfCommand } from "../codec/commands.js";
-import type { SequenceMachine } from "../sequence-machine.js";
-import { DocumentEntries, eachPrefix } from "../tables/documents.js";
-import { entriesFrom, type Span, spansOf, spansWithin, type Walk, withOwnSpan } from "./journal-scan.js";
-import { pacing } from "./pace.js";
+import type { Reading } from "../reading.js";
+import { SEQUENCE_MACHINE_ID } from "../sequence-machine.js";
+import type { DocumentEntries } from "./document-entries.js";
+import { entriesFrom, spansOf, spansWithin, type Walk, withOwnSpan } from "./journal-scan.js";
+import type { MonthIndex } from "./month-index.js";
+import { eachPrefix } from "./prefixes.js";
 import { auditRecord } from "./record.js";
+
+// Reads the journal in pages, for the audit trail and the event feed, for one sequence or all. It pauses between
+// slices, which lets the node do other work and lets other callers' reads take their turn (node/read-turns.ts).
 
 /**
  * Entry and ordinal, as in 12-0. A third part, as in 12-0-1000, is a position within a large draw, and is ignored here.
@@ -49,22 +46,10 @@ const MERGED_MAX = 100;
 /** These records have no day, so the month index lists them under every month (chain.ts). */
 const UNDATED_KINDS: readonly AuditKind[] = ["reset", "configured", "deleted", "periodClosed"];
 
-/** The part of the month index that finds them. */
-interface UndatedEntries {
-  everyMonth(prefix: string, pause: Pause): Promise<readonly Span[] | undefined>;
-}
-
-/** Yields to the node's other work. */
-export type Pause = () => Promise<void>;
-
-/** The parts of a node that queries use. */
-export interface ReadingNode {
-  readonly pause: Pause;
-  readonly appliedIndex: () => number;
-  /** How far the cluster's time was set back in total. Reservations expire by a clock that never goes back. */
-  readonly setBackMs: () => number;
-  /** The node's plugins that store documents. */
-  readonly documentOwners?: readonly DocumentOwner[];
+/** The indexes that save a page from reading every entry. */
+export interface JournalIndexes {
+  readonly documents: DocumentEntries;
+  readonly months: MonthIndex;
 }
 
 export interface JournalPage {
@@ -89,157 +74,143 @@ interface Start {
   readonly ordinal: number | undefined;
 }
 
-/**
- * Reads the journal in pages, for the audit trail and the event feed, for one sequence or all. It pauses between
- * slices, which lets the node do other work and lets other callers' reads take their turn (node/read-turns.ts).
- */
-export class AuditReader {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
-  readonly #node: ReadingNode;
-  readonly #documents: DocumentEntries;
-  readonly #months: UndatedEntries;
-
-  constructor(state: StateStore, machine: SequenceMachine, node: ReadingNode, months: UndatedEntries) {
-    this.#months = months;
-    this.#state = state;
-    this.#machine = machine;
-    this.#node = node;
-    this.#documents = new DocumentEntries(state, machine.tables);
-  }
-
-  /** @throws StorageFailure when the state cannot be read */
-  async page(query: Query<"audit"> | Query<"events">, pause: Pause, lookUp?: DrawLookup): Promise<JournalPage> {
-    const { filter, limit } = query;
-    const walk = await this.#walkOf(query, pause);
-    const { appliedIndex, start } = walk;
-    const records: AuditRecord[] = [];
-    let reached = walk.after || BEFORE_ALL;
-    if (start === undefined) return { records, next: undefined, reached, appliedIndex };
-    const passes = recordTest(filter);
-    let blocks = 0;
-    let commandsLeft = commandsPerPage(query, walk);
-    // Events need the last message id of each entry for their cursor, so they decode them all.
-    const fragment = query.kind === "audit" ? fragmentOf(filter) : undefined;
-    const pace = pacing(pause, COMMANDS_PER_SLICE);
-    for await (const index of entriesFrom(this.#state, walk, start.index)) {
-      // The page's last entry is always decoded, for the cursor.
-      const skipCost = blocks + 1 < BLOCKS_PER_PAGE ? this.#costIfLacking(index, fragment) : 0;
-      if (skipCost > 0) {
-        blocks += skipCost;
-        await pace(skipCost * SKIP_SPEEDUP);
-        continue;
-      }
-      const entry = readJournal(this.#state, index);
-      if (entry === undefined) continue;
-      // One more than asked for proves that there is a next page.
-      const room = limit + 1 - records.length;
-      const found = this.#recordsOf(entry, start, walk, filter.kinds);
-      records.push(...(lookUp ? await takeWithDraws(found, passes, room, lookUp) : take(found, passes, room)));
-      if (records.length > limit) {
-        const next = records[limit - 1]?.messageId ?? reached;
-        return { records: records.slice(0, limit), next, reached: next, appliedIndex };
-      }
-      reached = lastIdOf(entry, walk);
-      commandsLeft -= commandsAfter(start, entry, walk.newestFirst).length;
-      if (++blocks >= BLOCKS_PER_PAGE || commandsLeft <= 0) return { records, next: reached, reached, appliedIndex };
-      await pace(entry.commands.length);
+/** @throws StorageFailure when the state cannot be read */
+export async function readJournalPage(
+  reading: Reading,
+  indexes: JournalIndexes,
+  query: Query<"audit"> | Query<"events">,
+  lookUp?: DrawLookup,
+): Promise<JournalPage> {
+  const { filter, limit } = query;
+  const walk = await walkOf(reading, indexes, query);
+  const { appliedIndex, start } = walk;
+  const records: AuditRecord[] = [];
+  let reached = walk.after || BEFORE_ALL;
+  if (start === undefined) return { records, next: undefined, reached, appliedIndex };
+  const passes = recordTest(filter);
+  let blocks = 0;
+  let commandsLeft = commandsPerPage(query, walk);
+  // Events need the last message id of each entry for their cursor, so they decode them all.
+  const fragment = query.kind === "audit" ? fragmentOf(filter) : undefined;
+  const pace = reading.pace(COMMANDS_PER_SLICE);
+  for await (const index of entriesFrom(reading, walk, start.index)) {
+    // The page's last entry is always decoded, for the cursor.
+    const skipCost = blocks + 1 < BLOCKS_PER_PAGE ? costIfLacking(reading, index, fragment) : 0;
+    if (skipCost > 0) {
+      blocks += skipCost;
+      await pace(skipCost * SKIP_SPEEDUP);
+      continue;
     }
-    return { records, next: undefined, reached, appliedIndex };
-  }
-
-  /** If an entry's bytes lack the fragment: what finding that out cost, as a share of a block. Otherwise 0. */
-  #costIfLacking(index: number, fragment: Buffer | undefined): number {
-    const bytes = fragment && this.#state.get(journalKey(index));
-    if (fragment === undefined || bytes === undefined) return 0;
-    if (Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(fragment)) return 0;
-    return Math.min(1, Math.ceil(bytes.length / SMALL_BLOCK_BYTES) / SKIP_SPEEDUP);
-  }
-
-  /** Plans which journal entries a query must read, using the indexes by time, sequence and document. */
-  async #walkOf(query: Query<"audit"> | Query<"events">, pause: Pause) {
-    const { filter } = query;
-    const prefix = query.prefix ?? (filter.kinds?.every(isOfCluster) === true ? CLUSTER : undefined);
-    const appliedIndex = this.#node.appliedIndex();
-    const newestFirst = query.kind === "audit" && query.newestFirst === true;
-    const after = query.after === LATEST ? this.#latest(appliedIndex) : query.after;
-    const start = startOf(after, newestFirst, appliedIndex);
-    // Near the end, reading the remaining entries is faster than looking the document up.
-    const isNearEnd = !newestFirst && start !== undefined && appliedIndex - start.index < BLOCKS_PER_PAGE;
-    const among =
-      isNearEnd || !mayLookUpDocument(query) ? undefined : await this.#documents.find(prefix, filter, pause);
-    const clockSetBackAt = this.#machine.tables.clockSetBackAt();
-    const inTime = spansOf(this.#state, filter, { newest: appliedIndex, clockSetBackAt });
-    const undated = await this.#undatedEntries(query, pause);
-    const within = undated === undefined ? inTime : inTime.flatMap((span) => [...spansWithin(undated, span)]);
-    // `withOwnSpan` makes the walk visit an entry even if no audit row points to it. Two entries need that: the one
-    // at which the scan for a document ends, and a set-back of the clock, for which older levels wrote no audit row.
-    const spans = withOwnSpan(among?.scanUntil ?? 0, prefix === CLUSTER ? withOwnSpan(clockSetBackAt, within) : within);
-    const sequences = await this.#sequencesOf(prefix, newestFirst, pause);
-    const walk: Walk = { newest: this.#node.appliedIndex, prefix, sequences, newestFirst, spans, among };
-    return { ...walk, after, start, appliedIndex };
-  }
-
-  /** undefined unless the query only wants such entries. Events never skip any, because their cursor must advance. */
-  async #undatedEntries({ kind, prefix, filter }: Query<"audit"> | Query<"events">, pause: Pause) {
-    if (kind === "events" || prefix === undefined || isPattern(prefix)) return undefined;
-    return filter.kinds?.every((one) => UNDATED_KINDS.includes(one))
-      ? this.#months.everyMonth(prefix, pause)
-      : undefined;
-  }
-
-  /** The sequences whose audit rows lead to all of the prefix's records; undefined: every entry is read. */
-  async #sequencesOf(prefix: string | undefined, newestFirst: boolean, pause: Pause) {
-    if (prefix !== undefined && !isPattern(prefix)) return [prefix];
-    // An oldest-first walk must also find sequences that are created while it runs, so it can't use a fixed list.
-    if (prefix === undefined || !newestFirst || ["", ANY].includes(tenantOf(prefix))) return undefined;
-    const sequences: string[] = [];
-    for await (const one of eachPrefix(this.#state, this.#machine.tables, prefix, pause)) {
-      if (sequences.push(one) > MERGED_MAX) return undefined;
+    const entry = reading.entry(index);
+    if (entry === undefined) continue;
+    // One more than asked for proves that there is a next page.
+    const room = limit + 1 - records.length;
+    const found = recordsOf(reading, entry, start, walk, filter.kinds);
+    records.push(...(lookUp ? await takeWithDraws(found, passes, room, lookUp) : take(found, passes, room)));
+    if (records.length > limit) {
+      const next = records[limit - 1]?.messageId ?? reached;
+      return { records: records.slice(0, limit), next, reached: next, appliedIndex };
     }
-    return sequences;
+    reached = lastIdOf(entry, walk);
+    commandsLeft -= commandsAfter(start, entry, walk.newestFirst).length;
+    if (++blocks >= BLOCKS_PER_PAGE || commandsLeft <= 0) return { records, next: reached, reached, appliedIndex };
+    await pace(entry.commands.length);
   }
+  return { records, next: undefined, reached, appliedIndex };
+}
 
-  /** The newest command's message id. */
-  #latest(appliedIndex: number): string {
-    for (let index = appliedIndex; index > 0; index--) {
-      const commands = readJournal(this.#state, index)?.commands.length ?? 0;
-      if (commands > 0) return messageIdOf({ index, ordinal: commands - 1 });
+/** If an entry's bytes lack the fragment: what finding that out cost, as a share of a block. Otherwise 0. */
+function costIfLacking(reading: Reading, index: number, fragment: Buffer | undefined): number {
+  const bytes = fragment && reading.get(journalKey(index));
+  if (fragment === undefined || bytes === undefined) return 0;
+  if (Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(fragment)) return 0;
+  return Math.min(1, Math.ceil(bytes.length / SMALL_BLOCK_BYTES) / SKIP_SPEEDUP);
+}
+
+/** Plans which journal entries a query must read, using the indexes by time, sequence and document. */
+async function walkOf(reading: Reading, indexes: JournalIndexes, query: Query<"audit"> | Query<"events">) {
+  const { filter } = query;
+  const prefix = query.prefix ?? (filter.kinds?.every(isOfCluster) === true ? CLUSTER : undefined);
+  const appliedIndex = reading.node.appliedIndex();
+  const newestFirst = query.kind === "audit" && query.newestFirst === true;
+  const after = query.after === LATEST ? latestMessageId(reading, appliedIndex) : query.after;
+  const start = startOf(after, newestFirst, appliedIndex);
+  // Near the end, reading the remaining entries is faster than looking the document up.
+  const isNearEnd = !newestFirst && start !== undefined && appliedIndex - start.index < BLOCKS_PER_PAGE;
+  const among =
+    isNearEnd || !mayLookUpDocument(query) ? undefined : await indexes.documents.find(reading, prefix, filter);
+  const clockSetBackAt = reading.tables.clockSetBackAt();
+  const inTime = spansOf(reading, filter, { newest: appliedIndex, clockSetBackAt });
+  const undated = await undatedEntries(reading, indexes, query);
+  const within = undated === undefined ? inTime : inTime.flatMap((span) => [...spansWithin(undated, span)]);
+  // `withOwnSpan` makes the walk visit an entry even if no audit row points to it. Two entries need that: the one
+  // at which the scan for a document ends, and a set-back of the clock, for which older levels wrote no audit row.
+  const spans = withOwnSpan(among?.scanUntil ?? 0, prefix === CLUSTER ? withOwnSpan(clockSetBackAt, within) : within);
+  const sequences = await sequencesOf(reading, prefix, newestFirst);
+  const walk: Walk = { newest: reading.node.appliedIndex, prefix, sequences, newestFirst, spans, among };
+  return { ...walk, after, start, appliedIndex };
+}
+
+/** undefined unless the query only wants such entries. Events never skip any, because their cursor must advance. */
+async function undatedEntries(
+  reading: Reading,
+  indexes: JournalIndexes,
+  { kind, prefix, filter }: Query<"audit"> | Query<"events">,
+) {
+  if (kind === "events" || prefix === undefined || isPattern(prefix)) return undefined;
+  return filter.kinds?.every((one) => UNDATED_KINDS.includes(one))
+    ? indexes.months.everyMonth(reading, prefix)
+    : undefined;
+}
+
+/** The sequences whose audit rows lead to all of the prefix's records; undefined: every entry is read. */
+async function sequencesOf(reading: Reading, prefix: string | undefined, newestFirst: boolean) {
+  if (prefix !== undefined && !isPattern(prefix)) return [prefix];
+  // An oldest-first walk must also find sequences that are created while it runs, so it can't use a fixed list.
+  if (prefix === undefined || !newestFirst || ["", ANY].includes(tenantOf(prefix))) return undefined;
+  const sequences: string[] = [];
+  for await (const one of eachPrefix(reading, prefix)) {
+    if (sequences.push(one) > MERGED_MAX) return undefined;
+  }
+  return sequences;
+}
+
+/** The newest command's message id. */
+function latestMessageId(reading: Reading, appliedIndex: number): string {
+  for (let index = appliedIndex; index > 0; index--) {
+    const commands = reading.entry(index)?.commands.length ?? 0;
+    if (commands > 0) return messageIdOf({ index, ordinal: commands - 1 });
+  }
+  return BEFORE_ALL;
+}
+
+/** Yields an entry's audit records in the walk's order, after its start. */
+function* recordsOf(
+  reading: Reading,
+  entry: JournalEntry,
+  start: Start,
+  { prefix, newestFirst }: Walk,
+  kinds: AuditFilter["kinds"],
+): Generator<AuditRecord> {
+  for (const command of commandsAfter(start, entry, newestFirst)) {
+    if (command.failure !== undefined && kinds?.includes(COMMAND_FAILED) === true && (prefix ?? CLUSTER) === CLUSTER) {
+      yield failureRecord(command, entry);
     }
-    return BEFORE_ALL;
+    if (!isAbout(command, prefix)) continue;
+    const record = auditRecord(command, entry, reading.machine.history, kinds);
+    if (record !== undefined) yield record;
   }
+}
 
-  /** Yields an entry's audit records in the walk's order, after its start. */
-  *#recordsOf(
-    entry: JournalEntry,
-    start: Start,
-    { prefix, newestFirst }: Walk,
-    kinds: AuditFilter["kinds"],
-  ): Generator<AuditRecord> {
-    for (const command of commandsAfter(start, entry, newestFirst)) {
-      if (
-        command.failure !== undefined &&
-        kinds?.includes(COMMAND_FAILED) === true &&
-        (prefix ?? CLUSTER) === CLUSTER
-      ) {
-        yield this.#failureRecord(command, entry);
-      }
-      if (!this.#isAbout(command, prefix)) continue;
-      const record = auditRecord(command, entry, this.#machine.history, kinds);
-      if (record !== undefined) yield record;
-    }
-  }
+function failureRecord({ machine, ordinal, payload, failure = "" }: JournaledCommand, { index, time }: JournalEntry) {
+  const provenance = machine === SEQUENCE_MACHINE_ID ? decodeProvenance(payload) : NO_PROVENANCE;
+  const messageId = messageIdOf({ index, ordinal });
+  return { messageId, time, prefix: CLUSTER, ...provenance, kind: COMMAND_FAILED, action: failure } as const;
+}
 
-  #failureRecord({ machine, ordinal, payload, failure = "" }: JournaledCommand, { index, time }: JournalEntry) {
-    const provenance = machine === this.#machine.id ? decodeProvenance(payload) : NO_PROVENANCE;
-    const messageId = messageIdOf({ index, ordinal });
-    return { messageId, time, prefix: CLUSTER, ...provenance, kind: COMMAND_FAILED, action: failure } as const;
-  }
-
-  #isAbout(command: JournaledCommand, prefix: string | undefined): boolean {
-    if (command.machine !== this.#machine.id || command.record.length === 0) return false;
-    return prefix === undefined || selects(prefix, prefixOfCommand(command.payload) ?? CLUSTER);
-  }
+function isAbout(command: JournaledCommand, prefix: string | undefined): boolean {
+  if (command.machine !== SEQUENCE_MACHINE_ID || command.record.length === 0) return false;
+  return prefix === undefined || selects(prefix, prefixOfCommand(command.payload) ?? CLUSTER);
 }
 
 function mayLookUpDocument(query: Query<"audit"> | Query<"events">): boolean {

@@ -62,6 +62,18 @@ const PLAIN = /^[A-Za-z0-9._=~-]*$/;
 const PART_LENGTH_MAX = 120;
 const WIDTH = 16;
 
+/** The journal, and those of the tables that queries read which apply writes straight to the store. */
+const UNCACHED = /^(?:j|m1\/(?:a|d|g|i|j|m|n|u|w|x|listed|notes|unfinished))\//;
+
+/**
+ * The part of the machine that may hold changes to a key's table in memory. A table that isn't listed counts as cached,
+ * which costs a write-back, but never gives an outdated row.
+ */
+export function cacheOf(key: string): "tables" | "chain" | undefined {
+  if (UNCACHED.test(key)) return undefined;
+  return key.startsWith("m1/h/") ? "chain" : "tables";
+}
+
 export function definitionKey(prefix: string): string {
   return `m1/d/${sortKey(prefix)}`;
 }

@@ -1,15 +1,14 @@
 import { StoredFills, Segment as StoredRun } from "../../../generated/folio/sequence/v1/sequence.js";
-import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { mayShareTexts } from "../../definition-checks/uniqueness.js";
 import type { NumberSlot } from "../../format/parse.js";
 import type { FormattedNumber } from "../../queries/audit.js";
 import type { Run, Series, SeriesRef } from "../../state/series.js";
 import { sizeOf } from "../../state/slot-ranges.js";
-import type { Pause } from "../audit/reader.js";
 import { epochOfFills, epochOfRow, fillsRange, runsRange, seriesKey, seriesRange } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
-import type { SequenceMachine } from "../sequence-machine.js";
-import type { NumberSearch, SlotReading } from "./number-search.js";
+import type { Reading } from "../reading.js";
+import { findInSequence, formerDefinitions, numbersAt, slotsOf } from "./number-search.js";
+import type { SlotHistory } from "./slot-history.js";
 
 /**
  * How many slots of a series are checked, both for texts repeated in the same slot and for texts shared with other
@@ -44,29 +43,25 @@ interface Suspects {
  * has changed too, any slot may have it, and the counters don't show which. An instance serves one query.
  */
 export class RepeatedNumberSearch {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
-  readonly #search: NumberSearch;
-  readonly #reading: SlotReading;
+  readonly #reading: Reading;
+  readonly #history: SlotHistory;
   /** Caches the suspects of the last sequence, since `of` is called for all its series in a row. */
   #last: { readonly prefix: string; readonly suspects: Suspects | undefined } | undefined;
 
-  constructor(state: StateStore, machine: SequenceMachine, search: NumberSearch, reading: SlotReading) {
-    this.#state = state;
-    this.#machine = machine;
-    this.#search = search;
+  constructor(reading: Reading, history: SlotHistory) {
     this.#reading = reading;
+    this.#history = history;
   }
 
-  async of(series: Series, steadyTime: number): Promise<RepeatedNumbers> {
+  async of(series: Series): Promise<RepeatedNumbers> {
     if (series.hasEnded) return NONE;
     // A text can repeat in two ways: a later epoch draws the same counter (`sameSlot`), or a different slot produces
     // the same text under another definition (`otherSlot`).
     const { prefix, run } = series;
-    if (!hasRestarted(series) && this.#machine.tables.formerSequence(prefix) === undefined) return NONE;
-    if (this.#last?.prefix !== prefix) this.#last = { prefix, suspects: await this.#findSuspects(prefix, steadyTime) };
+    if (!hasRestarted(series) && this.#reading.tables.formerSequence(prefix) === undefined) return NONE;
+    if (this.#last?.prefix !== prefix) this.#last = { prefix, suspects: await this.#findSuspects(prefix) };
     const { suspects } = this.#last;
-    const runs = hasRestarted(series) ? await allRuns(this.#state, series, this.#reading.pause, series) : [];
+    const runs = hasRestarted(series) ? await allRuns(this.#reading, series, series) : [];
     const sameSlot = firstCounters(drawnAgain(runs));
     const otherSlot = suspects?.counters.get(seriesKey(series)) ?? [];
     // The suspects are only a sample, and the series may be repeating numbers between two of them. So check its newest
@@ -76,19 +71,18 @@ export class RepeatedNumberSearch {
     for (const counter of [...new Set([...sameSlot.counters, ...otherSlot, ...newest])].sort((a, b) => a - b)) {
       if (series.epoch === 0 && counter > series.current) break;
       await this.#reading.pause();
-      const fullNumber = await this.#repeatedAt(series, counter, suspects !== undefined, steadyTime);
+      const fullNumber = await this.#repeatedAt(series, counter, suspects !== undefined);
       if (fullNumber !== undefined) numbers.push({ counter, fullNumber });
     }
     return { numbers, mayBeMore: sameSlot.isPartial || suspects?.isPartial === true };
   }
 
   /** A text that this slot was given while an earlier draw still held it. */
-  async #repeatedAt({ prefix, period, scopeKey }: Series, counter: number, inAnySlot: boolean, steadyTime: number) {
-    const { slotHistory } = this.#reading;
-    const slotUses = await this.#search.numbersAt(slotHistory, prefix, { period, scopeKey, counter }, steadyTime);
+  async #repeatedAt({ prefix, period, scopeKey }: Series, counter: number, inAnySlot: boolean) {
+    const slotUses = await numbersAt(this.#reading, this.#history, prefix, { period, scopeKey, counter });
     for (const fullNumber of new Set(slotUses.map((use) => use.fullNumber))) {
       const uses = inAnySlot
-        ? await this.#search.findIn(slotHistory, { prefix, fullNumber }, steadyTime)
+        ? await findInSequence(this.#reading, this.#history, { prefix, fullNumber })
         : slotUses.filter((use) => use.fullNumber === fullNumber);
       const holder = uses.findIndex(({ state }) => state !== "released");
       const newest = uses.findLastIndex((use) => isSameSlot(use, { period, scopeKey, counter }));
@@ -102,16 +96,12 @@ export class RepeatedNumberSearch {
    * with later draws.
    * @returns undefined if no slots can share a text
    */
-  async #findSuspects(prefix: string, steadyTime: number): Promise<Suspects | undefined> {
+  async #findSuspects(prefix: string): Promise<Suspects | undefined> {
     if (!(await this.#mayShareTexts(prefix))) return undefined;
-    const { tables } = this.#machine;
+    const { tables } = this.#reading;
     const [forgotten, others]: [Series[], Series[]] = [[], []];
     let isAnyRestarted = false;
-    for await (const row of eachRow(
-      this.#state,
-      { ...seriesRange(prefix), limit: ROWS_PER_SCAN },
-      this.#reading.pause,
-    )) {
+    for await (const row of this.#reading.rows({ ...seriesRange(prefix), limit: ROWS_PER_SCAN })) {
       const stored = seriesOfRow(row);
       // `forgotten` collects the series whose earlier numbers may be issued again: those that were reset by force, and
       // those of a deleted sequence. The latter still have rows, but `tables.series` hides them.
@@ -121,26 +111,25 @@ export class RepeatedNumberSearch {
     }
     if (forgotten.length === 0) return undefined;
     const suspects: Suspects = { counters: new Map(), isPartial: false };
-    await this.#sample(forgotten, suspects, steadyTime);
+    await this.#sample(forgotten, suspects);
     // A forced reset below a floor repeats the texts of series that are still valid.
-    if (isAnyRestarted) await this.#sample(others, suspects, steadyTime);
+    if (isAnyRestarted) await this.#sample(others, suspects);
     return suspects;
   }
 
   /** Adds the other slots that texts of these series can name. */
-  async #sample(sources: readonly Series[], suspects: Suspects, steadyTime: number): Promise<void> {
-    const { slotHistory, pause } = this.#reading;
+  async #sample(sources: readonly Series[], suspects: Suspects): Promise<void> {
     const most = Math.max(2, Math.min(SLOTS_MAX, Math.floor(SAMPLE_MAX / sources.length)));
     suspects.isPartial ||= sources.length * most > SAMPLE_MAX;
     for (const source of sources.slice(-Math.floor(SAMPLE_MAX / most))) {
       const { prefix, period, scopeKey } = source;
-      const { counters, isPartial } = spreadCounters(await allRuns(this.#state, source, pause, source), most);
+      const { counters, isPartial } = spreadCounters(await allRuns(this.#reading, source, source), most);
       suspects.isPartial ||= isPartial;
       for (const counter of counters) {
-        await pause();
+        await this.#reading.pause();
         const sampled = { period, scopeKey, counter };
-        const uses = await this.#search.numbersAt(slotHistory, prefix, sampled, steadyTime);
-        for (const slot of uses.flatMap(({ fullNumber }) => this.#search.slotsOf(prefix, fullNumber))) {
+        const uses = await numbersAt(this.#reading, this.#history, prefix, sampled);
+        for (const slot of uses.flatMap(({ fullNumber }) => slotsOf(this.#reading, prefix, fullNumber))) {
           if (isSameSlot(slot, sampled)) continue;
           const key = seriesKey({ prefix, ...slot });
           if (suspects.counters.get(key)?.push(slot.counter) === undefined) suspects.counters.set(key, [slot.counter]);
@@ -151,12 +140,12 @@ export class RepeatedNumberSearch {
 
   /** Whether two of the sequence's definitions, including deleted ones, could give one text to different slots. */
   async #mayShareTexts(prefix: string): Promise<boolean> {
-    const { tables } = this.#machine;
+    const { tables } = this.#reading;
     const sequence = tables.sequence(prefix);
     if (sequence === undefined) return false;
     const past = sequence.ledger.pastForms.map(({ version }) => tables.definitionVersion(prefix, version));
     const later = [sequence.definition];
-    for (const earlier of [...past, ...this.#search.formerDefinitions(prefix)]) {
+    for (const earlier of [...past, ...formerDefinitions(this.#reading, prefix)]) {
       if (later.some((other) => mayShareTexts(earlier, other))) return true;
       later.push(earlier);
       await this.#reading.pause();
@@ -223,18 +212,18 @@ function spreadCounters(runs: readonly Run[], most: number): Selection {
 }
 
 /**
- * Lists the runs and fills of all epochs of a series, by their first counter. The caller has written the caches back.
+ * Lists the runs and fills of all epochs of a series, by their first counter.
  * @param current the series as it is now, whose open run has no row yet
  */
-export async function allRuns(state: StateStore, place: SeriesRef, pause: Pause, current: Series | undefined) {
+export async function allRuns(reading: Reading, place: SeriesRef, current: Series | undefined) {
   const runs: (Run & { readonly epoch: number; readonly isFill?: true })[] = [];
   const open = current?.run && { ...current.run, epoch: current.epoch };
   // Most series have only their open run, and a month of daily counters has thousands of them.
   if (open?.epoch === 0 && current?.sealedRuns === 0 && !current.hasFills) return runs.concat(open);
-  for await (const { key, value } of eachRow(state, { ...runsRange(place), limit: ROWS_PER_SCAN }, pause)) {
+  for await (const { key, value } of reading.rows({ ...runsRange(place), limit: ROWS_PER_SCAN })) {
     runs.push({ ...StoredRun.decode(value), epoch: epochOfRow(key) });
   }
-  for await (const { key, value } of eachRow(state, { ...fillsRange(place), limit: 1 }, pause)) {
+  for await (const { key, value } of reading.rows({ ...fillsRange(place), limit: 1 })) {
     for (const run of StoredFills.decode(value).runs) runs.push({ ...run, epoch: epochOfFills(key), isFill: true });
   }
   // The open run may have been sealed meanwhile.

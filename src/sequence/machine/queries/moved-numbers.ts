@@ -1,4 +1,3 @@
-import { eachRow, type StateStore } from "../../../raft/machine.js";
 import type { CommandContext } from "../../apply-context.js";
 import type { Configure } from "../../command.js";
 import { type Definition, isSameValue } from "../../definition/definition.js";
@@ -9,9 +8,9 @@ import { standingOf, upcomingNumbers } from "../../draws/next-draw.js";
 import { SOME_SCOPE } from "../../format/typos.js";
 import { MOVING_SETTINGS, type MovedNumber } from "../../queries/dry-runs.js";
 import { scopeValuesOf, seriesFields } from "../../state/series-identity.js";
-import type { Pause } from "../audit/reader.js";
 import { seriesRangeIn } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
+import type { Reading } from "../reading.js";
 import type { SequenceTables } from "../tables/tables.js";
 
 // Finds out whether a change of a definition moves today's next number, by predicting it before and after a dry run.
@@ -20,20 +19,15 @@ import type { SequenceTables } from "../tables/tables.js";
 const SCOPES_MAX = 20;
 
 /** The sites, partitions or types to compare, and last one that has no counter; empty if the change can't move any. */
-export async function scopesToWatch(
-  state: StateStore,
-  tables: SequenceTables,
-  { prefix, change }: Configure,
-  { now, pause }: { readonly now: number; readonly pause: Pause },
-): Promise<readonly ScopeValues[]> {
+export async function scopesToWatch(reading: Reading, { prefix, change }: Configure): Promise<readonly ScopeValues[]> {
+  const { tables, now } = reading;
   const definition = tables.sequence(prefix)?.definition;
   if (definition === undefined) return [];
   if (MOVING_SETTINGS.every((name) => isSameValue(change[name] ?? definition[name], definition[name]))) return [];
   const [field] = seriesFields(definition.scope);
   if (field === undefined) return [SOME_SCOPE];
   let lowest: { readonly counter: number; readonly scope: ScopeValues }[] = [];
-  tables.writeBack();
-  for await (const row of eachRow(state, seriesRangeIn(prefix, todaysPeriod(definition, now)), pause)) {
+  for await (const row of reading.rows(seriesRangeIn(prefix, todaysPeriod(definition, now)))) {
     const { scopeKey, current: counter } = seriesOfRow(row);
     const value = scopeValuesOf(definition.scope, scopeKey)?.[field];
     if (value === undefined) continue;

@@ -7,6 +7,7 @@ import type { Drawn } from "../../state/draw-request.js";
 import type { NumberRange } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import type { SequenceState } from "../../state/state.js";
+import type { Reading } from "../reading.js";
 
 // A retry may give another document date than its numbers have. This finds such a date, so that the API can tell the
 // caller.
@@ -16,17 +17,16 @@ const NUMBERS_PER_SLICE = 1000;
 
 /** The first date among a draw's numbers that isn't the given one, counting corrections. */
 export async function findOtherDate(
-  state: SequenceState,
+  reading: Reading,
   { kind, drawn, documentDate }: Query<"otherDate">,
-  pause: () => Promise<void>,
 ): Promise<Found<"otherDate">> {
   const { step } = drawn.definition;
   let read = 0;
   for (const range of drawn.ranges) {
     for (let first = range.first; first <= range.last; first += NUMBERS_PER_SLICE * step) {
-      if (read++ > 0) await pause();
+      if (read++ > 0) await reading.pause();
       const last = Math.min(range.last, first + (NUMBERS_PER_SLICE - 1) * step);
-      const date = datesOf(state, drawn, { first, last }).find((one) => one !== documentDate);
+      const date = datesOf(reading.tables, drawn, { first, last }).find((one) => one !== documentDate);
       if (date !== undefined) return { kind, date };
     }
   }

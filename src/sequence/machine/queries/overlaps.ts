@@ -7,8 +7,7 @@ import { tenantCopy } from "../../definition-checks/validate.js";
 import type { Overlap } from "../../queries/sequences.js";
 import type { Found, Query } from "../../query.js";
 import { ANY, localName, selects, tenantOf, withTenant } from "../../tenants.js";
-import type { Pause } from "../audit/reader.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Reading } from "../reading.js";
 import type { KnownNumbers } from "../tables/overlap-cache.js";
 
 /**
@@ -22,20 +21,18 @@ const PAIRS_MAX = 1_000_000;
 
 /** Finds texts that two sequences could both produce: in their formats now, or in any that they have issued numbers in. */
 export class OverlapSearch {
-  readonly #machine: SequenceMachine;
-  readonly #pause: Pause;
+  readonly #reading: Reading;
   #work = 0;
   /** The sequences that `check` doesn't compare with. */
   #ignored: ReadonlySet<string> = new Set();
 
-  constructor(machine: SequenceMachine, pause: Pause) {
-    this.#machine = machine;
-    this.#pause = pause;
+  constructor(reading: Reading) {
+    this.#reading = reading;
   }
 
   /** Checks new definitions against the existing sequences, and each against those before it. */
   async check({ definitions, isOutsideOnly }: Query<"sharedNumbers">): Promise<Found<"sharedNumbers">> {
-    const { knownNumbers, tables } = this.#machine;
+    const { tables, machine } = this.#reading;
     this.#ignored = new Set(definitions.flatMap(({ prefix }) => (isOutsideOnly ? prefix : [])));
     // Read first: apply compares the definition with every format after this count.
     const formatChanges = tables.formatChanges();
@@ -45,15 +42,15 @@ export class OverlapSearch {
     const planned = new Map<string, Definition>();
     for (const definition of definitions) {
       const tenant = tenantOf(definition.prefix);
-      const known = byTenant.get(tenant)?.known ?? knownNumbers.of(tenant);
-      const numbers = byTenant.get(tenant)?.numbers ?? new NumbersInUse(await known.read(this.#pause));
+      const known = byTenant.get(tenant)?.known ?? machine.knownNumbers.of(tenant);
+      const numbers = byTenant.get(tenant)?.numbers ?? new NumbersInUse(await known.read(this.#reading.pause));
       byTenant.set(tenant, { known, numbers });
       const before = numbers.formatOf(definition.prefix);
       const isNew = before === undefined || !isSameFormat(before, definition);
-      let found = await numbers.sharedBy(definition, this.#pause, (other) => !this.#ignored.has(other));
+      let found = await numbers.sharedBy(definition, this.#reading.pause, (other) => !this.#ignored.has(other));
       if (isNew) found ??= await this.#issuedElsewhere(definition, known, numbers);
       if (isNew && tenant !== "") {
-        const originals = byTenant.get("")?.numbers ?? (await knownNumbers.read(this.#pause));
+        const originals = byTenant.get("")?.numbers ?? (await machine.knownNumbers.read(this.#reading.pause));
         found ??= await this.#sharedWithFutureCopy(definition, numbers, originals, planned);
       }
       if (definition.perTenant && (isNew || tables.sequence(definition.prefix)?.definition.perTenant !== true)) {
@@ -64,7 +61,7 @@ export class OverlapSearch {
       shared.push(found);
       numbers.add(definition);
       // Comparing each definition with all others takes a while, so yield in between.
-      if (definitions.length > 1) await this.#pause();
+      if (definitions.length > 1) await this.#reading.pause();
     }
     return { kind: "sharedNumbers", shared, formatChanges };
   }
@@ -79,20 +76,24 @@ export class OverlapSearch {
     originals: NumbersInUse,
     planned: ReadonlyMap<string, Definition>,
   ): Promise<SharedNumber | undefined> {
-    const { tables } = this.#machine;
+    const { tables } = this.#reading;
     const copyOf = (name: string) => withTenant(tenantOf(format.prefix), name);
     const isUncopied = (name: string) =>
       !this.#ignored.has(name) &&
       existing.formatOf(copyOf(name)) === undefined &&
       (planned.get(name) ?? tables.sequence(name)?.definition)?.perTenant === true;
-    const found = await originals.sharedBy({ ...format, prefix: localName(format.prefix) }, this.#pause, isUncopied);
+    const found = await originals.sharedBy(
+      { ...format, prefix: localName(format.prefix) },
+      this.#reading.pause,
+      isUncopied,
+    );
     return found && { ...found, prefix: copyOf(found.prefix) };
   }
 
   /** The reverse: compares a `perTenant` format with the sequences of every tenant that has yet to copy it. */
   async #sharedWithTenant(format: NumberFormat): Promise<SharedNumber | undefined> {
-    const known = this.#machine.knownNumbers.of(ANY);
-    const numbers = await known.read(this.#pause);
+    const known = this.#reading.machine.knownNumbers.of(ANY);
+    const numbers = await known.read(this.#reading.pause);
     const ours = formatPattern(format);
     for (const prefix of numbers.prefixes()) {
       const heads = [numbers.headOf(prefix) ?? "", ...(known.formerHeads.get(prefix) ?? [])];
@@ -102,7 +103,7 @@ export class OverlapSearch {
         heads.some((head) => mayBegin(ours, head));
       const shared = mayShare ? firstShared(ours, this.#patterns(known, numbers, prefix), numbers) : undefined;
       if (shared !== undefined) return shared;
-      if (this.#isSliceOver(mayShare ? HEADS_PER_PATTERN : heads.length)) await this.#pause();
+      if (this.#isSliceOver(mayShare ? HEADS_PER_PATTERN : heads.length)) await this.#reading.pause();
     }
     return undefined;
   }
@@ -116,9 +117,9 @@ export class OverlapSearch {
       const prefix = withTenant(tenant, format.prefix);
       if (tenant === "" || numbers.formatOf(prefix) !== undefined) continue;
       const isCompared = (other: string) => numbers.has(other) && !this.#ignored.has(other);
-      const shared = await numbers.sharedBy({ ...format, prefix }, this.#pause, isCompared);
+      const shared = await numbers.sharedBy({ ...format, prefix }, this.#reading.pause, isCompared);
       if (shared !== undefined) return shared;
-      if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
+      if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#reading.pause();
     }
     return undefined;
   }
@@ -137,21 +138,21 @@ export class OverlapSearch {
     const candidates = new Set(numbers.prefixes());
     for (const [prefix, heads] of known.formerHeads) {
       if (heads.some((head) => mayBegin(ours, head))) candidates.add(prefix);
-      if (this.#isSliceOver(heads.length)) await this.#pause();
+      if (this.#isSliceOver(heads.length)) await this.#reading.pause();
     }
     candidates.delete(format.prefix);
     for (const prefix of candidates) {
       if (this.#ignored.has(prefix)) continue;
       const shared = firstShared(ours, this.#issuedPatterns(prefix), numbers);
       if (shared !== undefined) return shared;
-      if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
+      if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#reading.pause();
     }
     return undefined;
   }
 
   /** Lists the overlaps that no caller has allowed. */
   async unallowed({ limit, pattern }: Query<"overlaps">): Promise<Found<"overlaps">> {
-    const { knownNumbers } = this.#machine;
+    const { knownNumbers } = this.#reading.machine;
     if (pattern !== undefined) return this.#unallowed(knownNumbers.of(tenantOf(pattern)), limit, pattern);
     const first = await this.#unallowed(knownNumbers, limit);
     if (!first.isComplete) return first;
@@ -160,13 +161,13 @@ export class OverlapSearch {
   }
 
   async #unallowed(known: KnownNumbers, limit: number, pattern?: string): Promise<Found<"overlaps">> {
-    const numbers = await known.read(this.#pause);
+    const numbers = await known.read(this.#reading.pause);
     const overlaps = new Map<string, Overlap>();
     let pairs = 0;
     for await (const [prefix, others] of this.#startingAlike(known, numbers)) {
       const ours = this.#patterns(known, numbers, prefix);
       for (const other of others) {
-        if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
+        if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#reading.pause();
         if (pattern !== undefined && !selects(pattern, prefix) && !selects(pattern, other)) continue;
         const prefixes = [prefix, other].sort() as [string, string];
         const fullNumber = firstCommonText(ours, this.#patterns(known, numbers, other));
@@ -190,7 +191,7 @@ export class OverlapSearch {
         const head = `${tenantOf(prefix)}:${text}`;
         if (byHead.get(head)?.push(prefix) === undefined) byHead.set(head, [prefix]);
       }
-      if (this.#isSliceOver(10)) await this.#pause();
+      if (this.#isSliceOver(10)) await this.#reading.pause();
     }
     for (const [head, prefixes] of byHead) {
       const shorter = Array.from({ length: head.length }, (_, end) => byHead.get(head.slice(0, end)) ?? []).flat();
@@ -198,7 +199,7 @@ export class OverlapSearch {
         const others = [...shorter, ...prefixes.slice(0, offset)].filter((other) => other !== prefix);
         if (others.length > 0) yield [prefix, others];
       }
-      if (this.#isSliceOver(head.length + 1)) await this.#pause();
+      if (this.#isSliceOver(head.length + 1)) await this.#reading.pause();
     }
   }
 
@@ -207,7 +208,7 @@ export class OverlapSearch {
    * existed at the time, even if their formats changed later, since each such change had its own check.
    */
   #isAllowed(prefixes: readonly string[]): boolean {
-    const [a, b] = prefixes.map((prefix) => this.#machine.tables.sequence(prefix)?.ledger);
+    const [a, b] = prefixes.map((prefix) => this.#reading.tables.sequence(prefix)?.ledger);
     // One of them was deleted during the search.
     if (a === undefined || b === undefined) return true;
     if (this.#areCopies(prefixes) && this.#isAllowed(prefixes.map(localName))) return true;
@@ -217,8 +218,8 @@ export class OverlapSearch {
   /** Whether a tenant's sequences have the formats of `perTenant` definitions, whose allowance then covers them. */
   #areCopies(prefixes: readonly string[]): boolean {
     return prefixes.every((prefix) => {
-      const copy = tenantCopy(this.#machine.tables, prefix, 0);
-      const ours = this.#machine.tables.sequence(prefix)?.definition;
+      const copy = tenantCopy(this.#reading.tables, prefix, 0);
+      const ours = this.#reading.tables.sequence(prefix)?.definition;
       return copy !== undefined && ours !== undefined && isSameFormat(copy, ours);
     });
   }
@@ -230,7 +231,7 @@ export class OverlapSearch {
   }
 
   #issuedPatterns(prefix: string): Patterns {
-    const { tables } = this.#machine;
+    const { tables } = this.#reading;
     const ledger = tables.sequence(prefix)?.ledger;
     return ledger === undefined ? [] : issuedPatterns(ledger, (version) => tables.definitionVersion(prefix, version));
   }

@@ -1,4 +1,3 @@
-import { eachRow, type StateStore } from "../../../raft/machine.js";
 import { isHardClosed } from "../../definition/closed-periods.js";
 import { periodOf } from "../../definition/period.js";
 import { localDate } from "../../definition/time-zone.js";
@@ -7,9 +6,9 @@ import { isSkipping, wasImportedSinceRestore } from "../../draws/since-restore.j
 import { owesRestoreSkip, skipsWithin } from "../../draws/skips.js";
 import type { Found } from "../../query.js";
 import type { SeriesRef } from "../../state/series.js";
-import type { Pause } from "../audit/reader.js";
 import { definitionRange, rangeBySeries, seriesKey } from "../codec/row-keys.js";
 import { decodeDefinition, seriesOfRow } from "../codec/rows.js";
+import type { Reading } from "../reading.js";
 import type { SequenceTables } from "../tables/tables.js";
 import { daysOfSeries } from "./unfinished-imports.js";
 
@@ -22,16 +21,13 @@ const ROWS_PER_SCAN = 100;
  * Lists the counters that could repeat a lost draw if the skipping ended now: they haven't skipped the safety distance
  * yet, and have had no import since the restore.
  */
-export async function listPendingSkips(
-  state: StateStore,
-  tables: SequenceTables,
-  { now, pause }: { readonly now: number; readonly pause: Pause },
-): Promise<Found<"pendingSkips">> {
+export async function listPendingSkips(reading: Reading): Promise<Found<"pendingSkips">> {
+  const { tables } = reading;
   const kind = "pendingSkips";
   if (!isSkipping(tables.restore())) return { kind, isSkipping: false, counters: [], isMore: false };
   const found = new Map<string, SeriesRef>();
   let [rows, isMore] = [0, false];
-  for await (const name of candidates(state, tables, now, pause)) {
+  for await (const name of candidates(reading)) {
     if (name !== undefined && isPending(tables, name)) found.set(seriesKey(name), name);
     isMore = found.size > COUNTERS_MAX || ++rows > ROWS_MAX;
     if (isMore) break;
@@ -44,11 +40,10 @@ export async function listPendingSkips(
  * Yields once for each row: a counter that may be pending, or undefined. Most rows can be ruled out without loading
  * their sequence.
  */
-async function* candidates(state: StateStore, tables: SequenceTables, now: number, pause: Pause) {
-  // Frequently changed state only becomes rows when it is written back.
-  tables.writeBack();
+async function* candidates(reading: Reading) {
+  const { tables, now } = reading;
   const used = new Set<string>();
-  for await (const row of eachRow(state, { ...rangeBySeries("s", undefined), limit: ROWS_PER_SCAN }, pause)) {
+  for await (const row of reading.rows({ ...rangeBySeries("s", undefined), limit: ROWS_PER_SCAN })) {
     const series = seriesOfRow(row);
     const { prefix, period, scopeKey } = series;
     // The row may belong to a deleted sequence.
@@ -60,7 +55,7 @@ async function* candidates(state: StateStore, tables: SequenceTables, now: numbe
     yield owesRestoreSkip(tables, prefix, series) ? { prefix, period, scopeKey } : undefined;
   }
   // A sequence that was defined again after the restore has no series yet, so list the series of today's period for it.
-  for await (const { value } of eachRow(state, { ...definitionRange(""), limit: ROWS_PER_SCAN }, pause)) {
+  for await (const { value } of reading.rows({ ...definitionRange(""), limit: ROWS_PER_SCAN })) {
     const definition = decodeDefinition(value);
     const { prefix, ranges, zoneTransitions } = definition;
     if (used.has(prefix) && ranges.length === 0) yield undefined;

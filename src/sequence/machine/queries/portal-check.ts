@@ -1,4 +1,3 @@
-import { type StateStore, scanRows } from "../../../raft/machine.js";
 import { daysFromCivil } from "../../definition/civil-date.js";
 import { ALL_DAYS, daysOfPeriod } from "../../definition/closed-periods.js";
 import type { Definition } from "../../definition/definition.js";
@@ -19,10 +18,9 @@ import {
   spellingOfPattern,
 } from "../../format/portals.js";
 import { tenantOf } from "../../tenants.js";
-import type { Pause } from "../audit/reader.js";
 import { seriesRange } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Reading } from "../reading.js";
 
 /** The work between two pauses, a few milliseconds' worth. The unit is one comparison of the text that numbers start with. */
 const HEADS_PER_SLICE = 20_000;
@@ -44,53 +42,27 @@ interface Rival {
 
 /** Finds what a tax portal would reject or merge (format/portals.ts). An instance serves one query. */
 export class PortalCheck {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
-  readonly #pause: Pause;
+  readonly #reading: Reading;
   readonly #rivalsByTenant = new Map<string, readonly Rival[]>();
   #work = 0;
 
-  constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
-    this.#state = state;
-    this.#machine = machine;
-    this.#pause = pause;
+  constructor(reading: Reading) {
+    this.#reading = reading;
   }
 
   /** @param definitions they take the place of the stored ones, so a plan is checked as if it had been applied */
-  async check(definitions: readonly Definition[], now: number): Promise<readonly PortalWarnings[]> {
+  async check(definitions: readonly Definition[]): Promise<readonly PortalWarnings[]> {
     const warnings: PortalWarnings[] = [];
     for (const definition of definitions) {
       const portal = portalOf(definition);
-      const scopes = portal === undefined ? [] : await this.#scopesInUse(definition, now);
+      const scopes = portal === undefined ? [] : await scopesInUse(this.#reading, definition);
       warnings.push({
         ofItself: [characterWarning(definition), scopeWarning(definition, scopes)].filter((text) => text !== ""),
         twin: portal?.ignoresCase === undefined ? undefined : await this.#findTwin(definition, definitions),
       });
-      if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#pause();
+      if (this.#isSliceOver(HEADS_PER_PATTERN)) await this.#reading.pause();
     }
     return warnings;
-  }
-
-  async #scopesInUse(definition: Definition, now: number): Promise<readonly ScopeInUse[]> {
-    const { prefix, scope, zoneTransitions } = definition;
-    if (scope === "global") return [];
-    const earliestDay = daysFromCivil(localDate(now, zoneTransitions)) - DAYS_BACK;
-    const inUse: ScopeInUse[] = [];
-    let range = seriesRange(prefix);
-    this.#machine.tables.writeBack();
-    for (let read = 0; read < COUNTERS_MAX; read += ROWS_PER_SLICE) {
-      const rows = await scanRows(this.#state, { ...range, limit: ROWS_PER_SLICE, reverse: true });
-      for (const { period, scopeKey } of rows.map(seriesOfRow)) {
-        const isRecent = (daysOfPeriod(definition, period) ?? ALL_DAYS).last >= earliestDay;
-        if (isRecent && scopeKey.startsWith(`${scope}=`))
-          inUse.push({ period, value: scopeKey.slice(scope.length + 1) });
-      }
-      await this.#pause();
-      const last = rows[ROWS_PER_SLICE - 1];
-      if (last === undefined) break;
-      range = { ...range, lt: last.key };
-    }
-    return inUse;
   }
 
   async #findTwin(definition: Definition, planned: readonly Definition[]): Promise<CaseTwin | undefined> {
@@ -102,7 +74,7 @@ export class PortalCheck {
         const fullNumber = caseTwinOf(ours, theirs);
         if (fullNumber !== undefined) return { prefix: rival.format.prefix, fullNumber };
       }
-      if (this.#isSliceOver(mayMerge ? HEADS_PER_PATTERN : 1)) await this.#pause();
+      if (this.#isSliceOver(mayMerge ? HEADS_PER_PATTERN : 1)) await this.#reading.pause();
     }
     return undefined;
   }
@@ -111,8 +83,8 @@ export class PortalCheck {
   async #rivals(tenant: string, planned: readonly Definition[]): Promise<readonly Rival[]> {
     const cached = this.#rivalsByTenant.get(tenant);
     if (cached !== undefined) return cached;
-    const known = this.#machine.knownNumbers.of(tenant);
-    const stored = await known.read(this.#pause);
+    const known = this.#reading.machine.knownNumbers.of(tenant);
+    const stored = await known.read(this.#reading.pause);
     const changed = new Map(
       planned.filter(({ prefix }) => tenantOf(prefix) === tenant).map((one) => [one.prefix, one]),
     );
@@ -126,7 +98,7 @@ export class PortalCheck {
     for (const prefix of stored.prefixes()) {
       const format = changed.has(prefix) ? undefined : stored.formatOf(prefix);
       if (format !== undefined) add(format);
-      if (this.#isSliceOver(10)) await this.#pause();
+      if (this.#isSliceOver(10)) await this.#reading.pause();
     }
     this.#work += planned.length;
     this.#rivalsByTenant.set(tenant, rivals);
@@ -135,7 +107,7 @@ export class PortalCheck {
 
   #spellings(rival: Rival): readonly Spelling[] {
     if (rival.spellings !== undefined) return rival.spellings;
-    const { tables } = this.#machine;
+    const { tables } = this.#reading;
     const { prefix } = rival.format;
     const ledger = tables.sequence(prefix)?.ledger;
     const issued = ledger ? issuedPatterns(ledger, (version) => tables.definitionVersion(prefix, version)) : [];
@@ -150,4 +122,20 @@ export class PortalCheck {
     this.#work = 0;
     return true;
   }
+}
+
+async function scopesInUse(reading: Reading, definition: Definition): Promise<readonly ScopeInUse[]> {
+  const { prefix, scope, zoneTransitions } = definition;
+  if (scope === "global") return [];
+  const earliestDay = daysFromCivil(localDate(reading.now, zoneTransitions)) - DAYS_BACK;
+  const inUse: ScopeInUse[] = [];
+  for await (const rows of reading.lastPages({ ...seriesRange(prefix), limit: ROWS_PER_SLICE }, COUNTERS_MAX)) {
+    for (const { period, scopeKey } of rows.map(seriesOfRow)) {
+      const isRecent = (daysOfPeriod(definition, period) ?? ALL_DAYS).last >= earliestDay;
+      if (isRecent && scopeKey.startsWith(`${scope}=`)) inUse.push({ period, value: scopeKey.slice(scope.length + 1) });
+    }
+  }
+  // A query may check thousands of sequences, each with less than a page of counters.
+  await reading.pause();
+  return inUse;
 }

@@ -1,12 +1,10 @@
-import type { StateRow, StateStore } from "../../../raft/machine.js";
+import type { StateRow } from "../../../raft/machine.js";
 import type { NumberRange, SeriesRef } from "../../state/series.js";
 import { auditRows, commandsFor, entryOfRow } from "../audit/audit-rows.js";
 import { mergeSpans, type Span } from "../audit/journal-scan.js";
-import { pacing } from "../audit/pace.js";
-import type { Pause } from "../audit/reader.js";
 import { decodeResult } from "../codec/results.js";
 import { seriesKey } from "../codec/row-keys.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Reading } from "../reading.js";
 
 /** Each page of a list reads these entries again, so there mustn't be many. */
 const ENTRIES_MAX = 5000;
@@ -22,21 +20,19 @@ export interface DrawnCounters extends SeriesRef {
 
 /** Finds the counters that a sequence drew in some entries, in the order of their series; undefined if there are too many. */
 export async function countersDrawnIn(
-  state: StateStore,
-  machine: SequenceMachine,
+  reading: Reading,
   { prefix, spans }: { readonly prefix: string; readonly spans: readonly Span[] },
-  pause: Pause,
 ): Promise<readonly DrawnCounters[] | undefined> {
   const rows: StateRow[] = [];
-  for await (const more of auditRows(state, prefix, spans)) if (rows.push(...more) > ENTRIES_MAX) return undefined;
+  for await (const more of auditRows(reading, prefix, spans)) if (rows.push(...more) > ENTRIES_MAX) return undefined;
   const bySeries = new Map<string, SeriesRef & { readonly counters: NumberRange[] }>();
-  const pace = pacing(pause, COMMANDS_PER_SLICE);
+  const pace = reading.pace(COMMANDS_PER_SLICE);
   let commands = 0;
   for (const row of rows) {
-    const entry = entryOfRow(state, row);
+    const entry = entryOfRow(reading, row);
     commands += entry.commands.length;
     if (commands > COMMANDS_MAX) return undefined;
-    for (const { record } of commandsFor(prefix, entry, machine)) {
+    for (const { record } of commandsFor(prefix, entry)) {
       const { $case, value } = decodeResult(record);
       if ($case !== "drawn") continue;
       const series = { prefix, period: value.period, scopeKey: value.scopeKey, counters: [...value.ranges] };

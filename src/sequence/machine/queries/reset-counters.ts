@@ -1,4 +1,3 @@
-import { eachRow, type StateStore } from "../../../raft/machine.js";
 import type { Configure } from "../../command.js";
 import { daysFromCivil } from "../../definition/civil-date.js";
 import { dayOfPeriod, periodEndDays } from "../../definition/period.js";
@@ -10,18 +9,17 @@ import type { Rules } from "../../levels.js";
 import { BEFORE_ALL_DAYS, type DatedCounter, type Sequence } from "../../state/ledger.js";
 import type { Series } from "../../state/series.js";
 import { IDENTITY_SETTINGS } from "../../state/series-identity.js";
-import type { Pause } from "../audit/reader.js";
 import { seriesRange } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
+import type { Reading } from "../reading.js";
 import type { SequenceTables } from "../tables/tables.js";
 
 /** The highest counter of each period that the command must carry over; undefined if it can't change the series. */
 export async function readResetCounters(
-  state: StateStore,
-  tables: SequenceTables,
+  reading: Reading,
   { prefix, change }: Configure,
-  { now, pause, rules }: { readonly now: number; readonly pause: Pause; readonly rules: Rules },
 ): Promise<ResetCounters | undefined> {
+  const { tables, now, rules } = reading;
   const named = IDENTITY_SETTINGS.filter((name) => change[name] !== undefined);
   if (named.length === 0) return undefined;
   const sequence = tables.sequence(prefix);
@@ -34,8 +32,7 @@ export async function readResetCounters(
   // A counter below `start` only matters if the same change lowers that.
   const start = Math.min(definition.start, change.start ?? definition.start);
   const byPeriod = new Map<string, DatedCounter>();
-  tables.writeBack();
-  for await (const row of eachRow(state, seriesRange(prefix), pause)) {
+  for await (const row of reading.rows(seriesRange(prefix))) {
     const series = seriesOfRow(row);
     if (series.floorGeneration < ledger.firstGeneration || !reaches(definition, series.period, series.scopeKey))
       continue;

@@ -1,4 +1,4 @@
-import { type JournalEntry, type JournaledCommand, readJournal, type StateStore } from "../../../raft/machine.js";
+import type { JournalEntry, JournaledCommand } from "../../../raft/machine.js";
 import type { CommandPlace } from "../../apply-context.js";
 import { type AuditKind, type AuditRecord, isOfCluster } from "../../audit-trail.js";
 import type { CommandResult } from "../../command.js";
@@ -10,12 +10,11 @@ import type { ChangePosition, LastChange } from "../../slots/slots.js";
 import type { DrawSkip } from "../../state/series.js";
 import type { SlotRange } from "../../state/slot-ranges.js";
 import { commandsFor } from "../audit/audit-rows.js";
-import { type Pace, pacing } from "../audit/pace.js";
-import type { Pause } from "../audit/reader.js";
 import { auditEntryOf, toAuditRecord } from "../audit/record.js";
 import { decodeCommand } from "../codec/commands.js";
 import { decodeResult, outcomeOf } from "../codec/results.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Pace, Reading } from "../reading.js";
+import { SEQUENCE_MACHINE_ID } from "../sequence-machine.js";
 
 /** A command's effect on slots. */
 export interface SlotEvent {
@@ -65,19 +64,17 @@ const COMMANDS_KEPT = 20_000;
  * decoded once.
  */
 export class SlotEvents {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
+  readonly #reading: Reading;
   readonly #pace: Pace;
   /** In order of use, least recent first. */
   readonly #entries = new Map<number, ReadEntry>();
   readonly #commandsKept: number;
   #kept = 0;
 
-  constructor(state: StateStore, machine: SequenceMachine, pause: Pause, commandsKept = COMMANDS_KEPT) {
+  constructor(reading: Reading, commandsKept = COMMANDS_KEPT) {
+    this.#reading = reading;
     this.#commandsKept = commandsKept;
-    this.#state = state;
-    this.#machine = machine;
-    this.#pace = pacing(pause, COMMANDS_PER_SLICE);
+    this.#pace = reading.pace(COMMANDS_PER_SLICE);
   }
 
   /**
@@ -106,7 +103,7 @@ export class SlotEvents {
   #rangesIn(read: ReadEntry, prefix: string, as: RangeNamed["as"], { first, last }: NumberRange) {
     let ranges = read.ranges.get(prefix);
     if (ranges === undefined) {
-      ranges = commandsFor(prefix, read.entry, this.#machine).flatMap(rangesNamed);
+      ranges = commandsFor(prefix, read.entry).flatMap(rangesNamed);
       read.ranges.set(prefix, ranges);
     }
     return ranges.filter((range) => range.first <= last && range.last >= first && range.as === as);
@@ -125,7 +122,7 @@ export class SlotEvents {
       this.#entries.set(index, known);
       return known;
     }
-    const entry = readJournal(this.#state, index);
+    const entry = this.#reading.entry(index);
     if (entry === undefined) return undefined;
     this.#kept += entry.commands.length;
     for (const [other, { entry: oldest }] of this.#entries) {
@@ -151,8 +148,8 @@ export class SlotEvents {
   }
 
   #decode(entry: JournalEntry, { machine, payload, record, ordinal }: JournaledCommand): SlotEvent | undefined {
-    const { id, history } = this.#machine;
-    if (machine !== id || record.length === 0) return undefined;
+    const { history } = this.#reading.machine;
+    if (machine !== SEQUENCE_MACHINE_ID || record.length === 0) return undefined;
     const result = decodeResult(record);
     if (isOfCluster(result.$case as AuditKind)) return undefined;
     const command = decodeCommand(payload);
@@ -179,7 +176,10 @@ export class SlotEvents {
     if (outcome.kind !== "reset") return { ...skipped, step: drawnNumbers(outcome)?.definition.step ?? 1 };
     const { version = 0 } = outcome;
     // The oldest resets do not say which definition was in force.
-    return { ...skipped, step: version === 0 ? 1 : this.#machine.history.definitionVersion(prefix, version).step };
+    return {
+      ...skipped,
+      step: version === 0 ? 1 : this.#reading.machine.history.definitionVersion(prefix, version).step,
+    };
   }
 }
 

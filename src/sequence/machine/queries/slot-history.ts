@@ -1,5 +1,5 @@
 import { StoredAuditLink, StoredSlotIndex } from "../../../generated/folio/sequence/v1/sequence.js";
-import { eachRow, type StateRange, type StateRow, type StateStore, scanRows } from "../../../raft/machine.js";
+import type { StateRange, StateRow } from "../../../raft/machine.js";
 import type { AuditRecord } from "../../audit-trail.js";
 import { type CivilDate, parseCivilDate } from "../../definition/civil-date.js";
 import type { Definition } from "../../definition/definition.js";
@@ -15,8 +15,6 @@ import { type ChangePosition, hasSlot, isImportedSlot, markOf } from "../../slot
 import type { Series, SeriesRef } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import { indexFrom, replaceSlots, type SlotRange, within } from "../../state/slot-ranges.js";
-import { type Pace, pacing } from "../audit/pace.js";
-import type { Pause } from "../audit/reader.js";
 import {
   auditKey,
   auditRange,
@@ -32,7 +30,7 @@ import {
   slotRangeUpTo,
 } from "../codec/row-keys.js";
 import { decodeMarks } from "../codec/rows.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Pace, Reading } from "../reading.js";
 import { type DrawnNumbers, type SlotEvent, SlotEvents } from "./slot-events.js";
 
 /** One use of a number: its draw, and every change up to its next draw. */
@@ -78,9 +76,7 @@ const LOOKUPS_PER_SLICE = 4;
  * change, and each change to the previous one. An instance serves one query, and caches what it reads.
  */
 export class SlotHistory {
-  readonly #state: StateStore;
-  readonly #machine: SequenceMachine;
-  readonly #pause: Pause;
+  readonly #reading: Reading;
   readonly #pace: Pace;
   readonly #changesMax: number;
   readonly #entries: SlotEvents;
@@ -93,13 +89,11 @@ export class SlotHistory {
     rows: [],
   };
 
-  constructor(state: StateStore, machine: SequenceMachine, pause: Pause, changesMax = CHANGES_MAX) {
+  constructor(reading: Reading, changesMax = CHANGES_MAX) {
+    this.#reading = reading;
     this.#changesMax = changesMax;
-    this.#pace = pacing(pause, LOOKUPS_PER_SLICE);
-    this.#state = state;
-    this.#machine = machine;
-    this.#pause = pause;
-    this.#entries = new SlotEvents(state, machine, pause);
+    this.#pace = reading.pace(LOOKUPS_PER_SLICE);
+    this.#entries = new SlotEvents(reading);
   }
 
   /**
@@ -115,6 +109,11 @@ export class SlotHistory {
       uses.push(...groupByUse([first, ...events], freeAt));
     }
     return uses.slice(-most);
+  }
+
+  /** A slot's newest use in the series' epoch. */
+  async latestUse({ prefix, period, scopeKey, epoch }: Series, counter: number): Promise<SlotUse | undefined> {
+    return (await this.of(prefix, { period, scopeKey, counter })).findLast((use) => use.epoch === epoch);
   }
 
   /** The use of a number that a record belongs to, with its changes up to that record. */
@@ -152,7 +151,7 @@ export class SlotHistory {
     const records: AuditRecord[] = [];
     for (const about of [counter, undefined]) {
       const range = { ...explainedDrawRange(positionOf(draw.messageId), about), limit: CHANGES_MAX, reverse: true };
-      for (const { key } of await scanRows(this.#state, range)) {
+      for (const { key } of await this.#reading.page(range)) {
         const event = await this.#entries.at(positionOfKey(key));
         if (event?.record.prefix === draw.prefix) records.push(event.record);
       }
@@ -201,14 +200,14 @@ export class SlotHistory {
     const end = (await this.#entries.at(positionOf(passing.messageId)))?.skipped?.end;
     const noting = end?.note && (await this.#entries.at(positionOf(end.note.messageId)))?.record;
     if (end === undefined || noting === undefined || passing.reason === EXPIRED_REASON) return passing;
-    const isFinished = isImportedSlot(this.#machine.tables, series, end.counter);
+    const isFinished = isImportedSlot(this.#reading.tables, series, end.counter);
     return { ...noting, time: passing.time, ...(!isFinished && { reason: SKIP_REASONS.import }) };
   }
 
   /** Lists the commands that skipped slots of the hole or went back over them, oldest first. */
   async #movesIn(series: Series, hole: NumberRange): Promise<readonly Move[]> {
     // Every series that starts at 1 has this hole, so it mustn't cost a scan.
-    if (hole.last === 0 && !this.#machine.tables.fills.isSlotIndexed(series, 0))
+    if (hole.last === 0 && !this.#reading.tables.fills.isSlotIndexed(series, 0))
       return [...(await this.#rangesAddedIn(series, hole))];
     const { prefix } = series;
     const moves: Move[] = [];
@@ -222,7 +221,7 @@ export class SlotHistory {
       }
     }
     const resets = { ...resetRange(series, hole.first), limit: ROWS_PER_SCAN };
-    for await (const { key } of eachRow(this.#state, resets, this.#pause)) {
+    for await (const { key } of this.#reading.rows(resets)) {
       const event = await this.#entries.at(positionOfKey(key));
       if (event !== undefined) moves.push(event);
     }
@@ -232,7 +231,7 @@ export class SlotHistory {
 
   /** Lists the commands that added a range in the hole after the counter had passed it. */
   async #rangesAddedIn(series: Series, { first, last }: NumberRange): Promise<ReadonlySet<SlotEvent>> {
-    const dated = this.#machine.tables.dates.skipped(series);
+    const dated = this.#reading.tables.dates.skipped(series);
     const events = new Set<SlotEvent>();
     for (const { addedBy } of dated.slice(indexFrom(dated, first), indexFrom(dated, last) + 1)) {
       const event = addedBy && (await this.#entries.at(addedBy));
@@ -242,7 +241,7 @@ export class SlotHistory {
   }
 
   #rulesOfEntry(prefix: string, index: number): Rules {
-    const link = this.#state.get(auditKey(prefix, index));
+    const link = this.#reading.get(auditKey(prefix, index));
     return rulesAt(link?.length ? StoredAuditLink.decode(link).level : 1);
   }
 
@@ -250,14 +249,14 @@ export class SlotHistory {
     const [gte, lt] = [slotKey(series, first), `${slotKey(series, last)}!`];
     if (gte < this.#ahead.gte || lt > this.#ahead.lt) {
       const end = slotKey(series, Number.MAX_SAFE_INTEGER);
-      const rows = await scanRows(this.#state, { gte, lt: end, limit: ROWS_PER_SCAN });
+      const rows = await this.#reading.page({ gte, lt: end, limit: ROWS_PER_SCAN });
       const next = rows.length < ROWS_PER_SCAN ? undefined : rows.at(-1);
       this.#ahead = { gte, lt: next === undefined ? end : `${next.key}!`, rows };
     }
     const rows = this.#ahead.rows.filter(({ key }) => key >= gte && key < lt);
     if (lt <= this.#ahead.lt) return rows;
     const rest = { gte: this.#ahead.lt, lt, limit: ROWS_PER_SCAN };
-    for await (const row of eachRow(this.#state, rest, this.#pause)) rows.push(row);
+    for await (const row of this.#reading.rows(rest)) rows.push(row);
     return rows;
   }
 
@@ -268,14 +267,14 @@ export class SlotHistory {
   async mayHaveUnindexedResets(prefix: string): Promise<boolean> {
     if (this.#unindexed.prefix === prefix) return this.#unindexed.mayHaveResets;
     const range = { ...auditRange(prefix, { first: 0, last: Number.MAX_SAFE_INTEGER - 1 }), limit: 1 };
-    const [row] = await scanRows(this.#state, range);
+    const [row] = await this.#reading.page(range);
     this.#unindexed = { prefix, mayHaveResets: row?.value.length === 0 };
     return this.#unindexed.mayHaveResets;
   }
 
   /** Lists the slot's first draw in each epoch. */
   async #allFirstDraws(prefix: string, slot: NumberSlot) {
-    const { tables } = this.#machine;
+    const { tables } = this.#reading;
     const series = tables.series(prefix, slot.period, slot.scopeKey);
     // With only one epoch, there is only one such draw, so finding it in a recent entry saves the scan.
     const likely = series?.epoch === 0 ? tables.recentSlots.likelyEntry(series, slot.counter) : undefined;
@@ -293,7 +292,7 @@ export class SlotHistory {
    */
   async #entriesOf(prefix: string, { period, scopeKey, counter }: NumberSlot): Promise<readonly number[]> {
     const series = { prefix, period, scopeKey };
-    const found = this.#machine.tables.series(prefix, period, scopeKey);
+    const found = this.#reading.tables.series(prefix, period, scopeKey);
     if (found?.epoch === 0 && !found.hasFills) return [...new Set(await this.#nearestEntries(series, 0, counter))];
     const entries = new Set<number>();
     let newest = await this.#lastRow(slotRange(series));
@@ -324,7 +323,7 @@ export class SlotHistory {
     const { gte, lt } = slotRangeUpTo(series, epoch, counter);
     // A number that was drawn alone has its own row, and reading that costs a fraction of a scan.
     const key = slotKey({ ...series, epoch }, counter);
-    const value = this.#state.get(key);
+    const value = this.#reading.get(key);
     for (
       let row = value ? { key, value } : await this.#lastRow({ gte, lt });
       row !== undefined;
@@ -370,16 +369,14 @@ export class SlotHistory {
   }
 
   async #markOf(prefix: string, { period, scopeKey, counter }: NumberSlot, { epoch, definition }: DrawnNumbers) {
-    const { tables } = this.#machine;
+    const { tables } = this.#reading;
     const series = tables.series(prefix, period, scopeKey);
     if (series?.epoch === epoch) return markOf(tables, series, counter);
-    // Frequently changed state only becomes rows when it is written back.
-    tables.writeBack();
     // With a step above 1, an old import may interleave with other runs, so the nearest row may be another run's. See
     // SPANNED_RUNS_MAX.
     const limit = definition.step === 1 ? 1 : SPANNED_RUNS_MAX;
     const range = marksRangeUpTo({ prefix, period, scopeKey }, epoch, counter);
-    for (const { value } of await scanRows(this.#state, { ...range, limit, reverse: true })) {
+    for (const { value } of await this.#reading.page({ ...range, limit, reverse: true })) {
       const mark = rangeWith(decodeMarks(value), counter);
       if (hasSlot(mark, counter)) return mark;
     }
@@ -387,7 +384,7 @@ export class SlotHistory {
   }
 
   async #lastRow(range: Pick<StateRange, "gte" | "lt">): Promise<StateRow | undefined> {
-    const [row] = await scanRows(this.#state, { ...range, limit: 1, reverse: true });
+    const [row] = await this.#reading.page({ ...range, limit: 1, reverse: true });
     return row;
   }
 }

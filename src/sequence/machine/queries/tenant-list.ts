@@ -1,25 +1,23 @@
-import { type RowRange, type StateStore, scanRows } from "../../../raft/machine.js";
+import type { RowRange } from "../../../raft/machine.js";
 import type { Found, Query } from "../../query.js";
 import { ANY, selects, tenantOf, withTenant } from "../../tenants.js";
-import type { Pause } from "../audit/reader.js";
 import { prefixOfKey, tenantRanges } from "../codec/row-keys.js";
+import type { Reading } from "../reading.js";
 
 /** The rows read at a time. A tenant's count of sequences stops at this number too. */
 const ROWS_PER_SLICE = 1000;
 const SLICES_PER_PAGE = 20;
 
-/**
- * No table lists tenants, so this reads the keys of definitions and suspensions. Call `SequenceTables.writeBack` first.
- */
-export async function listTenants(state: StateStore, query: Query<"tenants">, pause: Pause): Promise<Found<"tenants">> {
+/** No table lists tenants, so this reads the keys of definitions and suspensions. */
+export async function listTenants(reading: Reading, query: Query<"tenants">): Promise<Found<"tenants">> {
   const { limit, patterns } = query;
   const owners = new Set(patterns.map(tenantOf).filter((tenant) => tenant !== ""));
   const tenants: Found<"tenants">["tenants"] = [];
   let slices = 0;
   for (const owner of owners.has(ANY) ? [ANY] : [...owners].sort(compareTenants)) {
-    for (let after: string | undefined = query.after; after !== undefined; await pause()) {
+    for (let after: string | undefined = query.after; after !== undefined; await reading.pause()) {
       if (++slices > SLICES_PER_PAGE && owner === ANY) return { kind: "tenants", tenants, next: after };
-      const { found, last } = await readTenants(state, tenantRanges(owner, after), query);
+      const { found, last } = await readTenants(reading, tenantRanges(owner, after), query);
       if (tenants.push(...found) > limit) {
         return { kind: "tenants", tenants: tenants.slice(0, limit), next: tenants[limit - 1]?.tenant };
       }
@@ -32,8 +30,8 @@ export async function listTenants(state: StateStore, query: Query<"tenants">, pa
 /**
  * Reads one slice of definitions and one of suspensions, and merges them up to the last tenant that both slices cover.
  */
-async function readTenants(state: StateStore, ranges: readonly RowRange[], { patterns, search }: Query<"tenants">) {
-  const slices = await Promise.all(ranges.map((range) => readSlice(state, range)));
+async function readTenants(reading: Reading, ranges: readonly RowRange[], { patterns, search }: Query<"tenants">) {
+  const slices = await Promise.all(ranges.map((range) => readSlice(reading, range)));
   const [definitions, suspensions] = slices.map(({ prefixes }) => prefixes);
   const last: string | undefined = slices.flatMap((slice) => slice.last ?? []).sort(compareTenants)[0];
   const isVisible = (prefix: string) => patterns.some((pattern) => selects(pattern, prefix));
@@ -61,8 +59,8 @@ interface Slice {
   readonly last: string | undefined;
 }
 
-async function readSlice(state: StateStore, range: RowRange): Promise<Slice> {
-  const rows = await scanRows(state, { ...range, limit: ROWS_PER_SLICE });
+async function readSlice(reading: Reading, range: RowRange): Promise<Slice> {
+  const rows = await reading.page({ ...range, limit: ROWS_PER_SLICE });
   const prefixes = new Map<string, string[]>();
   for (const prefix of rows.map(({ key }) => prefixOfKey(key))) {
     if (prefixes.get(tenantOf(prefix))?.push(prefix) === undefined) prefixes.set(tenantOf(prefix), [prefix]);

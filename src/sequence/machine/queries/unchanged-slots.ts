@@ -1,8 +1,6 @@
-import type { StateStore } from "../../../raft/machine.js";
 import type { NumberSlot } from "../../format/parse.js";
 import { markOf } from "../../slots/slots.js";
-import type { Pause } from "../audit/reader.js";
-import type { SequenceMachine } from "../sequence-machine.js";
+import type { Reading } from "../reading.js";
 import { SlotEvents } from "./slot-events.js";
 import { groupByUse, isFirstDraw, type SlotUse } from "./slot-history.js";
 
@@ -14,28 +12,23 @@ const COMMANDS_KEPT = 2000;
  * changed since. Its whole history is its draw, which needs no scan and no pause.
  */
 export class UnchangedSlots {
-  readonly #machine: SequenceMachine;
-  readonly #openEntries: () => SlotEvents;
   /** Kept between queries, because a journal entry never changes unless the whole state is replaced. */
   #kept: { readonly entries: SlotEvents; readonly reloads: number } | undefined;
-
-  constructor(state: StateStore, machine: SequenceMachine, pause: Pause) {
-    this.#machine = machine;
-    this.#openEntries = () => new SlotEvents(state, machine, pause, COMMANDS_KEPT);
-  }
 
   /**
    * @returns what `SlotHistory.of` would; undefined if only that can tell
    * @throws StorageFailure when the state cannot be read
    */
-  of(prefix: string, slot: NumberSlot): readonly SlotUse[] | undefined {
-    const { tables, reloads } = this.#machine;
+  of(reading: Reading, prefix: string, slot: NumberSlot): readonly SlotUse[] | undefined {
+    const { tables } = reading;
+    const { reloads } = reading.machine;
     const series = tables.series(prefix, slot.period, slot.scopeKey);
     // An earlier epoch may have drawn the slot too, and every change of a slot leaves a mark.
     if (series?.epoch !== 0 || markOf(tables, series, slot.counter) !== undefined) return undefined;
     const index = tables.recentSlots.likelyEntry(series, slot.counter);
     if (index === undefined) return undefined;
-    if (this.#kept?.reloads !== reloads) this.#kept = { entries: this.#openEntries(), reloads };
+    if (this.#kept?.reloads !== reloads)
+      this.#kept = { entries: new SlotEvents(reading.detached(), COMMANDS_KEPT), reloads };
     const draws = this.#kept.entries.drawing(index, prefix, slot.counter).filter((event) => isFirstDraw(event, slot));
     return draws.length === 1 ? groupByUse(draws, 0) : undefined;
   }

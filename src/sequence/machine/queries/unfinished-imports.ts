@@ -1,11 +1,9 @@
 import { StoredUnfinished } from "../../../generated/folio/sequence/v1/sequence.js";
-import { eachRow, type StateStore, scanRows } from "../../../raft/machine.js";
 import { civilFromDays } from "../../definition/civil-date.js";
 import { ALL_DAYS, type Days, daysOfPeriod } from "../../definition/closed-periods.js";
 import type { Definition } from "../../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodStartDays } from "../../definition/period.js";
-import type { UnfinishedImport } from "../../draws/list-ends.js";
-import { endOf, openEnd } from "../../draws/list-ends.js";
+import { endOf, openEnd, type UnfinishedImport } from "../../draws/list-ends.js";
 import { dateRefusal, scopeRefusal } from "../../draws/select-series.js";
 import { numberRenderer } from "../../format/render.js";
 import type { Found, Query } from "../../query.js";
@@ -13,27 +11,26 @@ import type { Sequence } from "../../state/ledger.js";
 import type { Series, SeriesRef } from "../../state/series.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
 import { isPattern, selects } from "../../tenants.js";
-import type { Pause } from "../audit/reader.js";
 import { rangeBySeries, seriesKey, seriesOfKey } from "../codec/row-keys.js";
 import { seriesOfRow } from "../codec/rows.js";
+import type { Reading } from "../reading.js";
 import type { SequenceTables } from "../tables/tables.js";
 
 const IMPORTS_MAX = 1000;
 const ROWS_PER_SCAN = 100;
 
 export async function listUnfinishedImports(
-  state: StateStore,
-  tables: SequenceTables,
+  reading: Reading,
   query: Query<"unfinishedImports">,
-  pause: Pause,
 ): Promise<Found<"unfinishedImports">> {
+  const { tables } = reading;
   const { kind, prefix, fullNumber, seriesMax } = query;
   // Every status read asks this, and most sequences never have a list end.
   const search = prefix === undefined || isPattern(prefix) ? undefined : tables.listEndSearches.get(prefix);
   if (search?.emptyWithin === seriesMax) return { kind, imports: [], isMore: false };
   let hasCandidates = false;
   const found = new Map<string, UnfinishedImport>();
-  for await (const name of candidates(state, tables, query, pause)) {
+  for await (const name of candidates(reading, query)) {
     hasCandidates = true;
     if (prefix !== undefined && !selects(prefix, name.prefix)) continue;
     const unfinished = importIn(tables, name, query.period);
@@ -48,30 +45,20 @@ export async function listUnfinishedImports(
 
 /** The series that may have a list end. Some come twice, and some belong to a deleted sequence. */
 async function* candidates(
-  state: StateStore,
-  tables: SequenceTables,
+  reading: Reading,
   { prefix, seriesMax }: Query<"unfinishedImports">,
-  pause: Pause,
 ): AsyncGenerator<SeriesRef> {
   const only = prefix === undefined || isPattern(prefix) ? undefined : prefix;
   const rowsOf = (table: "unfinished" | "listed") =>
-    eachRow(state, { ...rangeBySeries(table, only), limit: ROWS_PER_SCAN }, pause);
+    reading.rows({ ...rangeBySeries(table, only), limit: ROWS_PER_SCAN });
   for await (const { key, value } of rowsOf("unfinished")) {
     yield { ...seriesOfKey(key), ...StoredUnfinished.decode(value) };
   }
   // List ends from before the rule `recordsListEnds` aren't in that index. Search where they are stored: in "listed"
   // rows if their series doesn't exist yet, and otherwise in the series' own rows (the table "s").
   for await (const { key } of rowsOf("listed")) yield seriesOfKey(key);
-  // Frequently changed state only becomes rows when it is written back.
-  tables.writeBack();
-  let range = rangeBySeries("s", only);
-  for (let left = seriesMax; left > 0; left -= ROWS_PER_SCAN) {
-    const rows = await scanRows(state, { ...range, limit: ROWS_PER_SCAN, reverse: true });
+  for await (const rows of reading.lastPages({ ...rangeBySeries("s", only), limit: ROWS_PER_SCAN }, seriesMax)) {
     yield* rows.map(seriesOfRow).filter(({ listEnd }) => listEnd !== undefined);
-    const last = rows[ROWS_PER_SCAN - 1];
-    if (last === undefined) return;
-    range = { ...range, lt: last.key };
-    await pause();
   }
 }
 
