@@ -2,9 +2,9 @@ import { isUrl } from "../config/parsers.js";
 import { shellWord } from "../lib/shell-word.js";
 import { instantText } from "../lib/time.js";
 import type { NodeFolder } from "../raft/offline.js";
+import type { SkippedSeries } from "../sequence/machine/restore/safety-distance.js";
 import type { RecoveryPorts } from "./ports.js";
 import type { RecoveryReport } from "./rebuild/force-new-cluster.js";
-import type { SkippedSeries } from "./rebuild/safety-distance.js";
 
 // What a restore and a recovery report. Both make a node the only member of a new cluster.
 

@@ -1,7 +1,8 @@
 import { InvariantViolation } from "../lib/assert.js";
 import { addressIn, StorageFailure } from "../raft/offline.js";
+import { readReaches } from "../sequence/machine/restore/reaches.js";
 import type { RecoveryPorts } from "./ports.js";
-import { type ReplacedData, type RestorePoint, readReaches, readSkipping } from "./rebuild/issued.js";
+import { type ReplacedData, type RestorePoint, readReachesAfter, readSkipping } from "./rebuild/issued.js";
 import { OfflineNode } from "./rebuild/offline-node.js";
 import { readShopUsage } from "./state-machines.js";
 
@@ -47,7 +48,7 @@ async function readNode(
       await node.applyLog();
       await node.flush();
       const reaches = await readReaches(stores.state);
-      const issued = await readReaches(stores.state, { after, last: node.end.index }).catch((error: unknown) => {
+      const issued = await readReachesAfter(stores.state, { after, last: node.end.index }).catch((error: unknown) => {
         if (!isDamage(error)) throw error;
         notice(`the journal in ${dataDir} can't be read, so only its counters are compared: ${error.message}`);
         return reaches;

@@ -13,13 +13,14 @@ import {
   type LaterHistory,
   type ReplacedData,
   type RestorePoint,
-  readReaches,
+  readReachesAfter,
   readSkipping,
 } from "../../src/recovery/rebuild/issued.js";
 import { readLater } from "../../src/recovery/rebuild/later-history.js";
 import { OfflineNode } from "../../src/recovery/rebuild/offline-node.js";
 import { loadState, restoreStores } from "../../src/recovery/rebuild/restore-stores.js";
 import type { Command } from "../../src/sequence/command.js";
+import { readReaches } from "../../src/sequence/machine/restore/reaches.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../src/sequence/result.js";
 import { memoryTarget } from "../simulation/engine/memory-target.js";
@@ -106,7 +107,7 @@ async function readData(backup: Backup, after: RestorePoint): Promise<ReplacedDa
   return {
     folder: "data",
     reaches: await readReaches(state),
-    issued: await readReaches(state, { after, last: backup.position.index }),
+    issued: await readReachesAfter(state, { after, last: backup.position.index }),
     skipping: await readSkipping(state),
   };
 }

@@ -9,13 +9,14 @@ import { SnapshotDamaged } from "../../src/raft/storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateStore } from "../../src/raft/storage/state-store.js";
 import type { NewCluster } from "../../src/recovery/rebuild/force-new-cluster.js";
-import { readReaches } from "../../src/recovery/rebuild/issued.js";
+import { readReachesAfter } from "../../src/recovery/rebuild/issued.js";
 import { restoreStores } from "../../src/recovery/rebuild/restore-stores.js";
-import type { SkippedSeries } from "../../src/recovery/rebuild/safety-distance.js";
 import { allMachines } from "../../src/recovery/state-machines.js";
 import type { AuditRecord } from "../../src/sequence/audit-trail.js";
 import type { Command } from "../../src/sequence/command.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
+import { readReaches } from "../../src/sequence/machine/restore/reaches.js";
+import type { SkippedSeries } from "../../src/sequence/machine/restore/safety-distance.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../src/sequence/result.js";
 import { FOUNDERS, LogWriter, SequenceNode } from "../raft/state-machine/sequence-node.js";
@@ -367,7 +368,7 @@ for (const { lost, draws, safetyDistance, isArchived, next } of [
 
 function readWholeJournal(state: StateStore, last: number) {
   const history = { clusterId: "", restore: undefined, appliedIndex: 0, state };
-  return readReaches(state, { after: { time: 0, index: 0, history }, last });
+  return readReachesAfter(state, { after: { time: 0, index: 0, history }, last });
 }
 
 /** Restores a backup of the first commands, with an archive that also has the lost ones. */

@@ -1,14 +1,7 @@
 import type { Consistency } from "../../lib/administration.js";
-import type { AuditRecord } from "../../sequence/audit-trail.js";
-import { includesDay } from "../../sequence/definition/closed-periods.js";
 import { dayStart } from "../../sequence/definition/time-zone.js";
 import type { Query } from "../../sequence/query.js";
-import { RecordDays } from "../../sequence/report/calendar.js";
-import { NumbersByDate } from "../../sequence/report/numbers-by-date.js";
-import { compareMessageIds, readRanges, seriesId } from "../../sequence/report/records.js";
-import { hasSlot } from "../../sequence/slots/slots.js";
-import type { NumberRange } from "../../sequence/state/series.js";
-import { indexFrom } from "../../sequence/state/slot-ranges.js";
+import { documentFilter } from "../../sequence/report/document-filter.js";
 import { CallerLimit } from "../auth/caller-limit.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
@@ -145,34 +138,7 @@ export async function selectDocuments(
   { definition: { prefix }, calendars, days }: ResolvedPeriod,
   options: ProposeOptions,
 ) {
-  const dates = new RecordDays(calendars);
-  // Tracks only the numbers that are dated in the period. They all form one group, whose name doesn't matter.
-  const numbers = new NumbersByDate((record) => (includesDay(days, dates.documentDay(record)) ? "inside" : undefined));
   const query = { kind: "periodEntries", prefix, days, withMoved: true } as const;
   const { entries, corrections } = await queryExisting(backend, query, "local", options);
-  const moved = movedBySeries(corrections);
-  const isIncluded = (line: string): boolean => {
-    const record = JSON.parse(line);
-    const later = moved.get(seriesId(record)) ?? [];
-    // A number that was drawn with another date and later corrected into the period needs its earlier records too.
-    const isMovedLater = readRanges(record).some((range) =>
-      later
-        .slice(indexFrom(later, range.first), indexFrom(later, range.last + 1))
-        .some(({ first, messageId }) => hasSlot(range, first) && compareMessageIds(record.message_id, messageId) < 0),
-    );
-    return numbers.read(record).length > 0 || isMovedLater;
-  };
-  return { entries, isIncluded };
-}
-
-/** The numbers whose date was corrected, by series and in ascending order. Their draw records still have the old date. */
-function movedBySeries(corrections: readonly AuditRecord[]) {
-  const moved = new Map<string, (NumberRange & { readonly messageId: string })[]>();
-  for (const { period, scopeKey, epoch, ranges: [range] = [], messageId } of corrections) {
-    if (range === undefined) continue;
-    const id = seriesId({ period, scope_key: scopeKey, epoch });
-    if (moved.get(id)?.push({ ...range, messageId }) === undefined) moved.set(id, [{ ...range, messageId }]);
-  }
-  for (const numbers of moved.values()) numbers.sort((a, b) => a.first - b.first);
-  return moved;
+  return { entries, isIncluded: documentFilter(calendars, days, corrections) };
 }

@@ -1,11 +1,8 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { type Static, Type } from "typebox";
-import { includesDay } from "../../sequence/definition/closed-periods.js";
 import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { RecordDays } from "../../sequence/report/calendar.js";
-import { type DatedSeries, NumbersByDate, stateAt } from "../../sequence/report/numbers-by-date.js";
-import { monthText, type SeriesName } from "../../sequence/report/records.js";
-import { sizeOf } from "../../sequence/state/slot-ranges.js";
+import { countByMonth, numbersByMonth } from "../../sequence/report/month-counts.js";
+import type { SeriesName } from "../../sequence/report/records.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";
@@ -47,12 +44,7 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   example: { response: summaryExample },
   handler: async ({ prefix, period }, { backend, shared, readOptions }) => {
     const { calendars, days } = await resolvePeriod(backend, prefix, period);
-    const dates = new RecordDays(calendars);
-    // Replays the sequence's records, and groups the numbers that are dated in the period by their document's month.
-    const numbers = new NumbersByDate((record) => {
-      const day = dates.documentDay(record);
-      return includesDay(days, day) ? monthText(day) : undefined;
-    });
+    const numbers = numbersByMonth(calendars, days);
     const search = { kind: "periodEntries", prefix, days, withMoved: false } as const;
     const found = period === undefined ? undefined : await queryExisting(backend, search, "local", readOptions);
     const request = { prefix, ...(found && { entries: found.entries }) };
@@ -87,32 +79,6 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
     return { prefix, months: await inOrder(byMonth) };
   },
 });
-
-/** Counts a series' numbers by document month, with the same rules as a period's report, so that the two agree. */
-function countByMonth({ numbers }: DatedSeries, now: number) {
-  const months = new Map<
-    string,
-    Pick<MonthCount, "month" | "first_counter" | "last_counter" | "total" | "cancelled" | "reserved">
-  >();
-  for (const range of numbers) {
-    const state = stateAt(range, now);
-
-    const { group: month, first, last } = range;
-    const count = months.get(month) ?? {
-      month,
-      first_counter: first,
-      last_counter: last,
-      total: 0,
-      cancelled: 0,
-      reserved: 0,
-    };
-    count.total += sizeOf(range);
-    if (state !== "in_use") count[state === "reserved" ? "reserved" : "cancelled"] += sizeOf(range);
-    count.last_counter = last;
-    months.set(month, count);
-  }
-  return months.values();
-}
 
 /** Sorts one month at a time, because years of daily counters would hold the node's thread. */
 async function inOrder(byMonth: ReadonlyMap<string, readonly MonthCount[]>): Promise<MonthCount[]> {

@@ -2,14 +2,14 @@ import { type Static, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
 import { OperatingFailure } from "../../lib/errors.js";
 import type { Import } from "../../sequence/command.js";
-import { countUngranted } from "../../sequence/definition/ranges.js";
 import type { LastListed } from "../../sequence/draws/list-ends.js";
 import { numberRenderer } from "../../sequence/format/render.js";
 import { rulesAt } from "../../sequence/levels.js";
 import { refused } from "../../sequence/refusal.js";
+import { countMissing } from "../../sequence/report/import-gaps.js";
 import type { CommandResult, Imported, NumberRange } from "../../sequence/result.js";
 import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import { type SlotRange, sizeOf, within } from "../../sequence/state/slot-ranges.js";
+import { sizeOf } from "../../sequence/state/slot-ranges.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -84,26 +84,6 @@ function rangeOf({ ranges, listed }: Imported): NumberRange {
 
 function formatNumber({ definition, date, scope }: Imported, counter: number): string {
   return numberRenderer(definition, date, scope)(counter);
-}
-
-/**
- * Counts the numbers that an import leaves missing in one series: the slots that it skipped up to `last`, minus those
- * that its later commands filled. Slots outside the sequence's granted ranges don't count.
- */
-function countMissing(list: readonly Imported[], last: number): number {
-  let missing = 0;
-  let hole: SlotRange | undefined;
-  for (const { skipped, ranges, repeated, definition } of list) {
-    const { step } = definition;
-    for (const range of repeated ? [] : ranges) {
-      const filled = hole && within(hole, range);
-      if (filled !== undefined) missing -= sizeOf(filled);
-    }
-    if (skipped === undefined) continue;
-    hole = within({ ...skipped, step }, { first: 0, last });
-    if (hole !== undefined) missing += sizeOf(hole) - countUngranted(definition.ranges, hole);
-  }
-  return missing;
 }
 
 const IMPORT_MAX = 1000;

@@ -1,7 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import { propertiesOf } from "../../lib/properties.js";
-import { type Configure, commandNeeds } from "../../sequence/command.js";
+import type { Configure } from "../../sequence/command.js";
+import { needsUpgrade } from "../../sequence/compat/needs-upgrade.js";
 import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import {
   type Definition,
@@ -10,7 +11,7 @@ import {
   SETTING_NAMES,
 } from "../../sequence/definition/definition.js";
 import { publicValue } from "../../sequence/definition/ranges.js";
-import { type Rules, rulesAt, supports } from "../../sequence/levels.js";
+import { rulesAt } from "../../sequence/levels.js";
 import type { ConfigureDryRun } from "../../sequence/queries/dry-runs.js";
 import { refused } from "../../sequence/refusal.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -164,18 +165,6 @@ export const PLAN_SEQUENCES = defineEndpoint({
     return { sequences };
   },
 });
-
-/**
- * Whether the real request would fail because the cluster's level is too low. The dry run can't show that: a node
- * rejects such a command before proposing it, whereas apply ignores the new settings or gives another error.
- */
-function needsUpgrade(command: Configure, { before }: ConfigureDryRun, rules: Rules): boolean {
-  if (commandNeeds(command).every((rule) => supports(rules, rule))) return false;
-  // A command that changes nothing needs no upgrade. For example, setting `profile: france` needs a newer level. But
-  // `profile` was free text at older levels, so the sequence may already have that value.
-  const { change } = command;
-  return before === undefined || SETTING_NAMES.some((name) => !isSameValue(change[name] ?? before[name], before[name]));
-}
 
 /** The prefixes that a plan names, for checking a restricted key. The body hasn't been validated yet. */
 function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {

@@ -1,6 +1,7 @@
 import { lettersOf, type NumberFormat } from "../../sequence/definition/definition-template.js";
+import { lookAlikeReader } from "../../sequence/format/look-alikes.js";
 import { isNumberLabel } from "./column-names.js";
-import { dashRepairer, lookAlikeReader, type Spelling } from "./look-alikes.js";
+import { dashRepairer, type Spelling } from "./look-alikes.js";
 import { readWrittenDate } from "./parse-date.js";
 
 /** Invisible characters that spreadsheets, emails and web pages leave in text. */

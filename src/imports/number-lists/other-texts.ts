@@ -6,9 +6,10 @@ import { numberHead, templateOf } from "../../sequence/definition/definition-tem
 import { writeCounter } from "../../sequence/definition/template/counter.js";
 import type { ScopeValues } from "../../sequence/definition/template/template.js";
 import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
+import { lookAlikeReader, type MeantNumber } from "../../sequence/format/look-alikes.js";
 import { textsOf } from "../spreadsheet/json-fields.js";
 import type { Sheet } from "../spreadsheet/rows.js";
-import { DASHES, lookAlikeReader, type MeantNumber } from "./look-alikes.js";
+import { DASHES } from "./look-alikes.js";
 import { numberRepairer } from "./number-text.js";
 
 /** What a file says about the texts that don't fit the sequence as they are written. */

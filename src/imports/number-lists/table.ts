@@ -1,9 +1,10 @@
 import type { Definition } from "../../sequence/definition/definition.js";
+import { lookAlikeReader } from "../../sequence/format/look-alikes.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { isDecoration, statedRowCount } from "../spreadsheet/printed-table.js";
 import { COLUMNS_MAX, type Row, type Sheet, type VisitRow } from "../spreadsheet/rows.js";
 import { type ColumnRole, namesOtherFigure, namesPaperNumber, plainName, roleOfName } from "./column-names.js";
-import { dashRepairer, lookAlikeReader } from "./look-alikes.js";
+import { dashRepairer } from "./look-alikes.js";
 import type { OtherTexts } from "./other-texts.js";
 
 /** How many rows are searched for the header. A title, an address or a period may precede it. */

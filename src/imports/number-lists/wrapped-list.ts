@@ -1,12 +1,13 @@
 // Finds the list in a JSON object such as {"invoices": […]}, and accounts for the rest of the object.
 
+import { lookAlikeReader } from "../../sequence/format/look-alikes.js";
 import { numberReader } from "../../sequence/format/parse.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { arrayRows } from "../spreadsheet/json.js";
 import { flatten, isObject, type JsonField, textsOf } from "../spreadsheet/json-fields.js";
 import { abridge, type Sheet } from "../spreadsheet/rows.js";
 import { plainName, plainness, roleOfName } from "./column-names.js";
-import { dashRepairer, lookAlikeReader } from "./look-alikes.js";
+import { dashRepairer } from "./look-alikes.js";
 import { isDigitsOnly, type NumberTable } from "./number-column.js";
 import { numberRepairer } from "./number-text.js";
 import { answerFlags, ListQuestion } from "./question.js";

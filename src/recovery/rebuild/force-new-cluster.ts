@@ -12,12 +12,13 @@ import {
 import type { Provenance } from "../../sequence/command.js";
 import { rulesAt } from "../../sequence/levels.js";
 import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
+import { beyond, readReaches } from "../../sequence/machine/restore/reaches.js";
+import { type SkippedSeries, skipAhead } from "../../sequence/machine/restore/safety-distance.js";
 import { endAt } from "../archive/histories.js";
 import { allMachines, planShopRestore, readShopUsage } from "../state-machines.js";
-import { beyond, type LaterHistory, type ReplacedData, readReaches, type Skipping } from "./issued.js";
-import { assertPlausible } from "./known-series.js";
+import type { LaterHistory, ReplacedData, Skipping } from "./issued.js";
 import { OfflineNode } from "./offline-node.js";
-import { type SkippedSeries, skipAhead } from "./safety-distance.js";
+import { assertPlausible } from "./plausible-clock.js";
 
 /** The identity of a new cluster and its only member. */
 export interface NewCluster {

@@ -1,6 +1,8 @@
 import { InvariantViolation } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/machine.js";
 import { type BlockId, StorageFailure } from "../../raft/offline.js";
+import { recentRate } from "../../sequence/machine/restore/proposal.js";
+import { mergeReaches, type Reach } from "../../sequence/machine/restore/reaches.js";
 import type { HistoryEnd } from "../../sequence/state/state.js";
 import {
   type Archive,
@@ -25,16 +27,7 @@ import { readShopUsage, type ShopUsage } from "../state-machines.js";
 import type { ArchivedEntries } from "./apply-archived.js";
 import { loadArchived } from "./archived-log.js";
 import { WHOLE_HISTORY } from "./cut.js";
-import {
-  type LaterHistory,
-  mergeReaches,
-  type Reach,
-  type RestorePoint,
-  readReaches,
-  readSkipping,
-  recentRate,
-  type Skipping,
-} from "./issued.js";
+import { type LaterHistory, type RestorePoint, readReachesAfter, readSkipping, type Skipping } from "./issued.js";
 import { type LoadedState, loadState, type RestoreSource, restorePointOf } from "./restore-stores.js";
 import { type ChosenHistory, isBroken } from "./sources.js";
 
@@ -215,7 +208,7 @@ async function replayBranches(
       const breaks: unknown[] = [];
       const { position, time } = await loadState(state, { parts, log: log && upToBreak(log, breaks) });
       const history = { clusterId: cluster.id, restore: undefined, appliedIndex: position.index, state };
-      const reaches = await readReaches(state, { after, last: position.index });
+      const reaches = await readReachesAfter(state, { after, last: position.index });
       const rate = recentRate(state, { index: position.index, time });
       const shop = await readShopUsage(state);
       replays.push({ clusterId: cluster.id, reaches, skipping: await readSkipping(state), shop, time, rate });

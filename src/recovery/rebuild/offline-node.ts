@@ -1,11 +1,10 @@
 import { type OfflineOptions, OfflineReplica, type Stores } from "../../raft/offline.js";
 import type { Command } from "../../sequence/command.js";
 import { encodeCommand } from "../../sequence/machine/codec/commands.js";
+import type { EncodedCommands } from "../../sequence/machine/restore/safety-distance.js";
 import { SEQUENCE_MACHINE_ID, type SequenceMachine } from "../../sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../sequence/result.js";
 import { mountMachines } from "../state-machines.js";
-
-export type EncodedCommands = Parameters<OfflineReplica["propose"]>[0];
 
 /** Lets a restore or recovery apply sequence commands directly to a stopped node's data, without a network or peers. */
 export class OfflineNode extends OfflineReplica {

@@ -1,23 +1,14 @@
 import { ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
 import { type StateStore, scanRows } from "../../raft/machine.js";
 import { loadBackup, readHeader, type SnapshotHeader, type SnapshotPart, type Stores } from "../../raft/offline.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { countUsable, todayOf } from "../../sequence/draws/ranges.js";
+import { type Proposal, propose, recentRate } from "../../sequence/machine/restore/proposal.js";
+import { mergeReaches, readReaches } from "../../sequence/machine/restore/reaches.js";
+import { findShortfall, type Shortfall } from "../../sequence/machine/restore/shortfall.js";
 import { allMachines, mountMachines } from "../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
-import {
-  counterId,
-  type LaterHistory,
-  mergeReaches,
-  type Reach,
-  type ReplacedData,
-  type RestorePoint,
-  readReaches,
-  recentRate,
-} from "./issued.js";
-import { assertPlausible } from "./known-series.js";
-import { type Proposal, propose } from "./proposal.js";
+import type { LaterHistory, ReplacedData, RestorePoint } from "./issued.js";
+import { assertPlausible } from "./plausible-clock.js";
 
 export interface RestoreReport extends Omit<RecoveryReport, "before"> {
   readonly backup: SnapshotHeader;
@@ -193,50 +184,6 @@ function obstacleToProposal(later: LaterHistory | undefined, elapsedMs: number):
 /** Whether the archived or replaced data was itself still skipping after an earlier restore. */
 function inheritsSkips(later: LaterHistory | undefined, replaced: readonly ReplacedData[]): boolean {
   return (later?.skippings ?? []).length > 0 || replaced.some(({ skipping }) => skipping !== undefined);
-}
-
-interface Shortfall {
-  readonly folder: string;
-  readonly reach: Reach;
-  /** The safety distance that would cover it. */
-  readonly slots: number;
-}
-
-/** Finds the series of the replaced data that is furthest ahead of what the restore knows. */
-function findShortfall(
-  state: StateStore,
-  replaced: readonly ReplacedData[],
-  known: readonly Reach[],
-  now: number,
-): Shortfall | undefined {
-  const { tables } = mountMachines(state).sequence;
-  const highest = new Map(known.map((reach) => [counterId(reach), reach.highest]));
-  let worst: Shortfall | undefined;
-  for (const { folder, reaches } of replaced) {
-    for (const reach of reaches) {
-      const definition = tables.sequence(reach.prefix)?.definition;
-      const from = highest.get(counterId(reach)) ?? (definition && definition.start - definition.step);
-      const slots = distanceAfter(from, reach, definition, now);
-      if (slots > (worst?.slots ?? 0)) worst = { folder, reach, slots };
-    }
-  }
-  return worst;
-}
-
-/**
- * The safety distance that takes a series from `from` to `reach.highest`. If the sequence has ranges, only the counters
- * inside them count, as they do when skipping.
- */
-function distanceAfter(
-  from: number | undefined,
-  reach: Reach,
-  definition: Definition | undefined,
-  now: number,
-): number {
-  const { ranges, highest, slots } = reach;
-  if (ranges === undefined) return from === undefined ? slots : Math.ceil((highest - from) / (definition?.step ?? 1));
-  const today = todayOf(definition ?? { zoneTransitions: [] }, now);
-  return countUsable(ranges, (from ?? -1) + 1, today) - countUsable(ranges, highest + 1, today);
 }
 
 function shortfallError({ folder, reach: { prefix, period, scopeKey, highest }, slots }: Shortfall): RecoveryRefused {

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
-import { lookAlikeReader } from "../../../src/imports/number-lists/look-alikes.js";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { lookAlikeReader } from "../../../src/sequence/format/look-alikes.js";
 import { numberRenderer } from "../../../src/sequence/format/render.js";
 import { placed, summary } from "./placed.js";
 

@@ -9,8 +9,8 @@ import {
   readSegment,
 } from "../../../src/recovery/archive/layout.js";
 import { openTarget } from "../../../src/recovery/archive/target.js";
-import { proposeDistance } from "../../../src/recovery/rebuild/proposal.js";
 import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
+import { proposeDistance } from "../../../src/sequence/machine/restore/proposal.js";
 import { folio } from "../../cli/harness/command-line.js";
 import {
   type ArchiveWorld,

@@ -33,7 +33,7 @@ export const PLANTED: readonly Planted[] = [
   },
   {
     name: "a changed total",
-    file: "src/api/audit/summary.ts",
+    file: "src/sequence/report/month-counts.ts",
     find: "count.total += sizeOf(range)",
     replace: 'if (state !== "reserved") count.total += sizeOf(range)',
     reported: /summary.*\.total: "?\d+"? -> "?\d+"?$/,

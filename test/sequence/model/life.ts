@@ -5,10 +5,11 @@ import { issuedNumbers } from "../../../src/imports/reconciling/issued-numbers.j
 import { prepareList } from "../../../src/imports/reconciling/prepare-list.js";
 import { reconcile as reconcileList } from "../../../src/imports/reconciling/reconcile.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { beyond, readReaches } from "../../../src/recovery/rebuild/issued.js";
+import { readReachesAfter } from "../../../src/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
-import { skipAhead } from "../../../src/recovery/rebuild/safety-distance.js";
 import { type Command, type CommandResult, type Configure, levelOf } from "../../../src/sequence/command.js";
+import { beyond, readReaches } from "../../../src/sequence/machine/restore/reaches.js";
+import { skipAhead } from "../../../src/sequence/machine/restore/safety-distance.js";
 import type { QueryKind } from "../../../src/sequence/query.js";
 import { ExportCheck } from "../../../src/verify/export.js";
 import { configure, NOBODY, NumberingWorld } from "../world.js";
@@ -208,7 +209,7 @@ export class LifeRun {
       index,
       history: { clusterId: "", restore: undefined, appliedIndex: index, state },
     };
-    const archived = isArchived ? await readReaches(world.state, { after, last: world.index }) : [];
+    const archived = isArchived ? await readReachesAfter(world.state, { after, last: world.index }) : [];
     await world.install(backup.world);
     world.time = time;
     const known = beyond(archived, await readReaches(world.state));

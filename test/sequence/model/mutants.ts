@@ -262,7 +262,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     name: "a restore only skips in the series that it knows",
     patches: [
       {
-        file: "src/recovery/rebuild/safety-distance.js",
+        file: "src/sequence/machine/restore/safety-distance.js",
         find: "distance: options.distance + earlier.distance",
         replace: "distance: 0",
       },
@@ -273,7 +273,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     name: "a restore ignores archived numbers of series that it can't advance",
     patches: [
       {
-        file: "src/recovery/rebuild/safety-distance.js",
+        file: "src/sequence/machine/restore/safety-distance.js",
         find: "isCovered ? NO_FLOOR : highest",
         replace: "NO_FLOOR",
       },

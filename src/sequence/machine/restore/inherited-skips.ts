@@ -1,15 +1,41 @@
-import { totalDistance } from "../../sequence/draws/skips.js";
-import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
-import { NO_FLOOR, type SeriesRef } from "../../sequence/state/series.js";
-import type { LostCounter, RestoreSkip } from "../../sequence/state/state.js";
-import { counterId, type Reach, type Skipping } from "./issued.js";
+import { eachRow, type StateStore } from "../../../raft/machine.js";
+import { isSkipping } from "../../draws/since-restore.js";
+import { totalDistance } from "../../draws/skips.js";
+import { NO_FLOOR, type SeriesRef } from "../../state/series.js";
+import type { LostCounter, Restore, RestoreSkip } from "../../state/state.js";
+import { ALL_SERIES } from "../codec/row-keys.js";
+import { seriesOfRow } from "../codec/rows.js";
+import { SequenceMachine } from "../sequence-machine.js";
+import type { SequenceTables } from "../tables/tables.js";
+import { counterId, type Reach } from "./reaches.js";
 
 // The lost or replaced cluster may itself come from a restore, and some of its series may not have skipped that
 // restore's safety distance yet. The new cluster inherits those pending skips. A skip consists of a distance and "lost
 // counters": for each sequence, the highest counter known to have been issued in the data that the restore lost.
 
+/** A state's pending skips. They stand for numbers that earlier restores lost, so the next restore inherits them. */
+export interface OwedSkips extends Pick<Restore, "skips"> {
+  /**
+   * The index of the entry in which each series last skipped, by `counterId`. Skips that began later are still pending
+   * for it.
+   */
+  readonly restoredIndexes: ReadonlyMap<string, number>;
+}
+
+/** @param state flushed @returns undefined if it skips nothing */
+export async function readOwedSkips(state: StateStore): Promise<OwedSkips | undefined> {
+  const restore = new SequenceMachine(state).tables.restore();
+  if (!isSkipping(restore)) return undefined;
+  const restoredIndexes = new Map<string, number>();
+  for await (const row of eachRow(state, ALL_SERIES)) {
+    const series = seriesOfRow(row);
+    restoredIndexes.set(counterId(series), series.restoredIndex);
+  }
+  return { skips: restore.skips, restoredIndexes };
+}
+
 /** The pending skips of archived or replaced data. */
-export interface Inherited extends Pick<Skipping, "skips" | "restoredIndexes"> {
+export interface Inherited extends OwedSkips {
   /** How much of their distance needn't be added, because the new restore's own distance already covers it. */
   readonly covered: number;
 }
@@ -17,7 +43,7 @@ export interface Inherited extends Pick<Skipping, "skips" | "restoredIndexes"> {
 /**
  * An archived cluster may have drawn after its archive ends, so its pending distance is added to the new one in full.
  */
-export function inheritFromArchive(others: readonly Skipping[]): readonly Inherited[] {
+export function inheritFromArchive(others: readonly OwedSkips[]): readonly Inherited[] {
   return others.map((other) => ({ ...other, covered: 0 }));
 }
 
@@ -27,7 +53,7 @@ export function inheritFromArchive(others: readonly Skipping[]): readonly Inheri
  */
 export function inheritFromReplaced(
   tables: SequenceTables,
-  other: Skipping | undefined,
+  other: OwedSkips | undefined,
   { distance, archived }: { readonly distance: number; readonly archived: readonly Reach[] | undefined },
 ): readonly Inherited[] {
   if (other === undefined) return [];

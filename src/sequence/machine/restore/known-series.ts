@@ -1,13 +1,12 @@
-import { RecoveryRefused } from "../../lib/recovery-errors.js";
-import { eachRow, type StateStore } from "../../raft/machine.js";
-import { civilFromDays, daysFromCivil } from "../../sequence/definition/civil-date.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { periodOf } from "../../sequence/definition/period.js";
-import { localDate } from "../../sequence/definition/time-zone.js";
-import { reaches } from "../../sequence/draws/select-series.js";
-import { definitionRange, seriesRange } from "../../sequence/machine/codec/row-keys.js";
-import { decodeDefinition, seriesOfRow } from "../../sequence/machine/codec/rows.js";
-import type { SeriesRef } from "../../sequence/state/series.js";
+import { eachRow, type StateStore } from "../../../raft/machine.js";
+import { civilFromDays, daysFromCivil } from "../../definition/civil-date.js";
+import type { Definition } from "../../definition/definition.js";
+import { periodOf } from "../../definition/period.js";
+import { localDate } from "../../definition/time-zone.js";
+import { reaches } from "../../draws/select-series.js";
+import type { SeriesRef } from "../../state/series.js";
+import { definitionRange, seriesRange } from "../codec/row-keys.js";
+import { decodeDefinition, seriesOfRow } from "../codec/rows.js";
 
 /** A series that may have been drawn from since the surviving state. */
 export interface CandidateSeries extends SeriesRef {
@@ -29,10 +28,6 @@ export interface Window {
   /** This machine's clock. If the cluster's clock was set back, lost numbers may have been drawn today. */
   readonly now: number;
 }
-
-const DAY_MS = 86_400_000;
-/** Over ten years. A clock that is this far off is wrong. */
-const DAYS_MAX = 4000;
 
 /** Yields all current definitions, ordered by prefix. */
 export async function* definitionsOf(state: StateStore): AsyncGenerator<Definition> {
@@ -76,16 +71,6 @@ export async function candidateSeries(
     }
   }
   return candidates;
-}
-
-/** @throws RecoveryRefused if the window is so long that the clock must be wrong */
-export function assertPlausible({ from, to }: Pick<Window, "from" | "to">): void {
-  if (to - from <= DAYS_MAX * DAY_MS) return;
-  const day = new Date(from).toISOString().slice(0, 10);
-  throw new RecoveryRefused(
-    `The newest entry is dated ${day}, more than ${DAYS_MAX} days ago ` +
-      "according to this machine's clock. Correct the clock first.",
-  );
 }
 
 /** The periods that contain today or a day of the window, in the definition's time zone. */

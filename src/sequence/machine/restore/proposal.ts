@@ -1,10 +1,12 @@
-import type { StateStore } from "../../raft/machine.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { templateOf } from "../../sequence/definition/definition-template.js";
-import { lastWithinWidth } from "../../sequence/definition/template/counter.js";
-import { distanceInSlots } from "../../sequence/draws/ranges.js";
-import { byPrefix, type Reach } from "./issued.js";
+import type { StateStore } from "../../../raft/machine.js";
+import type { Definition } from "../../definition/definition.js";
+import { templateOf } from "../../definition/definition-template.js";
+import { lastWithinWidth } from "../../definition/template/counter.js";
+import { distanceInSlots } from "../../draws/ranges.js";
+import { SequenceMachine } from "../sequence-machine.js";
+import { newestFirst, usesOf } from "./journal-uses.js";
 import { definitionsOf } from "./known-series.js";
+import { byPrefix, type Reach } from "./reaches.js";
 
 /** The safety distances that a restore offers. */
 export interface Proposal {
@@ -74,4 +76,33 @@ export function proposeDistance(numbersPerSecond: number, elapsedMs: number): nu
   const estimate = Math.max(DISTANCE_MIN, (2 * numbersPerSecond * (Math.max(0, elapsedMs) + MARGIN_MS)) / 1000);
   const unit = 10 ** (Math.floor(Math.log10(estimate)) - 1);
   return Math.min(DISTANCE_MAX, Math.ceil(estimate / unit) * unit);
+}
+
+/** The rate is the highest average over the last minute, hour and day. */
+const WINDOWS_MS = [60_000, 3_600_000, 86_400_000];
+/** Draws are averaged over at least this long, so that a new cluster's first few don't look like a high rate. */
+const SPAN_MIN_MS = 10_000;
+const COMMANDS_READ_MAX = 100_000;
+
+/** Numbers per second of the busiest sequence, shortly before the state's newest entry. */
+export function recentRate(state: StateStore, newest: { readonly index: number; readonly time: number }): number {
+  const windows = WINDOWS_MS.map((ms) => ({ ms, counts: new Map<string, number>() }));
+  const machine = new SequenceMachine(state);
+  let age = 0;
+  let read = 0;
+  for (const entry of newestFirst(state, newest.index)) {
+    age = Math.max(age, newest.time - entry.time);
+    const within = windows.filter(({ ms }) => age <= ms);
+    if (within.length === 0 || read > COMMANDS_READ_MAX) break;
+    read += entry.commands.length;
+    for (const use of usesOf(machine, entry)) {
+      if (use.kind !== "drawn" && use.kind !== "reserved") continue;
+      for (const { counts } of within) counts.set(use.prefix, (counts.get(use.prefix) ?? 0) + use.count);
+    }
+  }
+  const rates = windows.map(({ ms, counts }) => {
+    const highestCount = [...counts.values()].reduce((a, b) => Math.max(a, b), 0);
+    return (1000 * highestCount) / Math.max(SPAN_MIN_MS, Math.min(ms, age));
+  });
+  return Math.max(...rates);
 }

@@ -1,21 +1,22 @@
-import { invariant } from "../../lib/assert.js";
-import type { StateStore } from "../../raft/machine.js";
-import type { Provenance, Reset } from "../../sequence/command.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { isSameFormat } from "../../sequence/definition/overlap-index.js";
-import { dayOfPeriod } from "../../sequence/definition/period.js";
-import { countUngranted } from "../../sequence/definition/ranges.js";
-import { localDate } from "../../sequence/definition/time-zone.js";
-import { openEnd } from "../../sequence/draws/list-ends.js";
-import { firstSlot, locate } from "../../sequence/draws/position.js";
-import { distanceInSlots } from "../../sequence/draws/ranges.js";
-import { reaches } from "../../sequence/draws/select-series.js";
-import { NEWEST_RULES } from "../../sequence/levels.js";
-import type { SequenceTables } from "../../sequence/machine/tables/tables.js";
-import type { CommandResult, NumberRange, RefusalCode } from "../../sequence/result.js";
-import { NO_FLOOR, roomFrom, type SeriesRef } from "../../sequence/state/series.js";
-import { scopeValuesOf } from "../../sequence/state/series-identity.js";
-import type { HistoryEnd, LostCounter } from "../../sequence/state/state.js";
+import { invariant } from "../../../lib/assert.js";
+import type { StateStore } from "../../../raft/machine.js";
+import type { Command, Provenance, Reset } from "../../command.js";
+import type { Definition } from "../../definition/definition.js";
+import { isSameFormat } from "../../definition/overlap-index.js";
+import { dayOfPeriod } from "../../definition/period.js";
+import { countUngranted } from "../../definition/ranges.js";
+import { localDate } from "../../definition/time-zone.js";
+import { openEnd } from "../../draws/list-ends.js";
+import { firstSlot, locate } from "../../draws/position.js";
+import { distanceInSlots } from "../../draws/ranges.js";
+import { reaches } from "../../draws/select-series.js";
+import { NEWEST_RULES } from "../../levels.js";
+import type { CommandResult, NumberRange, RefusalCode } from "../../result.js";
+import { NO_FLOOR, roomFrom, type SeriesRef } from "../../state/series.js";
+import { scopeValuesOf } from "../../state/series-identity.js";
+import type { HistoryEnd, LostCounter } from "../../state/state.js";
+import type { SequenceMachine } from "../sequence-machine.js";
+import type { SequenceTables } from "../tables/tables.js";
 import {
   highestPerSequence,
   type Inherited,
@@ -23,10 +24,22 @@ import {
   inheritedByNewSeries,
   inheritFromArchive,
   inheritFromReplaced,
+  type OwedSkips,
 } from "./inherited-skips.js";
-import { byPrefix, counterId, mergeReaches, type Reach, type ReplacedData, type Skipping } from "./issued.js";
 import { type CandidateSeries, candidateSeries, definitionsOf, type Window } from "./known-series.js";
-import type { EncodedCommands, OfflineNode } from "./offline-node.js";
+import { byPrefix, counterId, mergeReaches, type Reach } from "./reaches.js";
+
+export type EncodedCommands = readonly { readonly machine: number; readonly payload: Uint8Array }[];
+
+/** What skipping needs from a stopped node's data. */
+interface StoppedNode {
+  readonly machine: SequenceMachine;
+  /** The log's newest entry. */
+  readonly end: { readonly index: number };
+  /** Applies the commands and `alongside` as one entry with this timestamp, and returns the commands' results. */
+  run(commands: readonly Command[], time: number, alongside?: EncodedCommands): Promise<readonly CommandResult[]>;
+  flush(): Promise<void>;
+}
 
 /** The outcome of skipping one series. */
 export interface SkippedSeries extends SeriesRef {
@@ -53,9 +66,9 @@ export interface SkipOptions {
   /** The state and `known` together have every number of an archive. */
   readonly readsArchive?: boolean;
   /** The pending skips of archived clusters that came from other restores. */
-  readonly laterSkippings?: readonly Skipping[];
+  readonly laterSkippings?: readonly OwedSkips[];
   /** The data that the restore replaces. Its numbers are all known, so no distance is added to them. */
-  readonly replaced?: readonly Omit<ReplacedData, "folder" | "reaches">[];
+  readonly replaced?: readonly { readonly issued: readonly Reach[]; readonly skipping?: OwedSkips | undefined }[];
   /** The ids of the clusters that the new one continues. */
   readonly predecessors?: readonly string[];
   readonly ends?: readonly HistoryEnd[];
@@ -84,7 +97,7 @@ const RESETS_PER_ENTRY = 500;
  * all other series skip at their first draw.
  */
 export async function skipAhead(
-  node: OfflineNode,
+  node: StoppedNode,
   state: StateStore,
   options: SkipOptions,
 ): Promise<readonly SkippedSeries[]> {
@@ -139,7 +152,7 @@ function lostCounter(tables: SequenceTables, reach: Reach, wasReset: boolean): L
 }
 
 /** @returns the report, and the series that were reset, by `counterId` */
-async function resetKnownSeries(node: OfflineNode, state: StateStore, options: ResetOptions) {
+async function resetKnownSeries(node: StoppedNode, state: StateStore, options: ResetOptions) {
   const { distance, known = [], passed } = options;
   const report: SkippedSeries[] = [];
   const advanced = new Set<string>();
@@ -251,7 +264,7 @@ function planReset(
 
 /** @param advanced gets the series whose resets succeed */
 async function applyResets(
-  node: OfflineNode,
+  node: StoppedNode,
   plans: readonly Plan[],
   time: number,
   advanced: Set<string>,
