@@ -112,7 +112,7 @@ const write = {
     notice: Type.Optional(
       Type.String({
         description:
-          "Set if the new format has a likely typo, the profile's tax portal rejects or merges its numbers, the change moves the next number or affects a counter that was reset, or the sequence was deleted by force",
+          "Set if the new format has a likely typo, the profile's tax portal rejects or merges its numbers, the change moves the next number, affects a counter that was reset or could repeat numbers that a restore lost, or the sequence was deleted by force",
       }),
     ),
     removed_protections: Type.Optional(protectionsField),
@@ -292,9 +292,9 @@ export function joinWarnings(warnings: readonly string[]): string {
 }
 
 /**
- * Warns about a deleted sequence, a moved or reset counter, or a likely typo; otherwise "". A change's response keeps
- * this out of `warning`, because that optional field shifts the later columns of `folio config set -o csv`, which
- * scripts read by position.
+ * Warns about a deleted sequence, a moved or reset counter, a restore, or a likely typo; otherwise "". A change's
+ * response keeps this out of `warning`, because that optional field shifts the later columns of
+ * `folio config set -o csv`, which scripts read by position.
  */
 export async function changeNotice(backend: Backend, configured: Configured, planned: ConfigureDryRun | undefined) {
   const { definition } = configured;
@@ -303,8 +303,17 @@ export async function changeNotice(backend: Backend, configured: Configured, pla
     isRestart ? `${definition.prefix} was deleted, and can repeat its earlier numbers` : "",
     movedWarning(definition, planned?.moved),
     resetWarning(definition, planned?.reset),
+    planned?.followsRestore ? lostFormatWarning(definition) : "",
     planned ? typoWarning(definition, planned.before, planned.nextNumbers[0]) : "",
   ]);
+}
+
+/**
+ * New series only continue above the numbers that the state has in their format. It can't know whether a restore lost
+ * a format, so every change of the series gets this warning until the skipping ends.
+ */
+function lostFormatWarning({ prefix }: Definition): string {
+  return `if the restore lost a new format of ${prefix}, this change can repeat the numbers that were drawn in it: first set that format with the reset rule and scope that it had, and import your list`;
 }
 
 /** Warns about a change that was just made or planned; "" if it needs no warning. */

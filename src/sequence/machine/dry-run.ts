@@ -4,6 +4,7 @@ import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/correct-date.js";
 import { IMPORT, type Import, type Imported } from "../commands/import.js";
 import { covering, readingPoint } from "../draws/carried-counters.js";
+import { owesRestoreSkip } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun, MovedNumber } from "../queries/dry-runs.js";
 import { type Refused, refused } from "../refusal.js";
@@ -51,7 +52,11 @@ export function dryRun(
     const isCarried = context.rules.carriesResets;
     const reset = isCarried ? after.ledger.carried.filter(({ isDormant }) => !isDormant) : (counters?.counters ?? []);
     const beyondFloor = reset.filter(({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay);
-    return beyondFloor.length === 0 ? outcome : { ...outcome, reset: { ...beyondFloor.reduce(covering), isCarried } };
+    return {
+      ...outcome,
+      ...(beyondFloor.length > 0 && { reset: { ...beyondFloor.reduce(covering), isCarried } }),
+      ...(owesRestoreSkip(tables, prefix, undefined) && { followsRestore: true }),
+    };
   });
 }
 

@@ -103,6 +103,8 @@ export interface ConfigureDryRun {
   readonly resetCounters?: ResetCounters;
   /** The highest counter that a reset set under other settings, and whether the cluster's level carries it over. */
   readonly reset?: DatedCounter & { readonly isCarried: boolean };
+  /** Present if the change gives the sequence new series while a restore may have lost some of its numbers. */
+  readonly followsRestore?: true;
 }
 
 /** Two texts for one slot. */
