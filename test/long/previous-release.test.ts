@@ -5,8 +5,8 @@ import { programOfVersion, readAt } from "../cluster/harness/earlier-version.js"
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { commit, compare, intended, level, skip } from "../released/behaviour/baseline.js";
 import { objections } from "../released/behaviour/differences.js";
+import { UNREACHABLE } from "../released/behaviour/everyday/grpc.js";
 import { EVERYDAY, SUCCEEDS } from "../released/behaviour/everyday.js";
-import { UNREACHABLE } from "../released/behaviour/everyday-grpc.js";
 import { protocolOf } from "../released/behaviour/grpc-caller.js";
 import { isSuccess, type Observation } from "../released/behaviour/observation.js";
 import { play } from "../released/behaviour/play.js";
@@ -68,7 +68,7 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
   t.same(
     missingOutcomes(rpcKinds, EVERYDAY, before).sort(),
     Object.keys(UNREACHABLE).sort(),
-    "each of the release's public RPCs both succeeded and failed, unless everyday-grpc.ts says why it can't",
+    "each of the release's public RPCs both succeeded and failed, unless everyday/grpc.ts says why it can't",
   );
   const surprises = EVERYDAY.calls.filter((_, at) => isSuccess(after[at] ?? {}) !== SUCCEEDS[at]);
   t.same(

@@ -98,7 +98,7 @@ class Recorder {
     return true;
   }
 
-  /** Whether only today's build accepts the command, so that all later calls would differ. everyday.ts has these. */
+  /** Whether only today's build accepts the command, so that all later calls would differ. everyday/ has these. */
   #isNewlyAccepted(command: Command): boolean {
     if (rulesAt(this.#level).reuseInOrder) return false;
     if (command.kind === "configure") {

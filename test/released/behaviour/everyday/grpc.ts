@@ -1,7 +1,7 @@
-import { keyOf, NUMBERING } from "./scenario.js";
+import { keyOf, NUMBERING } from "../scenario.js";
 
 // One call per line: the RPC, its request, and any metadata. A leading ! marks those that fail in today's build. They run after most
-// calls of everyday.ts, and use its sequences.
+// of the other calls, and use their sequences.
 
 const CLIENT = `x-api-key:${keyOf("erp")}`;
 const BAD_REQUEST_ID = `x-request-id:${"x".repeat(129)}`;
@@ -260,7 +260,7 @@ export const UNREACHABLE: Readonly<Record<string, string>> = {
 
 const callsTo = (service: string, block: string) => block.trim().replace(/^(! )?(?=\w)/gm, `$1gRPC ${service}/`);
 
-/** All calls of this file, in the line format of everyday.ts. */
+/** All calls of this file, in the line format of ../everyday.ts. */
 export const RPC_LINES = [
   "folio tenants suspend wayne --reason unpaid -o json",
   ...[DEFINITIONS, DRAWS, STATES, READS, TENANTS].map((block) => callsTo(NUMBERING, block)),
