@@ -2,6 +2,8 @@ import t, { type Test } from "tap";
 import { planRun } from "../../simulation/engine/plan/plan-run.js";
 import { MUTANTS } from "../../simulation/mutants/catalogue.js";
 import { type HuntOptions, hunt } from "../../simulation/mutants/hunt.js";
+import { withMutant } from "../../simulation/mutants/mirror.js";
+import type { Mutant } from "../../simulation/mutants/mutant.js";
 import { QUICK } from "../../simulation/mutants/quick.js";
 
 // Each test plants a bug (a mutant) in a copy of the Raft code, and `hunt` runs seeded simulations until one of the
@@ -16,9 +18,14 @@ const CHECKERS: Readonly<Record<string, RegExp>> = {
   "19a": /^forwarded once$/,
 };
 
-async function isCaught(t: Test, bug: string, options: HuntOptions): Promise<void> {
+function mutantOf(bug: string): Mutant {
   const mutant = MUTANTS.find((candidate) => candidate.bug === bug);
   if (mutant === undefined) throw new Error(`there is no mutant ${bug}`);
+  return mutant;
+}
+
+async function isCaught(t: Test, bug: string, options: HuntOptions): Promise<void> {
+  const mutant = mutantOf(bug);
   const { caught, seeds } = await hunt(mutant, { from: FROM[bug], ...options });
   t.ok(caught !== undefined, `${bug}: ${mutant.name}`);
   t.comment(`by ${caught?.checker} after ${seeds} seeds, in seed ${caught?.seed}: ${caught?.message}`);
@@ -26,6 +33,18 @@ async function isCaught(t: Test, bug: string, options: HuntOptions): Promise<voi
 
 t.test("bugs injected into a copy of the source are detected", async (t) => {
   for (const bug of QUICK) await isCaught(t, bug, { checker: CHECKERS[bug] });
+});
+
+t.test("a confirm that is acknowledged and changes nothing fails at least half of the runs", async (t) => {
+  const seeds = 12;
+  let caught = 0;
+  await withMutant(mutantOf("lost confirm"), async ({ runPlan }) => {
+    for (let seed = 1; seed <= seeds; seed++) {
+      const { violation } = await runPlan(planRun({ seed }), { isTraced: false });
+      if (violation?.checker === "changes hold" || violation?.checker === "reference") caught++;
+    }
+  });
+  t.ok(caught >= seeds / 2, `${caught} of ${seeds} runs failed`);
 });
 
 for (const [bug, kind, nodeCount] of [

@@ -82,6 +82,11 @@ export class Clients {
     return this.#answered.has(id);
   }
 
+  /** Whether the client is waiting for the response to a command. */
+  isWaiting(client: number): boolean {
+    return [...this.#open.values()].some(({ step }) => step.client === client);
+  }
+
   /** Whether the sequence is ready for draws. If not, a client starts setting it up. */
   prepares(step: Pick<OperationStep, "prefix" | "node" | "client" | "atMs">): boolean {
     const isReady = this.#setup.isReady(step.prefix);

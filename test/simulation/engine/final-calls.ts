@@ -1,4 +1,5 @@
-import { COLD, FORCED, HOT, JUMPING, PERIODIC, STEPPED } from "../operations/prefixes.js";
+import { LIFE, RESERVE_AND_CONFIRM } from "../operations/life.js";
+import { COLD, FORCED, HOT, JUMPING, LIVING, PERIODIC, STEPPED } from "../operations/prefixes.js";
 import type { OperationStep } from "./plan/plan.js";
 import type { SimulatedNode } from "./simulated-node.js";
 import type { Simulation } from "./simulation.js";
@@ -8,7 +9,7 @@ const FINAL_CLIENT = 99;
 /** After recovery, a draw from each of these sequences must succeed. */
 const DRAWING = [HOT, FORCED, ...JUMPING, ...COLD, ...PERIODIC, ...STEPPED] as const;
 
-/** The draws and reads that check liveness after the chaos phase. Their ids don't collide with the plan's. */
+/** The calls that check the cluster after the chaos phase. Their ids don't collide with the plan's. */
 export class FinalCalls {
   readonly #simulation: Simulation;
   #nextId = FINAL_ID;
@@ -54,6 +55,23 @@ export class FinalCalls {
   /** How many draws were made, or are still to be made. */
   get count(): number {
     return this.#draws.length + this.#missing.size;
+  }
+
+  /**
+   * Confirms a new reservation in each of the model's sequences. The plan's random steps seldom do: the reservation that
+   * they pick has usually expired or been settled.
+   */
+  async confirmReservations(): Promise<void> {
+    const simulation = this.#simulation;
+    for (const prefix of LIVING) {
+      for (const step of RESERVE_AND_CONFIRM) {
+        if (simulation.violation !== undefined) return;
+        const node = simulation.faultRandom.pick(simulation.serving());
+        const call = this.#step(LIFE.name, { prefix, node, attemptsMax: 1, settings: { step } });
+        simulation.clients.perform(call);
+        await simulation.runUntil(call.atMs + call.deadlineMs, () => !simulation.clients.isWaiting(FINAL_CLIENT));
+      }
+    }
   }
 
   /**

@@ -58,6 +58,7 @@ export async function runRecovery(simulation: Simulation): Promise<RecoveryFigur
   calls.drawFromAll();
   await answered(simulation, calls, LIVENESS_TIMEOUTS * timeoutMs);
   simulation.clients.stopRepeating();
+  await calls.confirmReservations();
   await administer(simulation);
   calls.readAll();
   await settle(simulation, LIVENESS_TIMEOUTS * timeoutMs);
