@@ -1,4 +1,4 @@
-import type { Unreached } from "./error.js";
+import type { FolioError, Unreached } from "./error.js";
 
 /** How long a node that failed is skipped while others are available. */
 const SKIP_MS = 1000;
@@ -15,8 +15,8 @@ export interface Turn<Node> {
  * Spreads calls over the nodes round-robin, and sends draws to the leader. A node that failed is skipped for a moment.
  */
 export class LoadBalancer<Node> {
-  /** Turns the transport's error message into advice when no node could be reached. Absent for an embedded node. */
-  readonly explain: ((message: string) => Unreached) | undefined;
+  /** Turns the last attempt's error into advice when no node could be reached. Absent for an embedded node. */
+  readonly explain: ((last: FolioError) => Unreached) | undefined;
   hasReachedNode = false;
   readonly #nodes: readonly Node[];
   /** For each node, the performance.now() until which it is skipped. */
@@ -32,7 +32,7 @@ export class LoadBalancer<Node> {
   #leaderServesUntil = 0;
   #closed = false;
 
-  constructor(nodes: readonly Node[], explain?: (message: string) => Unreached) {
+  constructor(nodes: readonly Node[], explain?: (last: FolioError) => Unreached) {
     if (nodes.length === 0) throw new TypeError("at least one address is needed");
     this.#nodes = nodes;
     this.#skippedUntil = nodes.map(() => 0);

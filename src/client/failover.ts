@@ -169,7 +169,7 @@ const OUTAGE_HINT =
 function unreachedError(last: FolioError, { explain, closed, hasReachedNode }: LoadBalancer<unknown>): FolioError {
   if (closed || explain === undefined) return last;
   const { code, message, requestId, cause } = last;
-  const { summary, setupHint } = explain(message);
+  const { summary, setupHint } = explain(last);
   const advice = setupHint === undefined ? summary : `${summary} ${hasReachedNode ? OUTAGE_HINT : setupHint}`;
   return new FolioError(code, `${advice}\n${message}`, { requestId, isUnreached: true, cause });
 }

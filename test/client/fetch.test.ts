@@ -169,6 +169,21 @@ t.test("a 404 from a proxy isn't interpreted as the document having no number", 
   await t.rejects(new FolioClient({ addresses: [url] }).find("INV", "a"), { code: "NOT_FOUND" });
 });
 
+t.test("when no node is reached, the advice depends on why the fetch failed", async (t) => {
+  const cases = [
+    [{ code: "ECONNREFUSED" }, /^No Folio node answers at .*folio-numbers cluster/],
+    [{ code: "CERT_HAS_EXPIRED", message: "expired" }, /^A certificate was rejected\.\n.*not trusted: expired/],
+    [{ message: "wrong version number" }, /^No Folio node answers at \S+\n.*does not use TLS/],
+    [{ message: "Expected HTTP/", data: "\0\0" }, /^No Folio node answers at \S+\n.*the gRPC port/],
+  ] as const;
+  const { url } = await serverOf(t, 200, {});
+  for (const [cause, message] of cases) {
+    const fetch = () => Promise.reject(new TypeError("fetch failed", { cause }));
+    const folio = new FolioClient({ addresses: [url], fetch, retry: { attemptsMax: 1 } });
+    await t.rejects(folio.next("INV"), { code: "NOT_EXECUTED", message });
+  }
+});
+
 const GATEWAY_REPLIES = [
   ['{"message":"ok"}', "application/json"],
   ['{"success":true,"status":"ok"}', "application/json"],

@@ -107,7 +107,7 @@ export class GrpcTransport implements Transport {
     this.#nodes = addresses.map(
       (address) => new NodeConnection({ address, credentials, hasCustomCredentials, metadata, onSilence }),
     );
-    this.#balancer = new LoadBalancer(this.#nodes, (message) =>
+    this.#balancer = new LoadBalancer(this.#nodes, ({ message }) =>
       explainUnreached(addresses, credentials._isSecure(), message),
     );
     this.#window = new DrawWindow(this.#balancer);

@@ -73,7 +73,7 @@ export class FolioRestClient {
     const origins = options.servers.map((server) => originOf(server));
     const isSecure = origins.every(({ protocol }) => protocol === "https:");
     checkClientOptions(options, ["servers", "ca", "token"], isSecure, "write the servers with https://");
-    this.#balancer = new LoadBalancer(origins, (message) => explainUnreached(origins, message));
+    this.#balancer = new LoadBalancer(origins, (last) => explainUnreached(origins, last));
     this.#apiKey = options.apiKey;
     this.#authorization = options.token === undefined ? undefined : toBearer(options.token);
     this.#fetch = trustedFetch(options.ca);

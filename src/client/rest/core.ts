@@ -217,9 +217,21 @@ function waitMs(timeoutMs: number): number {
 /** Causes after which the node certainly didn't get the request. fetch blocks some ports by itself. */
 const NEVER_SENT = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|bad port)$/;
 const UNTRUSTED = /^(UNABLE_TO_|CERT_|DEPTH_ZERO_|SELF_SIGNED_|ERR_TLS_CERT_)/;
-const CERTIFICATE = "the certificate";
-const GRPC_PORT = "this is the gRPC port, not the REST port (8080 by default)";
-const PLAIN_PORT = "this port does not use TLS: write http://";
+
+/** If a fetch failed because its port speaks another protocol, says which. */
+function describeWrongPort(error: unknown): string | undefined {
+  const { message, data } = rootCause(error);
+  if (/wrong version number/.test(String(message))) return "this port does not use TLS: write http://";
+  // Recognize the gRPC port: its reply is an HTTP/2 frame, whose length starts with two zero bytes.
+  const isGrpc = /Expected HTTP\//.test(String(message)) && String(data).startsWith("\0\0");
+  return isGrpc ? "this is the gRPC port, not the REST port (8080 by default)" : undefined;
+}
+
+/** The platform's code for a failed fetch, or its message if it has no code. */
+function reasonOf(error: unknown): string {
+  const { code, message } = rootCause(error);
+  return typeof code === "string" ? code : String(message);
+}
 
 /** Translates a rejected fetch. Browsers and edge runtimes hide the cause, so there the outcome is always unknown. */
 export function networkError(error: unknown, server: string, requestId: string): FolioError {
@@ -227,19 +239,14 @@ export function networkError(error: unknown, server: string, requestId: string):
   if (propertiesOf(error)["name"] === "TimeoutError") {
     return new FolioError("OUTCOME_UNKNOWN", `${server} did not answer in time`, { ...details, isUnanswered: true });
   }
-  const { code, message, data } = rootCause(error);
-  let reason = typeof code === "string" ? code : String(message);
+  const reason = reasonOf(error);
   if (UNTRUSTED.test(reason)) {
-    return new FolioError("NOT_EXECUTED", `${CERTIFICATE} of ${server} is not trusted: ${message} (${reason})`, {
-      ...details,
-      isUnreached: true,
-    });
+    const text = `the certificate of ${server} is not trusted: ${rootCause(error).message} (${reason})`;
+    return new FolioError("NOT_EXECUTED", text, { ...details, isUnreached: true });
   }
-  // Recognize the gRPC port: its reply is an HTTP/2 frame, whose length starts with two zero bytes.
-  if (/Expected HTTP\//.test(String(message)) && String(data).startsWith("\0\0")) reason = GRPC_PORT;
-  if (/wrong version number/.test(String(message))) reason = PLAIN_PORT;
-  const isUnreached = NEVER_SENT.test(reason) || reason === GRPC_PORT || reason === PLAIN_PORT;
-  const text = `${server} did not answer: ${reason}`;
+  const wrongPort = describeWrongPort(error);
+  const isUnreached = NEVER_SENT.test(reason) || wrongPort !== undefined;
+  const text = `${server} did not answer: ${wrongPort ?? reason}`;
   return new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", text, { ...details, isUnreached });
 }
 
@@ -253,11 +260,11 @@ function rootCause(error: unknown): { readonly code?: unknown; readonly message?
   return typeof inner === "object" && inner !== null ? rootCause(inner) : propertiesOf(error);
 }
 
-/** Says what to do when no node could be reached, unless the message already names the cause. */
-export function explainUnreached(origins: readonly URL[], message: string): Unreached {
+/** Says what to do when no node could be reached, unless the last attempt's error already names the cause. */
+export function explainUnreached(origins: readonly URL[], { cause }: FolioError): Unreached {
   const summary = `No Folio node answers at ${origins.map(({ host }) => host).join(", ")}.`;
-  if (message.startsWith(CERTIFICATE)) return { summary: "A certificate was rejected." };
-  const isWrongPort = message.endsWith(GRPC_PORT) || message.endsWith(PLAIN_PORT);
+  if (UNTRUSTED.test(reasonOf(cause))) return { summary: "A certificate was rejected." };
+  const isWrongPort = describeWrongPort(cause) !== undefined;
   return isWrongPort ? { summary } : { summary, setupHint: START_HINT };
 }
 

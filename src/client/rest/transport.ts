@@ -49,7 +49,7 @@ export class RestTransport {
     this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
     this.#token = options.token;
     this.#fetch = options.fetch as Fetch | undefined;
-    this.#balancer = new LoadBalancer(origins, (message) => explainUnreached(origins, message));
+    this.#balancer = new LoadBalancer(origins, (last) => explainUnreached(origins, last));
     this.#addressesAndKey = `${origins}\n${this.#apiKey}\n`;
   }
 
