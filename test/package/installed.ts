@@ -127,7 +127,7 @@ t.test("the package works in a user's project", async (t) => {
     const app = await project("other-leveldb");
     await installOtherLevelDb(app, tarball);
     t.match((await app.firstNumber(t)).number, aNumber, "in a cluster");
-    const [, single = ""] = codeIn(await readFile(join(root, "docs/start.md"), "utf8"), "ts");
+    const [single = ""] = codeIn(await readFile(join(root, "docs/embedding.md"), "utf8"), "ts");
     await writeFile(join(app.folder, "single.mts"), single.replace("/var/lib/shop", app.folder));
     t.equal(await app.output("npx tsx single.mts"), "INV000001\n", "embedded");
 
@@ -141,8 +141,8 @@ t.test("the package works in a user's project", async (t) => {
   });
 
   await t.test("an embedded node runs as documented", async (t) => {
-    const page = await readFile(join(root, "docs/start.md"), "utf8");
-    const [, single = "", member = "", tests = ""] = codeIn(page, "ts");
+    const [single = "", member = ""] = codeIn(await readFile(join(root, "docs/embedding.md"), "utf8"), "ts");
+    const [, tests = ""] = codeIn(await readFile(join(root, "docs/start.md"), "utf8"), "ts");
     const offset = await freeOffset();
     for (const [name, program] of Object.entries({ single, member, tests })) {
       t.ok(program.split("\n").length <= 21, `${name} has at most 20 lines`);

@@ -42,6 +42,8 @@ const ELSEWHERE: readonly Elsewhere[] = [
   // These form one story across two pages.
   { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/taking-over.md" },
   { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/audit.md" },
+  // This page's output is compared exactly.
+  { page: "docs/concepts.md", line: /./, test: "test/docs/year.test.ts", word: "docs/concepts.md" },
   // These never end, or need lsof, which not every system has.
   { page: "docs/api.md", line: /^curl -N /, test: "test/api/events/routes.test.ts", word: "text/event-stream" },
   { page: "docs/start.md", line: /^kill /, test: "test/long/launcher/command.test.ts", word: "SIGKILL" },
@@ -67,7 +69,8 @@ const ELSEWHERE: readonly Elsewhere[] = [
     test: "test/long/deploy/systemd.test.ts",
     word: "systemd-analyze",
   },
-  { page: "docs/operations.md", line: /^folio members (add|remove) /, ...STEPS },
+  { page: "docs/operations.md", line: /^folio members remove /, ...STEPS },
+  { page: "docs/reference/cluster.md", line: /^folio members add /, ...STEPS },
   {
     page: "docs/operations.md",
     line: /^folio members resize /,
@@ -81,9 +84,14 @@ const ELSEWHERE: readonly Elsewhere[] = [
     test: "test/long/cli/recover.test.ts",
     word: "--new-cluster",
   },
-  { page: "docs/operations.md", line: /^folio clock /, test: "test/api/cluster/clock.test.ts", word: "clock set-back" },
   {
-    page: "docs/operations.md",
+    page: "docs/reference/cluster.md",
+    line: /^folio clock /,
+    test: "test/api/cluster/clock.test.ts",
+    word: "clock set-back",
+  },
+  {
+    page: "docs/reference/cluster.md",
     line: /refresh-zones /,
     test: "test/node/tasks/time-zone-check.test.ts",
     word: "refresh-zones",

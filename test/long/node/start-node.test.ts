@@ -228,7 +228,7 @@ t.test("after the documented restore, no number repeats and a new period starts 
   const folio = await startNode({ dataDir });
   t.teardown(() => folio.close());
   await t.rejects(folio.withRole("operator").endSkipping({ reason: "too early" }), { code: "FORBIDDEN" });
-  const recipe = blocksOf("docs/start.md", "js").find((block) => block.startsWith("// invoices:"));
+  const recipe = blocksOf("docs/embedding.md", "js").find((block) => block.startsWith("// invoices:"));
   const warnings: string[] = [];
   const run = new Function("folio", "invoices", "console", `return (async () => {${recipe}})()`);
   await run(folio, invoices, { warn: (...words: string[]) => warnings.push(words.join(" ").trim()) });

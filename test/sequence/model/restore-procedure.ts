@@ -149,7 +149,7 @@ export class RestoreProcedure {
     return changes > 0 && commands.slice(changes).every(({ kind }) => kind === "draw");
   }
 
-  /** Whether a lost tenant had reached its second range before its ranges changed, which docs/guarantees.md excepts. */
+  /** Whether a lost tenant had reached its second range before its ranges changed, which the guarantees except. */
   #hadMovedOn(prefix: string): boolean {
     const rows = this.#loss.rows.filter((row) => row.prefix === prefix);
     const early = rows.filter(({ settings }) => settings.ranges !== this.#loss.ranges.get(prefix));

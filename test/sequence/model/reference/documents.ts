@@ -1,4 +1,4 @@
-/** Which ids name the same document (docs/documents.md). */
+/** Which ids name the same document (docs/reference/documents.md). */
 
 const UUID_LEVEL = 12;
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
