@@ -1,5 +1,4 @@
-import { lettersOf } from "../sequence/definition/definition-template.js";
-import { writeLetters } from "../sequence/definition/template/letters.js";
+import { lettersOf, writeLetters } from "../sequence/public/formats.js";
 import type { Api } from "./calls.js";
 import type { AuditEntry, Definition } from "./responses.js";
 

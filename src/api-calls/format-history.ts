@@ -1,16 +1,15 @@
 import { toSettingChange } from "../api/schema/setting-names.js";
 import { propertiesOf } from "../lib/properties.js";
 import {
+  changeDefinition,
   type Definition,
   type DefinitionChange,
   defaultDefinition,
   hasKnownWords,
-} from "../sequence/definition/definition.js";
-import { readTemplate } from "../sequence/definition/definition-template.js";
-import { readNotation } from "../sequence/definition/template/parser.js";
-import { changeDefinition } from "../sequence/definition-checks/validate.js";
-import { isRefused } from "../sequence/refusal.js";
-import { tenantOf } from "../sequence/tenants.js";
+} from "../sequence/public/definitions.js";
+import { readNotation, readTemplate } from "../sequence/public/formats.js";
+import { tenantOf } from "../sequence/public/names.js";
+import { isRefused } from "../sequence/public/requests.js";
 import { orShared } from "./audit-reader.js";
 import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";

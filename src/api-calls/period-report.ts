@@ -1,5 +1,5 @@
 import type { PeriodReport } from "../api/periods/report-schema.js";
-import { fileStem } from "../sequence/tenants.js";
+import { fileStem } from "../sequence/public/names.js";
 
 /** Lays out a period's report for a bookkeeper, and assembles the auditor's file. The command line and the console share it. */
 

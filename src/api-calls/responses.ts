@@ -1,7 +1,6 @@
 import type { Requests, Responses } from "../api/endpoints.js";
-import type { AUDIT_FIELDS } from "../sequence/audit-trail.js";
-import type { AuditValues } from "../sequence/command-kind.js";
-import type { SnakeCase } from "../sequence/definition/definition.js";
+import type { SnakeCase } from "../sequence/public/definitions.js";
+import type { AUDIT_FIELDS, AuditValues } from "../sequence/public/reports.js";
 
 // The command line and the console get the API's types here, and import nothing else of the server.
 // These are the types of this version: an older node may lack a newer field.

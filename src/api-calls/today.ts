@@ -1,4 +1,4 @@
-import { isPattern } from "../sequence/tenants.js";
+import { isPattern } from "../sequence/public/names.js";
 import { orShared } from "./audit-reader.js";
 import type { Api } from "./calls.js";
 import { CommandFailure, unless } from "./errors.js";

@@ -1,17 +1,16 @@
 import { toSettingChange } from "../api/schema/setting-names.js";
 import { type CivilDate, parseCivilDate } from "../sequence/definition/civil-date.js";
-import { type Definition, defaultDefinition } from "../sequence/definition/definition.js";
-import { readTemplate } from "../sequence/definition/definition-template.js";
-import { periodOf } from "../sequence/definition/period.js";
-import { readNumber } from "../sequence/format/parse.js";
+import { type Definition, defaultDefinition, periodOf } from "../sequence/public/definitions.js";
 import {
   draftDefinition,
   mapCounters,
+  readNumber,
+  readTemplate,
   readTypedCounter,
   type TargetSeries,
   type TypedCounter,
   typedCounters,
-} from "../sequence/format/typed-counter.js";
+} from "../sequence/public/formats.js";
 import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";

@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../api-calls/responses.js";
-import { selects } from "../sequence/tenants.js";
+import { selects } from "../sequence/public/names.js";
 import { SHOP_PAGES } from "../shop/console/pages.js";
 import { accessOf } from "./access.js";
 import { CallFailure, type Connection } from "./api/connection.js";

@@ -1,7 +1,7 @@
 import { type Api, isUnsupported } from "../api-calls/calls.js";
 import { errorCode, FORBIDDEN } from "../api-calls/errors.js";
 import { items } from "../api-calls/pages.js";
-import { portalOf } from "../sequence/format/portals.js";
+import { portalOf } from "../sequence/public/advice.js";
 import { unchecked } from "./finding.js";
 
 /** With more, `folio doctor` could run out of time. */

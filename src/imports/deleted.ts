@@ -4,7 +4,7 @@ import { readConfig } from "../api-calls/format-history.js";
 import { collect, items, PAGE } from "../api-calls/pages.js";
 import type { AuditEntry } from "../api-calls/responses.js";
 import { shellWord } from "../lib/shell-word.js";
-import { ANY, withTenant } from "../sequence/tenants.js";
+import { ANY, withTenant } from "../sequence/public/names.js";
 
 /** The kinds of audit records that can give out numbers. "takenOver" is an import. */
 const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];

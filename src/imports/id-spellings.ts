@@ -1,4 +1,4 @@
-import { isUuid } from "../sequence/state/normalize.js";
+import { isUuid } from "../sequence/public/names.js";
 import { isRoundingOf } from "./spreadsheet/long-digits.js";
 
 /**

@@ -1,18 +1,26 @@
 import type { CounterRange } from "../api-calls/responses.js";
 import { propertiesOf } from "../lib/properties.js";
 import { formatCivilDate, parseCivilDate } from "../sequence/definition/civil-date.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { lettersOf, templateOf } from "../sequence/definition/definition-template.js";
-import { dayOfPeriod, periodOf } from "../sequence/definition/period.js";
-import { readLetters } from "../sequence/definition/template/letters.js";
-import type { ScopeValues } from "../sequence/definition/template/template.js";
-import { outsideRefusal } from "../sequence/definition-checks/letters.js";
-import { type NumberPlace, type PlacedCounter, placeOfCounter, placeReader } from "../sequence/draws/locate-number.js";
-import { wrongCheckTest } from "../sequence/format/parse.js";
-import { numberRenderer } from "../sequence/format/render.js";
-import { isRefused } from "../sequence/refusal.js";
-import { withPlainBlanks } from "../sequence/state/normalize.js";
-import { localName } from "../sequence/tenants.js";
+import {
+  type Definition,
+  dayOfPeriod,
+  outsideRefusal,
+  periodOf,
+  type ScopeValues,
+} from "../sequence/public/definitions.js";
+import {
+  lettersOf,
+  type NumberPlace,
+  numberRenderer,
+  type PlacedCounter,
+  placeOfCounter,
+  placeReader,
+  readLetters,
+  templateOf,
+  wrongCheckTest,
+} from "../sequence/public/formats.js";
+import { localName, withPlainBlanks } from "../sequence/public/names.js";
+import { isRefused } from "../sequence/public/requests.js";
 import { type NumberTest, numberTest } from "./number-lists/cell-text.js";
 import { type ExportedRow, isEnding } from "./number-lists/folio-export.js";
 import type { ListedNumber, NumberList } from "./number-lists/number-list.js";

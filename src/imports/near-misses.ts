@@ -5,11 +5,14 @@ import { orShared } from "../api-calls/audit-reader.js";
 import type { Api } from "../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../api-calls/errors.js";
 import { items } from "../api-calls/pages.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { numberHead } from "../sequence/definition/definition-template.js";
-import { givenScope } from "../sequence/definition/template/template.js";
-import { type NumberPlace, placeReader } from "../sequence/draws/locate-number.js";
-import { lookAlikeReader, type MeantNumber } from "../sequence/format/look-alikes.js";
+import { type Definition, givenScope } from "../sequence/public/definitions.js";
+import {
+  lookAlikeReader,
+  type MeantNumber,
+  type NumberPlace,
+  numberHead,
+  placeReader,
+} from "../sequence/public/formats.js";
 import { createPlacer, hasNumber, isMismatch } from "./match-numbers.js";
 import { dashRepairer } from "./number-lists/look-alikes.js";
 import type { NumberList } from "./number-lists/number-list.js";

@@ -5,8 +5,8 @@ import { FORBIDDEN, unless } from "../api-calls/errors.js";
 import { parseDefinition, readFormats, type SequenceFormats } from "../api-calls/format-history.js";
 import { collect, items } from "../api-calls/pages.js";
 import type { Definition as Config } from "../api-calls/responses.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { ANY, localName, tenantOf, withTenant } from "../sequence/tenants.js";
+import type { Definition } from "../sequence/public/definitions.js";
+import { ANY, localName, tenantOf, withTenant } from "../sequence/public/names.js";
 import { DASHES, dashesOf } from "./number-lists/look-alikes.js";
 
 const SEQUENCES_READ_MAX = 10_000;

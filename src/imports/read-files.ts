@@ -1,10 +1,7 @@
 import type { SequenceFormats } from "../api-calls/format-history.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { templateOf } from "../sequence/definition/definition-template.js";
-import { type PlacedCounter, placeReader } from "../sequence/draws/locate-number.js";
-import { numberRenderer } from "../sequence/format/render.js";
-import { seriesFields } from "../sequence/state/series-identity.js";
-import { localName, tenantOf } from "../sequence/tenants.js";
+import { type Definition, seriesFields } from "../sequence/public/definitions.js";
+import { numberRenderer, type PlacedCounter, placeReader, templateOf } from "../sequence/public/formats.js";
+import { localName, tenantOf } from "../sequence/public/names.js";
 import { hasNumber } from "./match-numbers.js";
 import { COLUMN_ROLES, type ColumnRole } from "./number-lists/column-names.js";
 import {

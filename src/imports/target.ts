@@ -5,8 +5,8 @@ import { parseDefinition, readConfig, readFormats } from "../api-calls/format-hi
 import { collect, items } from "../api-calls/pages.js";
 import type { Body } from "../api-calls/responses.js";
 import { readToday } from "../api-calls/today.js";
-import { describeDifference, isPlaceholder, plainId } from "../sequence/tenant-typos.js";
-import { tenantOf } from "../sequence/tenants.js";
+import { describeDifference, isPlaceholder, plainId } from "../sequence/public/advice.js";
+import { tenantOf } from "../sequence/public/names.js";
 import { deletedWarning } from "./deleted.js";
 import { readDashTwins } from "./other-formats.js";
 import type { ListedSequence } from "./read-files.js";

@@ -28,9 +28,9 @@ import { resetCounter } from "../api/sequences/reset.js";
 import { ZoneCache } from "../api/sequences/zone-transitions.js";
 import * as wire from "../generated/sequential_id/sequential_id.js";
 import { HealthResponse_Status } from "../generated/sequentialid/sequential_id.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { movedWarning, resetWarning } from "../sequence/definition/warnings.js";
-import { snakeCase } from "../sequence/text.js";
+import { movedWarning, resetWarning } from "../sequence/public/advice.js";
+import type { Definition } from "../sequence/public/definitions.js";
+import { snakeCase } from "../sequence/public/names.js";
 
 export const OLDER_SERVICE = "sequential_id.SequentialIDService";
 

@@ -3,13 +3,14 @@ import { noticeOr, trackCommits } from "../api/endpoint/after-commit.js";
 import { expectResult } from "../api/endpoint/results.js";
 import { KEY_HEADER } from "../api/rest/request-context.js";
 import { SITES_SEQUENCE } from "../api/schema/sites.js";
-import type { Provenance } from "../sequence/command.js";
-import { defaultDefinition } from "../sequence/definition/definition.js";
-import type { ScopeValues } from "../sequence/definition/template/template.js";
-import { rulesAt } from "../sequence/levels.js";
-import type { Found } from "../sequence/query.js";
-import type { CommandResult } from "../sequence/result.js";
-import { RESERVED_MS_MAX } from "../sequence/state/reservation.js";
+import { defaultDefinition, type ScopeValues } from "../sequence/public/definitions.js";
+import {
+  type CommandResult,
+  type Found,
+  type Provenance,
+  RESERVED_MS_MAX,
+  rulesAt,
+} from "../sequence/public/requests.js";
 
 /**
  * The invoice type for bills that may never be sent. Their numbers are reserved instead of drawn, so they can expire.

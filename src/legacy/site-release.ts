@@ -2,9 +2,8 @@ import type { Backend, ProposeOptions } from "../api/backend.js";
 import { expectResult, queryExisting } from "../api/endpoint/results.js";
 import { isEqual } from "../api/numbers/resolve-number.js";
 import { Problem } from "../api/schema/problem.js";
-import type { Provenance } from "../sequence/command.js";
-import type { ScopeValues } from "../sequence/definition/template/template.js";
-import { type FoundNumber, toNumberRef } from "../sequence/queries/numbers.js";
+import type { ScopeValues } from "../sequence/public/definitions.js";
+import { type FoundNumber, type Provenance, toNumberRef } from "../sequence/public/requests.js";
 import { fieldName } from "./site-numbers.js";
 
 export interface SiteRelease {

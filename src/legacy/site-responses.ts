@@ -1,9 +1,7 @@
 import type { Backend } from "../api/backend.js";
 import { instantText } from "../lib/time.js";
-import type { AuditRecord } from "../sequence/audit-trail.js";
-import type { Definition } from "../sequence/definition/definition.js";
-import { EMPTY_SCOPE } from "../sequence/definition/template/template.js";
-import { scopeValuesOf } from "../sequence/state/series-identity.js";
+import { type Definition, EMPTY_SCOPE, scopeValuesOf } from "../sequence/public/definitions.js";
+import type { AuditRecord } from "../sequence/public/reports.js";
 
 // Responses of the older multi-site service, with its own names and values.
 

@@ -6,13 +6,9 @@ import type { Consistency } from "../lib/administration.js";
 import { OperatingFailure } from "../lib/errors.js";
 import { WireWriter } from "../lib/protobuf-writer.js";
 import { caughtUp, type MemberReport, propose, type Replica, STOPPING } from "../raft/host.js";
-import type { Command, SeedSettings } from "../sequence/command.js";
-import { encodeCommand } from "../sequence/machine/codec/commands.js";
-import type { SequenceQueries } from "../sequence/machine/queries/queries.js";
-import { SEQUENCE_MACHINE_ID } from "../sequence/machine/sequence-machine.js";
-import type { Query, QueryKind } from "../sequence/query.js";
-import type { CommandResult } from "../sequence/result.js";
-import { isOneSequence } from "../sequence/tenants.js";
+import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceQueries } from "../sequence/public/host.js";
+import { isOneSequence } from "../sequence/public/names.js";
+import type { Command, CommandResult, Query, QueryKind, SeedSettings } from "../sequence/public/requests.js";
 import { ReadTurns } from "./read-turns.js";
 import { commandAtLevel } from "./replica-calls.js";
 

@@ -1,5 +1,5 @@
 import type { ClusterKeys } from "../api/auth/api-keys.js";
-import { type KeyRing, keyIdOf } from "../sequence/state/api-keys.js";
+import { type KeyRing, keyIdOf } from "../sequence/public/host.js";
 
 /**
  * Looks up the cluster's API keys for this node's servers. If this copy is stale, apply still rejects a revoked key

@@ -1,9 +1,6 @@
 import { OperatingFailure } from "../lib/errors.js";
 import { type ProposedCommand, propose, type Replica } from "../raft/host.js";
-import { type Command, levelOf } from "../sequence/command.js";
-import { drawForOlderMembers } from "../sequence/compat/keys.js";
-import { rulesAt } from "../sequence/levels.js";
-import { MESSAGES } from "../sequence/messages.js";
+import { type Command, drawForOlderMembers, levelOf, MESSAGES, rulesAt } from "../sequence/public/requests.js";
 
 type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
 

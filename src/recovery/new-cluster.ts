@@ -2,7 +2,7 @@ import { isUrl } from "../config/parsers.js";
 import { shellWord } from "../lib/shell-word.js";
 import { instantText } from "../lib/time.js";
 import type { NodeFolder } from "../raft/offline.js";
-import type { SkippedSeries } from "../sequence/machine/restore/safety-distance.js";
+import type { SkippedSeries } from "../sequence/public/offline.js";
 import type { RecoveryPorts } from "./ports.js";
 import type { RecoveryReport } from "./rebuild/force-new-cluster.js";
 

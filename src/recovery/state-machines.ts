@@ -1,5 +1,5 @@
 import type { Machine, StateStore } from "../raft/machine.js";
-import { SequenceMachine } from "../sequence/machine/sequence-machine.js";
+import { SequenceMachine } from "../sequence/public/host.js";
 import { planShopRestore, readShopUsage, type ShopUsage, shopMachines } from "../shop/state-machines.js";
 
 // The offline tools reach the shop only through this file.

@@ -1,7 +1,7 @@
 import { KEEP_STORE_SALES } from "../lib/advice.js";
 import type { SenderCheck } from "../lib/sender.js";
 import { type StateStore, scanRows } from "../raft/machine.js";
-import { MESSAGES as NUMBERING_MESSAGES } from "../sequence/messages.js";
+import { MESSAGES as NUMBERING_MESSAGES } from "../sequence/public/requests.js";
 import { InventoryMachine } from "./domain/inventory/machine/inventory-machine.js";
 import { rulesAt } from "./domain/orders/levels.js";
 import { ALL_ORDERS, ALL_USERS } from "./domain/orders/machine/keys.js";

@@ -4,7 +4,7 @@ import { Type } from "typebox";
 import type { ExportRecordsResponse } from "../../generated/sequentialid/sequential_id.js";
 import { invariant } from "../../lib/assert.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
-import { fileStem } from "../../sequence/tenants.js";
+import { fileStem } from "../../sequence/public/names.js";
 import type { Backend } from "../backend.js";
 import { requestReader } from "../endpoint/messages.js";
 import type { StreamingRpcNamed } from "../endpoint/rpc.js";

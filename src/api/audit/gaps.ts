@@ -1,14 +1,15 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { daysOfPeriod } from "../../sequence/definition/closed-periods.js";
-import { type Definition, defaultDefinition } from "../../sequence/definition/definition.js";
-import { shownCounter } from "../../sequence/definition/definition-template.js";
-import { declareUnusedBy } from "../../sequence/definition-checks/profiles.js";
-import type { Gap, GapCursor, GapPosition } from "../../sequence/queries/gaps.js";
-import type { SlotState } from "../../sequence/state/slot-states.js";
-import { isPattern, selects } from "../../sequence/tenants.js";
-import { isPrefix } from "../../sequence/text.js";
+import {
+  type Definition,
+  daysOfPeriod,
+  declareUnusedBy,
+  defaultDefinition,
+} from "../../sequence/public/definitions.js";
+import { shownCounter } from "../../sequence/public/formats.js";
+import { isPattern, isPrefix, selects } from "../../sequence/public/names.js";
+import type { Gap, GapCursor, GapPosition, SlotState } from "../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";

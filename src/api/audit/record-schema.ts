@@ -1,11 +1,8 @@
 import { type Static, type TSchema, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
-import type { AuditRecord } from "../../sequence/audit-trail.js";
-import { AUDIT_FIELDS } from "../../sequence/audit-trail.js";
-import type { AuditValues } from "../../sequence/command-kind.js";
-import type { EventRecord } from "../../sequence/queries/audit.js";
-import type { NumberRange } from "../../sequence/result.js";
-import { snakeCase } from "../../sequence/text.js";
+import { snakeCase } from "../../sequence/public/names.js";
+import { AUDIT_FIELDS, type AuditRecord, type AuditValues } from "../../sequence/public/reports.js";
+import type { EventRecord, NumberRange } from "../../sequence/public/requests.js";
 import { instant, principalName } from "../schema/responses.js";
 import { changeJson } from "../schema/setting-names.js";
 

@@ -1,6 +1,5 @@
-import { ALL_DAYS, type Days } from "../../sequence/definition/closed-periods.js";
-import type { Found } from "../../sequence/query.js";
-import type { OrShared } from "../../sequence/query-kind.js";
+import { ALL_DAYS, type Days } from "../../sequence/public/definitions.js";
+import type { Found, OrShared } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { invalidField } from "../schema/problem.js";

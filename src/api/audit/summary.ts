@@ -1,8 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { type Static, Type } from "typebox";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { countByMonth, numbersByMonth } from "../../sequence/report/month-counts.js";
-import type { SeriesName } from "../../sequence/report/records.js";
+import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
+import { countByMonth, numbersByMonth, type SeriesName } from "../../sequence/public/reports.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";

@@ -1,10 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
-import type { ChangeKey } from "../../sequence/command.js";
-import { type KeyLimits, limitsRefusal } from "../../sequence/state/api-keys.js";
-import { withPlainBlanks } from "../../sequence/state/normalize.js";
-import { snakeCase } from "../../sequence/text.js";
+import { snakeCase, withPlainBlanks } from "../../sequence/public/names.js";
+import { type ChangeKey, type KeyLimits, limitsRefusal } from "../../sequence/public/requests.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";

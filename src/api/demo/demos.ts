@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { errorText } from "../../lib/thrown.js";
-import type { ScopeValues } from "../../sequence/definition/template/template.js";
+import type { ScopeValues } from "../../sequence/public/definitions.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
 import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
 

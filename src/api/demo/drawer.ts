@@ -1,8 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { OperatingFailure } from "../../lib/errors.js";
-import type { Command, Draw, Provenance } from "../../sequence/command.js";
-import type { ScopeValues } from "../../sequence/definition/template/template.js";
-import type { CommandResult } from "../../sequence/result.js";
+import type { ScopeValues } from "../../sequence/public/definitions.js";
+import type { Command, CommandResult, Draw, Provenance } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { SITES_SEQUENCE } from "../schema/sites.js";
 

@@ -1,9 +1,8 @@
 import { invariant } from "../../lib/assert.js";
 import { instantText } from "../../lib/time.js";
-import { fewLeft } from "../../sequence/draws/remaining.js";
-import { NumberRenderers, type RenderNumber } from "../../sequence/format/render.js";
-import type { FormattedNumber } from "../../sequence/queries/audit.js";
-import type { Drawn, NumberRange } from "../../sequence/result.js";
+import { fewLeft } from "../../sequence/public/advice.js";
+import { NumberRenderers, type RenderNumber } from "../../sequence/public/formats.js";
+import type { Drawn, FormattedNumber, NumberRange } from "../../sequence/public/requests.js";
 import { FULL_NUMBERS_MAX } from "../schema/fields.js";
 
 /** The values in a draw's response, before REST or gRPC gives them field names. */

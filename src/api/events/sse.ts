@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { EventRecord } from "../../sequence/queries/audit.js";
-import type { Found } from "../../sequence/query.js";
+import type { EventRecord, Found } from "../../sequence/public/requests.js";
 import { eventJson } from "../audit/record-schema.js";
 import { BROWSER_HEADERS } from "../rest/hooks/cors.js";
 import { accepts } from "../rest/request-context.js";

@@ -1,7 +1,7 @@
 import type { TProperties } from "typebox";
 import { SequentialIDServiceService } from "../../generated/sequentialid/sequential_id.js";
 import { invariant } from "../../lib/assert.js";
-import { snakeCase } from "../../sequence/text.js";
+import { snakeCase } from "../../sequence/public/names.js";
 import { callerKey } from "../auth/caller-key.js";
 import { type EndpointContext, type EndpointDependencies, runInContext } from "../endpoint/context.js";
 import type { Endpoint, Fields } from "../endpoint/endpoint.js";

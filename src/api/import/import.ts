@@ -1,16 +1,20 @@
 import { type Static, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
 import { OperatingFailure } from "../../lib/errors.js";
-import type { Import } from "../../sequence/command.js";
-import type { LastListed } from "../../sequence/draws/list-ends.js";
-import { numberRenderer } from "../../sequence/format/render.js";
-import { rulesAt } from "../../sequence/levels.js";
-import { refused } from "../../sequence/refusal.js";
-import { countMissing } from "../../sequence/report/import-gaps.js";
-import type { CommandResult, Imported, NumberRange } from "../../sequence/result.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import { sizeOf } from "../../sequence/state/slot-ranges.js";
-import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
+import { scopeKeyOf } from "../../sequence/public/definitions.js";
+import { numberRenderer } from "../../sequence/public/formats.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
+import { countMissing } from "../../sequence/public/reports.js";
+import {
+  type CommandResult,
+  type Import,
+  type Imported,
+  type LastListed,
+  type NumberRange,
+  refused,
+  rulesAt,
+  sizeOf,
+} from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";

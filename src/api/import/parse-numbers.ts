@@ -1,13 +1,7 @@
-import type { Import } from "../../sequence/command.js";
 import { formatCivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { dayOfPeriod, periodOf } from "../../sequence/definition/period.js";
-import { localDate } from "../../sequence/definition/time-zone.js";
-import type { LastListed } from "../../sequence/draws/list-ends.js";
-import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
-import { wrongCheckTest } from "../../sequence/format/parse.js";
-import { NumberRenderers } from "../../sequence/format/render.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { type Definition, dayOfPeriod, localDate, periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
+import { NumberRenderers, type PlacedCounter, placeReader, wrongCheckTest } from "../../sequence/public/formats.js";
+import type { Import, LastListed } from "../../sequence/public/requests.js";
 import { DAY_EXPECTED } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 

@@ -1,13 +1,16 @@
 import { type Static, Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import { civilFromDays } from "../../sequence/definition/civil-date.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { dayOfPeriod, periodEndDays, periodStartDays } from "../../sequence/definition/period.js";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import type { UnfinishedImport } from "../../sequence/draws/list-ends.js";
-import { refused } from "../../sequence/refusal.js";
-import { scopeValuesOf } from "../../sequence/state/series-identity.js";
-import { isPattern } from "../../sequence/tenants.js";
+import {
+  type Definition,
+  dayOfPeriod,
+  EMPTY_SCOPE,
+  periodEndDays,
+  periodStartDays,
+  scopeValuesOf,
+} from "../../sequence/public/definitions.js";
+import { isPattern } from "../../sequence/public/names.js";
+import { refused, type UnfinishedImport } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

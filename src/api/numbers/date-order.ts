@@ -1,10 +1,7 @@
 import { invariant } from "../../lib/assert.js";
-import type { Draw } from "../../sequence/command.js";
 import { daysFromCivil } from "../../sequence/definition/civil-date.js";
-import { dayText } from "../../sequence/definition/closed-periods.js";
-import { periodOf } from "../../sequence/definition/period.js";
-import { dateOf } from "../../sequence/draws/select-series.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { dateOf, dayText, periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
+import type { Draw } from "../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { normalized } from "./resolve-number.js";

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import type { Draw } from "../../sequence/command.js";
-import { foldedDocument } from "../../sequence/state/normalize.js";
+import { foldedDocument } from "../../sequence/public/names.js";
+import type { Draw } from "../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { expectResult } from "../endpoint/results.js";

@@ -1,10 +1,8 @@
 import { type Static, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
 import { instantText } from "../../lib/time.js";
-import { documentOf, FOUND_MAX, type FoundNumber } from "../../sequence/queries/numbers.js";
-import type { Found, Query } from "../../sequence/query.js";
-import { isUuid } from "../../sequence/state/normalize.js";
-import { isOneSequence, isPattern, tenantOf } from "../../sequence/tenants.js";
+import { isOneSequence, isPattern, isUuid, tenantOf } from "../../sequence/public/names.js";
+import { documentOf, FOUND_MAX, type Found, type FoundNumber, type Query } from "../../sequence/public/requests.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

@@ -1,13 +1,14 @@
-import type { AuditRecord } from "../../sequence/audit-trail.js";
-import type { Provenance } from "../../sequence/command.js";
 import { civilFromDays } from "../../sequence/definition/civil-date.js";
-import { periodOf, periodStartDays } from "../../sequence/definition/period.js";
-import { localDate } from "../../sequence/definition/time-zone.js";
-import { type FoundNumber, toNumberRef } from "../../sequence/queries/numbers.js";
-import type { Query } from "../../sequence/query.js";
-import { positionOf } from "../../sequence/report/records.js";
-import type { NumberRef } from "../../sequence/settlement/number.js";
-import { withPlainBlanks } from "../../sequence/state/normalize.js";
+import { localDate, periodOf, periodStartDays } from "../../sequence/public/definitions.js";
+import { withPlainBlanks } from "../../sequence/public/names.js";
+import { type AuditRecord, positionOf } from "../../sequence/public/reports.js";
+import {
+  type FoundNumber,
+  type NumberRef,
+  type Provenance,
+  type Query,
+  toNumberRef,
+} from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";

@@ -1,5 +1,4 @@
-import type { Draw } from "../../sequence/command.js";
-import type { CommandResult, Drawn } from "../../sequence/result.js";
+import type { CommandResult, Draw, Drawn } from "../../sequence/public/requests.js";
 import type { Backend, DrawBackend, ProposeOptions } from "../backend.js";
 import { afterCommit } from "../endpoint/after-commit.js";
 

@@ -1,13 +1,11 @@
 import { type Static, type TProperties, Type } from "typebox";
 import { invariant } from "../../lib/assert.js";
 import { propertiesOf } from "../../lib/properties.js";
-import type { CommandResult, Provenance } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { declaresUnused } from "../../sequence/definition-checks/profiles.js";
-import { placeReader } from "../../sequence/draws/locate-number.js";
-import { rulesAt } from "../../sequence/levels.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import { snakeCase } from "../../sequence/text.js";
+import { declaresUnused, scopeKeyOf } from "../../sequence/public/definitions.js";
+import { placeReader } from "../../sequence/public/formats.js";
+import { snakeCase } from "../../sequence/public/names.js";
+import { type CommandResult, type Provenance, rulesAt } from "../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { toMessage } from "../endpoint/messages.js";

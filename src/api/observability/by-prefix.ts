@@ -1,4 +1,4 @@
-import { localName } from "../../sequence/tenants.js";
+import { localName } from "../../sequence/public/names.js";
 
 /**
  * Limits the number of labels. Any caller can create a sequence just by drawing from it, so only sequences that were

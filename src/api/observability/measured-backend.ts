@@ -1,9 +1,16 @@
 import type { Consistency } from "../../lib/administration.js";
-import type { Command, Confirm, Draw, Reset } from "../../sequence/command.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import type { Query, QueryKind } from "../../sequence/query.js";
-import type { CommandResult, Drawn } from "../../sequence/result.js";
-import { tenantOf } from "../../sequence/tenants.js";
+import type { Definition } from "../../sequence/public/definitions.js";
+import { tenantOf } from "../../sequence/public/names.js";
+import type {
+  Command,
+  CommandResult,
+  Confirm,
+  Draw,
+  Drawn,
+  Query,
+  QueryKind,
+  Reset,
+} from "../../sequence/public/requests.js";
 import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../backend.js";
 import { type DrawMetrics, type DrawOutcome, statusOfFailure, statusOfRefusal } from "./draw-metrics.js";
 import { type DrawOrigins, drawOrigin } from "./draw-origins.js";

@@ -1,7 +1,13 @@
 import type { Registry } from "prom-client";
-import type { Command, Confirm, Draw, Reserve } from "../../sequence/command.js";
-import type { CommandResult, NumberRange } from "../../sequence/result.js";
-import { sizeOf } from "../../sequence/state/slot-ranges.js";
+import {
+  type Command,
+  type CommandResult,
+  type Confirm,
+  type Draw,
+  type NumberRange,
+  type Reserve,
+  sizeOf,
+} from "../../sequence/public/requests.js";
 import { BufferedCounter, BufferedDurations, type Series } from "./buffered-metrics.js";
 import type { ByPrefix } from "./by-prefix.js";
 import {

@@ -1,11 +1,15 @@
 import { type TSchema, Type } from "typebox";
-import { AUDIT_CHOICES, type AuditChoice } from "../../sequence/audit-trail.js";
-import { CLOSING_MODES } from "../../sequence/definition/closed-periods.js";
-import { DEFINITION_SETTINGS, SETTING_NAMES, type SettingName } from "../../sequence/definition/definition.js";
-import { RANGES_MAX } from "../../sequence/definition/ranges.js";
-import { TEMPLATE_LENGTH_MAX } from "../../sequence/definition/template/parser.js";
-import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/state/reservation.js";
-import { NAME_SYNTAX, TENANT_SYNTAX } from "../../sequence/text.js";
+import {
+  CLOSING_MODES,
+  DEFINITION_SETTINGS,
+  RANGES_MAX,
+  SETTING_NAMES,
+  type SettingName,
+} from "../../sequence/public/definitions.js";
+import { TEMPLATE_LENGTH_MAX } from "../../sequence/public/formats.js";
+import { NAME_SYNTAX, TENANT_SYNTAX } from "../../sequence/public/names.js";
+import { AUDIT_CHOICES, type AuditChoice } from "../../sequence/public/reports.js";
+import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/public/requests.js";
 import { optional, withPurpose } from "./purpose.js";
 
 /**

@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import type { NextRefusal } from "../../sequence/queries/sequences.js";
+import type { NextRefusal } from "../../sequence/public/requests.js";
 
 /** The fields by which a status or a preview says in advance that the next draw would be rejected, and why. */
 export const refusalProperties = {

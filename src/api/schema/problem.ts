@@ -1,7 +1,6 @@
 import { OperatingFailure, ResponseError } from "../../lib/errors.js";
-import type { Absent } from "../../sequence/query-kind.js";
-import type { Refused } from "../../sequence/result.js";
-import { localName, tenantOf } from "../../sequence/tenants.js";
+import { localName, tenantOf } from "../../sequence/public/names.js";
+import type { Absent, Refused } from "../../sequence/public/requests.js";
 import type { Authorisation } from "../auth/api-keys.js";
 
 /**

@@ -1,13 +1,15 @@
 import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
 import {
+  type GrantedRanges,
   type PublicSettingName,
+  type publicRange,
   publicSettingName,
+  publicValue,
   SETTING_NAMES,
   type SettingChange,
   type SettingName,
-} from "../../sequence/definition/definition.js";
-import { type GrantedRanges, type publicRange, publicValue } from "../../sequence/definition/ranges.js";
-import { snakeCase } from "../../sequence/text.js";
+} from "../../sequence/public/definitions.js";
+import { snakeCase } from "../../sequence/public/names.js";
 
 /** Settings that have other names in ConfigInfo, the gRPC message for a definition. */
 const GRPC_ALIASES = { template: "format", start: "initialValue", maximum: "maxValue" } as const;

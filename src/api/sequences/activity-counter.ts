@@ -1,5 +1,4 @@
-import type { ZoneTransition } from "../../sequence/definition/definition.js";
-import { localDate } from "../../sequence/definition/time-zone.js";
+import { localDate, type ZoneTransition } from "../../sequence/public/definitions.js";
 
 /**
  * The length of a time slot (not a counter's slot). With 15 minutes, midnight in every time zone falls on a boundary.

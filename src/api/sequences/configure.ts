@@ -1,11 +1,6 @@
 import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
 import { propertiesOf } from "../../lib/properties.js";
-import type { Configure } from "../../sequence/command.js";
-import { RESET_COUNTERS_FIELD } from "../../sequence/commands/configure.js";
-import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
-import { type Definition, SETTING_NAMES, type SettingChange } from "../../sequence/definition/definition.js";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
 import {
   definitionWarning,
   expiredRangeWarning,
@@ -13,13 +8,20 @@ import {
   movedWarning,
   passedRangeWarning,
   resetWarning,
-} from "../../sequence/definition/warnings.js";
-import { typoWarning } from "../../sequence/format/typos.js";
-import { rulesAt } from "../../sequence/levels.js";
-import { type ConfigureDryRun, MOVING_SETTINGS } from "../../sequence/queries/dry-runs.js";
-import type { Found } from "../../sequence/query.js";
-import type { Configured } from "../../sequence/result.js";
-import { snakeCase } from "../../sequence/text.js";
+  typoWarning,
+} from "../../sequence/public/advice.js";
+import { type Definition, EMPTY_SCOPE, SETTING_NAMES, type SettingChange } from "../../sequence/public/definitions.js";
+import { snakeCase } from "../../sequence/public/names.js";
+import {
+  type Configure,
+  type ConfigureDryRun,
+  type Configured,
+  changeForOlderMembers,
+  type Found,
+  MOVING_SETTINGS,
+  RESET_COUNTERS_FIELD,
+  rulesAt,
+} from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";

@@ -2,9 +2,7 @@
 
 import { OperatingFailure } from "../../lib/errors.js";
 import { folioCommand } from "../../lib/shell-word.js";
-import type { Command } from "../../sequence/command.js";
-import type { Query } from "../../sequence/query.js";
-import type { CommandResult } from "../../sequence/result.js";
+import type { Command, CommandResult, Query } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 
 export function describeFutureDate(prefix: string, date: string, fullNumber: string | undefined) {

@@ -1,11 +1,6 @@
 import { Type } from "typebox";
-import type { Configure } from "../../sequence/command.js";
-import { FORMAT_CHANGES_FIELD } from "../../sequence/commands/configure.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import type { SharedNumber } from "../../sequence/definition/overlap-index.js";
-import { changeDefinition } from "../../sequence/definition-checks/validate.js";
-import { isRefused } from "../../sequence/refusal.js";
-import type { Configured } from "../../sequence/result.js";
+import { changeDefinition, type Definition, type SharedNumber } from "../../sequence/public/definitions.js";
+import { type Configure, type Configured, FORMAT_CHANGES_FIELD, isRefused } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

@@ -1,19 +1,21 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import { propertiesOf } from "../../lib/properties.js";
-import type { Configure } from "../../sequence/command.js";
-import { needsUpgrade } from "../../sequence/compat/needs-upgrade.js";
-import { changeForOlderMembers } from "../../sequence/compat/old-rules.js";
 import {
   type Definition,
   defaultDefinition,
   isSameValue,
+  publicValue,
   SETTING_NAMES,
-} from "../../sequence/definition/definition.js";
-import { publicValue } from "../../sequence/definition/ranges.js";
-import { rulesAt } from "../../sequence/levels.js";
-import type { ConfigureDryRun } from "../../sequence/queries/dry-runs.js";
-import { refused } from "../../sequence/refusal.js";
+} from "../../sequence/public/definitions.js";
+import {
+  type Configure,
+  type ConfigureDryRun,
+  changeForOlderMembers,
+  needsUpgrade,
+  refused,
+  rulesAt,
+} from "../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestProvenance } from "../schema/caller.js";
 import { settingsExample } from "../schema/examples.js";

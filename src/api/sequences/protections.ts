@@ -2,14 +2,16 @@
 // This file says which of them a change removes, for plans and for real changes.
 
 import { type Static, Type } from "typebox";
-import { DEFINITION_SETTINGS, type Definition } from "../../sequence/definition/definition.js";
-import { lettersOf, shownCounter } from "../../sequence/definition/definition-template.js";
-import { ungrantedParts } from "../../sequence/definition/ranges.js";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { droppedRangeWarning } from "../../sequence/definition/warnings.js";
-import { readNumber } from "../../sequence/format/parse.js";
-import type { ConfigureDryRun } from "../../sequence/queries/dry-runs.js";
-import { identityText } from "../../sequence/state/series-identity.js";
+import { droppedRangeWarning } from "../../sequence/public/advice.js";
+import {
+  DEFINITION_SETTINGS,
+  type Definition,
+  EMPTY_SCOPE,
+  identityText,
+  ungrantedParts,
+} from "../../sequence/public/definitions.js";
+import { lettersOf, readNumber, shownCounter } from "../../sequence/public/formats.js";
+import type { ConfigureDryRun } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
 import { describeOverlap, sharedNumbers } from "./overlap-check.js";

@@ -1,7 +1,6 @@
 import { Type } from "typebox";
-import { levelFor, rulesAt } from "../../sequence/levels.js";
-import type { ResetDone } from "../../sequence/result.js";
-import { snakeCase } from "../../sequence/text.js";
+import { snakeCase } from "../../sequence/public/names.js";
+import { levelFor, type ResetDone, rulesAt } from "../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";

@@ -1,9 +1,7 @@
 import { Type } from "typebox";
-import { restartRefusal } from "../../sequence/commands/configure.js";
-import { rulesAt } from "../../sequence/levels.js";
-import type { Found } from "../../sequence/query.js";
-import { tenantFindings } from "../../sequence/tenant-typos.js";
-import { ANY, withTenant } from "../../sequence/tenants.js";
+import { tenantFindings } from "../../sequence/public/advice.js";
+import { ANY, withTenant } from "../../sequence/public/names.js";
+import { type Found, restartRefusal, rulesAt } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";

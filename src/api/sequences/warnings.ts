@@ -1,11 +1,8 @@
 import { Type } from "typebox";
 import { folioCommand, shellWord } from "../../lib/shell-word.js";
 import { instantText } from "../../lib/time.js";
-import { lettersOf } from "../../sequence/definition/definition-template.js";
-import { referenceLimit } from "../../sequence/definition/reference-length.js";
-import { lastWithDigits } from "../../sequence/definition/template/counter.js";
-import { writeLetters } from "../../sequence/definition/template/letters.js";
-import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../sequence/draws/stops.js";
+import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../sequence/public/advice.js";
+import { lastWithDigits, lettersOf, referenceLimit, writeLetters } from "../../sequence/public/formats.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import { nullable } from "../schema/responses.js";

@@ -17,8 +17,8 @@ import {
 import type { Request } from "../../api-calls/responses.js";
 import { unconfirmedWarning } from "../../api-calls/unconfirmed.js";
 import { checkUnfinished } from "../../imports/unfinished.js";
-import { LISTED_MAX } from "../../sequence/report/period-records.js";
-import { isPattern } from "../../sequence/tenants.js";
+import { isPattern } from "../../sequence/public/names.js";
+import { LISTED_MAX } from "../../sequence/public/reports.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect, LONG_READ_DEADLINE_MS } from "../base/connection.js";
 import { period as periodValue, withDates } from "../base/dates.js";

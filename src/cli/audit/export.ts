@@ -8,7 +8,7 @@ import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { collect, first, items, pages } from "../../api-calls/pages.js";
 import type { Request } from "../../api-calls/responses.js";
-import { fileStem, isPattern } from "../../sequence/tenants.js";
+import { fileStem, isPattern } from "../../sequence/public/names.js";
 import { BackupTarget, requireWritablePath } from "../base/backup-target.js";
 import { addServerOptions, connect, LONG_READ_DEADLINE_MS } from "../base/connection.js";
 import { dayOrTime, noteZone, period, withDates } from "../base/dates.js";

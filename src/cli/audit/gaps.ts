@@ -4,7 +4,7 @@ import { property } from "../../api-calls/json.js";
 import { first, PAGE, pages } from "../../api-calls/pages.js";
 import { seriesName } from "../../api-calls/period-report.js";
 import { readToday } from "../../api-calls/today.js";
-import { isPattern } from "../../sequence/tenants.js";
+import { isPattern } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { period as calendarPeriod, dayOrTime, isRelative, noteZone, resolveDates, withDates } from "../base/dates.js";
 import { defineCommand, optionGroup } from "../base/define-command.js";

@@ -6,7 +6,7 @@ import { countCells, fingerprint, type PeriodReport, periodName } from "../../ap
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { folioCommand } from "../../lib/shell-word.js";
 import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/offline.js";
-import { CLUSTER } from "../../sequence/text.js";
+import { CLUSTER } from "../../sequence/public/names.js";
 import { verifyAuditorFile } from "../../verify/auditor-file.js";
 import { BackupCheck } from "../../verify/backup.js";
 import {

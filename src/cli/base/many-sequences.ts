@@ -4,7 +4,7 @@ import { type ExitCode, exitCode, exitCodeOf } from "../../api-calls/exit-code.j
 import { collect, items } from "../../api-calls/pages.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
-import { fileStem } from "../../sequence/tenants.js";
+import { fileStem } from "../../sequence/public/names.js";
 import { type Listing, writeListing } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
 import { type ConnectionOptions, connect } from "./connection.js";

@@ -5,7 +5,7 @@ import { type Resolved, resolveSettings, type Settings } from "../../api-calls/t
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { propertiesOf } from "../../lib/properties.js";
-import { mapCounters, plainCounter, typedCounters } from "../../sequence/format/typed-counter.js";
+import { mapCounters, plainCounter, typedCounters } from "../../sequence/public/formats.js";
 import { connect } from "./connection.js";
 import type { ManyOptions } from "./many-sequences.js";
 import { counter } from "./option-values.js";

@@ -12,8 +12,7 @@ import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } fro
 import { abridge, type Line } from "../../imports/spreadsheet/rows.js";
 import { Tally } from "../../imports/tally.js";
 import { findMisspeltTenants } from "../../imports/target.js";
-import { ANY, isPattern, localName, tenantOf, withTenant } from "../../sequence/tenants.js";
-import { isTenant } from "../../sequence/text.js";
+import { ANY, isPattern, isTenant, localName, tenantOf, withTenant } from "../../sequence/public/names.js";
 import { readList } from "./list-options.js";
 
 /**

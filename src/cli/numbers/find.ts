@@ -2,7 +2,7 @@ import type { Api } from "../../api-calls/calls.js";
 import { errorCode, unless } from "../../api-calls/errors.js";
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { isUuid } from "../../sequence/state/normalize.js";
+import { isUuid } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
 import { defineCommand } from "../base/define-command.js";

@@ -3,7 +3,7 @@ import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { parseDefinition, readConfig, readFormats } from "../../api-calls/format-history.js";
 import { type Resolved, requireCounter } from "../../api-calls/typed-counters.js";
-import { plainCounter, readTypedCounter } from "../../sequence/format/typed-counter.js";
+import { plainCounter, readTypedCounter } from "../../sequence/public/formats.js";
 
 export interface WhichNumber {
   readonly counter?: number;

@@ -6,7 +6,7 @@ import { FolioError } from "../../client/error.js";
 import { restartWarnings } from "../../imports/deleted.js";
 import { describeMisspelling, findMisspeltTenants } from "../../imports/target.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { isTenant } from "../../sequence/text.js";
+import { isTenant } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { isInteractive, requireYes } from "../base/prompt.js";

@@ -1,7 +1,7 @@
 import type { Api } from "../../api-calls/calls.js";
 import { property } from "../../api-calls/json.js";
 import type { Planned } from "../../api-calls/responses.js";
-import { localName, tenantOf } from "../../sequence/tenants.js";
+import { localName, tenantOf } from "../../sequence/public/names.js";
 import { type Change, planFor } from "./changes.js";
 
 // A cluster checks each definition against those before it, but the order of a file must not matter.

@@ -7,7 +7,7 @@ import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { readTextFile, SequencesFileError } from "../../node/bootstrap/read-text.js";
 import { type FileEntry, parseEntries } from "../../node/bootstrap/sequences-file.js";
-import { localName } from "../../sequence/tenants.js";
+import { localName } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { requireYes } from "../base/prompt.js";

@@ -14,9 +14,9 @@ import {
   PROFILE_NAMES,
   SETTING_NAMES,
   type SettingName,
-} from "../../sequence/definition/definition.js";
-import { COUNTER_SETTINGS, typedCounters } from "../../sequence/format/typed-counter.js";
-import { ANY, isPattern, localName, tenantOf } from "../../sequence/tenants.js";
+} from "../../sequence/public/definitions.js";
+import { COUNTER_SETTINGS, typedCounters } from "../../sequence/public/formats.js";
+import { ANY, isPattern, localName, tenantOf } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrNone, isRelative, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";

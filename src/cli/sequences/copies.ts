@@ -5,8 +5,8 @@ import type { Definition, Planned } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { isSameValue } from "../../sequence/definition/definition.js";
-import { ANY, withTenant } from "../../sequence/tenants.js";
+import { isSameValue } from "../../sequence/public/definitions.js";
+import { ANY, withTenant } from "../../sequence/public/names.js";
 import { listSequences } from "../base/many-sequences.js";
 import { type ChangeOptions, makeChange } from "./changes.js";
 

@@ -6,11 +6,11 @@ import type { Definition } from "../../api-calls/responses.js";
 import {
   defaultDefinition,
   isSameValue,
+  maximumAfter,
   SETTING_NAMES,
   type SettingName,
-} from "../../sequence/definition/definition.js";
-import { SPAN_SETTINGS } from "../../sequence/definition/ranges.js";
-import { maximumAfter } from "../../sequence/definition-checks/letters.js";
+  SPAN_SETTINGS,
+} from "../../sequence/public/definitions.js";
 
 const LOCAL_SETTINGS: readonly SettingName[] = [...SPAN_SETTINGS, "ranges", "seriesCode", "isActive"];
 

@@ -9,9 +9,9 @@ import { currentPeriod, type Resolved, requireCounter } from "../../api-calls/ty
 import { FolioError } from "../../client/error.js";
 import { checkNewSequence } from "../../imports/target.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { plainCounter } from "../../sequence/format/typed-counter.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import { tenantOf } from "../../sequence/tenants.js";
+import { scopeKeyOf } from "../../sequence/public/definitions.js";
+import { plainCounter } from "../../sequence/public/formats.js";
+import { tenantOf } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { period, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

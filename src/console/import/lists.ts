@@ -34,10 +34,8 @@ import { withLeftOut } from "../../imports/tally.js";
 import { checkNewSequence, readComparedSequence, readSingleTarget } from "../../imports/target.js";
 import { unfinishedLines } from "../../imports/unfinished.js";
 import { type CivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import { periodOf } from "../../sequence/definition/period.js";
-import { numberRenderer } from "../../sequence/format/render.js";
-import { type CounterReading, readTypedCounter } from "../../sequence/format/typed-counter.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import { periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
+import { type CounterReading, numberRenderer, readTypedCounter } from "../../sequence/public/formats.js";
 import type { Connection } from "../api/connection.js";
 
 // Folio's rules for formatting numbers and reading lists. This is a separate bundle, loaded when a dialog needs it.

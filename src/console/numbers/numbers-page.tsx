@@ -5,7 +5,7 @@ import { unless } from "../../api-calls/errors.js";
 import { localDayReader } from "../../api-calls/local-day.js";
 import { first, pages } from "../../api-calls/pages.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
-import { ANY, withTenant } from "../../sequence/tenants.js";
+import { ANY, withTenant } from "../../sequence/public/names.js";
 import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, LoadState } from "../components/feedback.js";

@@ -1,8 +1,6 @@
 import { type Closing, closingOf } from "../../api-calls/closings.js";
 import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import { dayText } from "../../sequence/definition/closed-periods.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { isValidOn, rangeHolding } from "../../sequence/definition/ranges.js";
+import { type Definition, dayText, isValidOn, rangeHolding } from "../../sequence/public/definitions.js";
 import { dateFits, type PlacedNumber } from "../match-numbers.js";
 
 /** What limits the dates that an import may choose. */

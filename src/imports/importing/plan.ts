@@ -1,7 +1,6 @@
-import type { Definition } from "../../sequence/definition/definition.js";
-import { shownCounter } from "../../sequence/definition/definition-template.js";
-import { isSameScope } from "../../sequence/definition/template/template.js";
-import { foldedDocument } from "../../sequence/state/normalize.js";
+import { type Definition, isSameScope } from "../../sequence/public/definitions.js";
+import { shownCounter } from "../../sequence/public/formats.js";
+import { foldedDocument } from "../../sequence/public/names.js";
 import { type Misfit, type PlacedNumber, type Placing, placeNumbers } from "../match-numbers.js";
 import type { NearMisses } from "../near-misses.js";
 import { plainName } from "../number-lists/column-names.js";

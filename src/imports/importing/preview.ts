@@ -1,6 +1,5 @@
-import type { Definition } from "../../sequence/definition/definition.js";
-import { countUngranted } from "../../sequence/definition/ranges.js";
-import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/suspicious-ids.js";
+import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/public/advice.js";
+import { countUngranted, type Definition } from "../../sequence/public/definitions.js";
 import { isUnusualUuid } from "../id-spellings.js";
 import type { PlacedNumber } from "../match-numbers.js";
 import { type NearMisses, nearMissProblem, nearMissReason } from "../near-misses.js";

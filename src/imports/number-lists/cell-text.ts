@@ -1,7 +1,6 @@
-import type { Definition } from "../../sequence/definition/definition.js";
-import { lettersOf, numberHead } from "../../sequence/definition/definition-template.js";
-import { withoutNull } from "../../sequence/format/database-null.js";
-import { numberReader } from "../../sequence/format/parse.js";
+import type { Definition } from "../../sequence/public/definitions.js";
+import { lettersOf, numberHead, numberReader } from "../../sequence/public/formats.js";
+import { withoutNull } from "../../sequence/public/names.js";
 
 /** Whether a cell could be a number, unlike a total's label or a remark. */
 export type NumberTest = (text: string | undefined) => boolean;

@@ -1,5 +1,5 @@
-import type { ScopeField } from "../../sequence/definition/template/template.js";
-import { withoutNull } from "../../sequence/format/database-null.js";
+import type { ScopeField } from "../../sequence/public/definitions.js";
+import { withoutNull } from "../../sequence/public/names.js";
 import {
   type ColumnRole,
   hintsAtDocument,

@@ -1,5 +1,5 @@
-import type { Definition } from "../../sequence/definition/definition.js";
-import { withoutNull } from "../../sequence/format/database-null.js";
+import type { Definition } from "../../sequence/public/definitions.js";
+import { withoutNull } from "../../sequence/public/names.js";
 import { isUnreadable } from "../spreadsheet/cell-check.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { ListError, lineInSheet } from "../spreadsheet/errors.js";

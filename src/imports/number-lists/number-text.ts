@@ -1,5 +1,4 @@
-import { lettersOf, type NumberFormat } from "../../sequence/definition/definition-template.js";
-import { lookAlikeReader } from "../../sequence/format/look-alikes.js";
+import { lettersOf, lookAlikeReader, type NumberFormat } from "../../sequence/public/formats.js";
 import { isNumberLabel } from "./column-names.js";
 import { dashRepairer, type Spelling } from "./look-alikes.js";
 import { readWrittenDate } from "./parse-date.js";

@@ -1,12 +1,16 @@
 // Some texts look like misspelt numbers, but are something else: the footer "Page 1" under {SITE}-{SEQ:4}, or the
 // heading "2027–2028" under {YYYY}-{SEQ:4}. The file's other cells tell them apart.
 
-import type { Definition } from "../../sequence/definition/definition.js";
-import { numberHead, templateOf } from "../../sequence/definition/definition-template.js";
-import { writeCounter } from "../../sequence/definition/template/counter.js";
-import type { ScopeValues } from "../../sequence/definition/template/template.js";
-import { type PlacedCounter, placeReader } from "../../sequence/draws/locate-number.js";
-import { lookAlikeReader, type MeantNumber } from "../../sequence/format/look-alikes.js";
+import type { Definition, ScopeValues } from "../../sequence/public/definitions.js";
+import {
+  lookAlikeReader,
+  type MeantNumber,
+  numberHead,
+  type PlacedCounter,
+  placeReader,
+  templateOf,
+  writeCounter,
+} from "../../sequence/public/formats.js";
 import { textsOf } from "../spreadsheet/json-fields.js";
 import type { Sheet } from "../spreadsheet/rows.js";
 import { DASHES } from "./look-alikes.js";

@@ -1,4 +1,4 @@
-import { withoutNull } from "../../sequence/format/database-null.js";
+import { withoutNull } from "../../sequence/public/names.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { abridge } from "../spreadsheet/rows.js";
 import { plainName } from "./column-names.js";

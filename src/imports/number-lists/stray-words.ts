@@ -1,6 +1,4 @@
-import { lettersOf } from "../../sequence/definition/definition-template.js";
-import { writeLetters } from "../../sequence/definition/template/letters.js";
-import { placeReader } from "../../sequence/draws/locate-number.js";
+import { lettersOf, placeReader, writeLetters } from "../../sequence/public/formats.js";
 import type { NumberTable } from "./number-column.js";
 import { answerFlags, ListQuestion } from "./question.js";
 import type { RowFilter } from "./row-filter.js";

@@ -5,11 +5,15 @@ import type { Body } from "../../api-calls/responses.js";
 import { readToday } from "../../api-calls/today.js";
 import { shellWord } from "../../lib/shell-word.js";
 import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { staysInPeriod } from "../../sequence/definition/period.js";
-import { EMPTY_SCOPE, type ScopeValues } from "../../sequence/definition/template/template.js";
-import { farDateRefusal, validityRefusal } from "../../sequence/draws/select-series.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
+import {
+  type Definition,
+  EMPTY_SCOPE,
+  farDateRefusal,
+  type ScopeValues,
+  scopeKeyOf,
+  staysInPeriod,
+  validityRefusal,
+} from "../../sequence/public/definitions.js";
 import { isStoredId } from "../id-spellings.js";
 import type { ListedSequence } from "../read-files.js";
 import { abridge } from "../spreadsheet/rows.js";

@@ -4,7 +4,7 @@ import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { localDayReader } from "../../api-calls/local-day.js";
 import { first, items, pages } from "../../api-calls/pages.js";
 import type { AuditEntry, Gap } from "../../api-calls/responses.js";
-import { compareMessageIds } from "../../sequence/report/records.js";
+import { compareMessageIds } from "../../sequence/public/reports.js";
 import { isStoredId } from "../id-spellings.js";
 import type { ImportPlan } from "../importing/plan.js";
 import type { DocumentUse, JoinedList, ListedSequence } from "../read-files.js";

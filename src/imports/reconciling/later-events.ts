@@ -1,4 +1,4 @@
-import { compareMessageIds } from "../../sequence/report/records.js";
+import { compareMessageIds } from "../../sequence/public/reports.js";
 import type { Dating, Ended, Issue } from "./findings.js";
 
 /** A draw of released counters. */

@@ -1,5 +1,4 @@
-import type { Days } from "../../sequence/definition/closed-periods.js";
-import type { Definition } from "../../sequence/definition/definition.js";
+import type { Days, Definition } from "../../sequence/public/definitions.js";
 import type { NumberList } from "../number-lists/number-list.js";
 import { Coverage } from "./coverage.js";
 import { type IndexOptions, ListIndex } from "./list-index.js";

@@ -3,8 +3,7 @@ import type { Logger } from "pino";
 import type { Backend, IgnoredSetting } from "../../api/backend.js";
 import type { Config, SeedVariable } from "../../config/config.js";
 import { HOUR_MS, instantText } from "../../lib/time.js";
-import { levelFor } from "../../sequence/levels.js";
-import { RETENTION_MS_MAX, type Settings } from "../../sequence/state/settings.js";
+import { levelFor, RETENTION_MS_MAX, type Settings } from "../../sequence/public/requests.js";
 import type { Seeds } from "./seeder.js";
 
 interface ClusterState {

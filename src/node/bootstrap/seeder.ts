@@ -6,9 +6,7 @@ import type { NodeConfig } from "../../config/config.js";
 import { ConfigError, quoted } from "../../config/parsers.js";
 import { OperatingFailure } from "../../lib/errors.js";
 import { HOUR_MS } from "../../lib/time.js";
-import type { SeedSettings } from "../../sequence/command.js";
-import type { CommandResult } from "../../sequence/result.js";
-import { RETENTION_MS_MAX } from "../../sequence/state/settings.js";
+import { type CommandResult, RETENTION_MS_MAX, type SeedSettings } from "../../sequence/public/requests.js";
 import type { NodeBackend } from "../backend.js";
 import type { InitialSequences } from "./initial-sequences.js";
 

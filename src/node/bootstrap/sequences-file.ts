@@ -13,15 +13,10 @@ import {
   SETTING_NAMES,
   type SettingChange,
   type SettingName,
-} from "../../sequence/definition/definition.js";
-import {
-  COUNTER_SETTINGS,
-  draftDefinition,
-  mapCounters,
-  readTypedCounter,
-} from "../../sequence/format/typed-counter.js";
-import { prefixRefusal } from "../../sequence/state/draw-request.js";
-import { localName } from "../../sequence/tenants.js";
+} from "../../sequence/public/definitions.js";
+import { COUNTER_SETTINGS, draftDefinition, mapCounters, readTypedCounter } from "../../sequence/public/formats.js";
+import { localName } from "../../sequence/public/names.js";
+import { prefixRefusal } from "../../sequence/public/requests.js";
 import { readTextFile, SEQUENCES_MAX, SequencesFileError } from "./read-text.js";
 
 /** A parsed YAML document that can locate its values' lines. */

@@ -1,11 +1,8 @@
 import type { Backend, ClusterView, QueryResult } from "../../api/backend.js";
 import { MemoryReplica } from "../../raft/offline.js";
 import { mountMachines } from "../../recovery/state-machines.js";
-import type { Command, CommandResult } from "../../sequence/command.js";
-import { encodeCommand } from "../../sequence/machine/codec/commands.js";
-import { SequenceQueries } from "../../sequence/machine/queries/queries.js";
-import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
-import type { Query, QueryKind } from "../../sequence/query.js";
+import { encodeCommand, SEQUENCE_MACHINE_ID, SequenceQueries } from "../../sequence/public/host.js";
+import type { Command, CommandResult, Query, QueryKind } from "../../sequence/public/requests.js";
 
 const { NODE_ID: ID, STORE_ID } = MemoryReplica;
 

@@ -9,7 +9,7 @@ import type { Config } from "../../config/config.js";
 import type { SenderCheck } from "../../lib/sender.js";
 import type { Replica, ReplicaHost } from "../../raft/host.js";
 import type { Machine, StateStore } from "../../raft/machine.js";
-import type { DocumentOwner } from "../../sequence/queries/numbers.js";
+import type { DocumentOwner } from "../../sequence/public/requests.js";
 import type { NodeBackend } from "../backend.js";
 import type { ConfiguredKeys } from "../configured-keys.js";
 import type { PortOptions } from "./port-options.js";

@@ -6,14 +6,18 @@ import { remainingCount } from "../../api/endpoint/number-formatter.js";
 import { definitionsOf } from "../../api/endpoint/results.js";
 import type { DrawListeners } from "../../api/observability/measured-backend.js";
 import { DAY_MS } from "../../lib/time.js";
-import type { Definition } from "../../sequence/definition/definition.js";
-import { expiryWarning, zoneWarning } from "../../sequence/definition/warnings.js";
-import { PREFIXES_COMPARED_MAX, type PrefixInUse, typoRemedy, typosAmong } from "../../sequence/prefix-typos.js";
-import type { Found, Query } from "../../sequence/query.js";
-import type { Drawn } from "../../sequence/result.js";
-import { scopeKeyOf } from "../../sequence/state/series-identity.js";
-import { tenantFindings } from "../../sequence/tenant-typos.js";
-import { ANY, tenantOf, withTenant } from "../../sequence/tenants.js";
+import {
+  expiryWarning,
+  PREFIXES_COMPARED_MAX,
+  type PrefixInUse,
+  tenantFindings,
+  typoRemedy,
+  typosAmong,
+  zoneWarning,
+} from "../../sequence/public/advice.js";
+import { type Definition, scopeKeyOf } from "../../sequence/public/definitions.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
+import type { Drawn, Found, Query } from "../../sequence/public/requests.js";
 import { watchDocumentIds } from "./document-ids.js";
 
 /**

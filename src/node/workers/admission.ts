@@ -5,7 +5,7 @@ import { requireAdmitted, requireInScope } from "../../api/grpc/call-context.js"
 import { type Caller, provenance } from "../../api/schema/caller.js";
 import { keyLimitProblem, type Problem, toProblem } from "../../api/schema/problem.js";
 import { InvariantViolation } from "../../lib/assert.js";
-import type { Draw } from "../../sequence/command.js";
+import type { Draw } from "../../sequence/public/requests.js";
 import type { Credentials } from "./credentials.js";
 import type { DrawResponse, ForwardedDraw, SerializedProblem } from "./messages.js";
 

@@ -1,8 +1,7 @@
 import type { ProposeOptions } from "../../api/backend.js";
 import type { FinishedRequest } from "../../api/observability/request-metrics.js";
 import type { FieldError, ProblemCode } from "../../api/schema/problem.js";
-import type { Draw } from "../../sequence/command.js";
-import type { CommandResult } from "../../sequence/result.js";
+import type { CommandResult, Draw } from "../../sequence/public/requests.js";
 
 import type { Credentials } from "./credentials.js";
 

@@ -1,6 +1,5 @@
 import { commandsOf, type Entry, type LogIndex } from "../../raft/offline.js";
-import { decodeCommand } from "../../sequence/machine/codec/commands.js";
-import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
+import { decodeCommand, SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,

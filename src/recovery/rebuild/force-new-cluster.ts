@@ -9,11 +9,8 @@ import {
   type Survey,
   survey,
 } from "../../raft/offline.js";
-import type { Provenance } from "../../sequence/command.js";
-import { rulesAt } from "../../sequence/levels.js";
-import { EventCursors } from "../../sequence/machine/audit/event-cursors.js";
-import { beyond, readReaches } from "../../sequence/machine/restore/reaches.js";
-import { type SkippedSeries, skipAhead } from "../../sequence/machine/restore/safety-distance.js";
+import { beyond, EventCursors, readReaches, type SkippedSeries, skipAhead } from "../../sequence/public/offline.js";
+import { type Provenance, rulesAt } from "../../sequence/public/requests.js";
 import { endAt } from "../archive/histories.js";
 import { allMachines, planShopRestore, readShopUsage } from "../state-machines.js";
 import type { LaterHistory, ReplacedData, Skipping } from "./issued.js";

@@ -1,8 +1,12 @@
 import type { JournalEntry, StateStore } from "../../raft/machine.js";
 import { blockIdAt, readHeader } from "../../raft/offline.js";
-import { type OwedSkips, readOwedSkips } from "../../sequence/machine/restore/inherited-skips.js";
-import { type Reach, readReaches } from "../../sequence/machine/restore/reaches.js";
-import type { HistoryEnd } from "../../sequence/state/state.js";
+import {
+  type HistoryEnd,
+  type OwedSkips,
+  type Reach,
+  readOwedSkips,
+  readReaches,
+} from "../../sequence/public/offline.js";
 import { type History, hasApplied } from "../archive/histories.js";
 import type { ShopUsage } from "../state-machines.js";
 

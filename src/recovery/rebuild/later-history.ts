@@ -1,9 +1,7 @@
 import { InvariantViolation } from "../../lib/assert.js";
 import type { StateStore } from "../../raft/machine.js";
 import { type BlockId, StorageFailure } from "../../raft/offline.js";
-import { recentRate } from "../../sequence/machine/restore/proposal.js";
-import { mergeReaches, type Reach } from "../../sequence/machine/restore/reaches.js";
-import type { HistoryEnd } from "../../sequence/state/state.js";
+import { type HistoryEnd, mergeReaches, type Reach, recentRate } from "../../sequence/public/offline.js";
 import {
   type Archive,
   currentClusters,

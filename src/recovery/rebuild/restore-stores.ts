@@ -1,9 +1,15 @@
 import { ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
 import { type StateStore, scanRows } from "../../raft/machine.js";
 import { loadBackup, readHeader, type SnapshotHeader, type SnapshotPart, type Stores } from "../../raft/offline.js";
-import { type Proposal, propose, recentRate } from "../../sequence/machine/restore/proposal.js";
-import { mergeReaches, readReaches } from "../../sequence/machine/restore/reaches.js";
-import { findShortfall, type Shortfall } from "../../sequence/machine/restore/shortfall.js";
+import {
+  findShortfall,
+  mergeReaches,
+  type Proposal,
+  propose,
+  readReaches,
+  recentRate,
+  type Shortfall,
+} from "../../sequence/public/offline.js";
 import { allMachines, mountMachines } from "../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";

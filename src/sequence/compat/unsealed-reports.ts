@@ -2,7 +2,7 @@ import { propertiesOf } from "../../lib/properties.js";
 import { civilFromDays } from "../definition/civil-date.js";
 import type { Days } from "../definition/closed-periods.js";
 import { type PeriodRule, periodOf } from "../definition/period.js";
-import { RecordDays } from "../report/calendar.js";
+import type { RecordDays } from "../report/calendar.js";
 import type { PeriodRange, PeriodSeries } from "../report/figures.js";
 import { NumbersByDate } from "../report/numbers-by-date.js";
 import { type ExportedRecord, readRanges, seriesId } from "../report/records.js";

@@ -2,11 +2,16 @@ import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/backend.js";
 import { provenance } from "../../api/schema/caller.js";
 import type { Replica } from "../../raft/host.js";
-import type { Draw, Void } from "../../sequence/command.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
-import { numberRenderer } from "../../sequence/format/render.js";
-import { type DocumentOwner, type FoundNumber, toNumberRef } from "../../sequence/queries/numbers.js";
+import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
+import { numberRenderer } from "../../sequence/public/formats.js";
+import {
+  type DocumentOwner,
+  type Draw,
+  type FoundNumber,
+  toNumberRef,
+  type Void,
+} from "../../sequence/public/requests.js";
 import type { Author, NumberStatus } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import { rulesAt as stockRulesAt } from "../domain/inventory/levels.js";

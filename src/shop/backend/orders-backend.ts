@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
 import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
-import type { CommandResult } from "../../sequence/command.js";
-import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
+import { SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
+import type { CommandResult } from "../../sequence/public/requests.js";
 import type {
   Author,
   Credit,

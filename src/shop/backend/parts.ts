@@ -1,9 +1,8 @@
 import { invariant } from "../../lib/assert.js";
 import { proposeAtLevel } from "../../node/replica-calls.js";
 import type { CommandPart, Replica } from "../../raft/host.js";
-import { type Command, levelOf as sequenceLevelOf } from "../../sequence/command.js";
-import { encodeCommand as encodeSequenceCommand } from "../../sequence/machine/codec/commands.js";
-import { SEQUENCE_MACHINE_ID } from "../../sequence/machine/sequence-machine.js";
+import { encodeCommand as encodeSequenceCommand, SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
+import { type Command, levelOf as sequenceLevelOf } from "../../sequence/public/requests.js";
 import { type StockCommand, levelOf as stockLevelOf } from "../domain/inventory/command.js";
 import {
   encodeCommand as encodeStockCommand,

@@ -1,6 +1,6 @@
 import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
-import type { Draw } from "../../sequence/command.js";
-import { EMPTY_SCOPE } from "../../sequence/definition/template/template.js";
+import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
+import type { Draw } from "../../sequence/public/requests.js";
 import { type DrawRights, type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";

@@ -1,5 +1,5 @@
 import type { Definition } from "../../../api-calls/responses.js";
-import { localName, withTenant } from "../../../sequence/tenants.js";
+import { localName, withTenant } from "../../../sequence/public/names.js";
 import type { Connection } from "../../api/connection.js";
 import { loadLists } from "../../import/load-lists.js";
 

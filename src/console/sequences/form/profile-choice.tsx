@@ -1,7 +1,11 @@
 import { useRef, useState } from "preact/hooks";
-import type { ProfileName } from "../../../sequence/definition/definition.js";
-import { type Demand, type DemandedSettings, PROFILES } from "../../../sequence/definition-checks/profile-table.js";
-import { snakeCase } from "../../../sequence/text.js";
+import {
+  type Demand,
+  type DemandedSettings,
+  PROFILES,
+  type ProfileName,
+} from "../../../sequence/public/definitions.js";
+import { snakeCase } from "../../../sequence/public/names.js";
 import { ChoiceField } from "../../components/field.js";
 import { labelIn, settingIn } from "../../components/form-labels.js";
 import { type Fields, RULE_DEFAULTS, toSettings, USUAL_FORMAT } from "./form-fields.js";

@@ -1,7 +1,7 @@
 import { type JournalEntry, readJournal, type StateStore } from "../../../raft/machine.js";
 import type { Command } from "../../command.js";
 import { decodeCommand } from "../codec/commands.js";
-import { SequenceMachine } from "../sequence-machine.js";
+import type { SequenceMachine } from "../sequence-machine.js";
 
 export function* newestFirst(state: StateStore, last: number): Generator<JournalEntry> {
   for (let index = last; index > 0; index--) {

@@ -7,7 +7,7 @@ import { fieldCheck } from "../../../api/schema/validator.js";
 import { fileDescriptor } from "../../../generated/stock/stock.descriptor.js";
 import { StockServiceService, type Product as WireProduct } from "../../../generated/stock/stock.js";
 import { instantText } from "../../../lib/time.js";
-import { snakeCase } from "../../../sequence/text.js";
+import { snakeCase } from "../../../sequence/public/names.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";

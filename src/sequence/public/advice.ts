@@ -1,0 +1,25 @@
+// The entry point for code that warns of what is valid, but probably a mistake (../README.md).
+
+// Definitions, and counters that will stop
+
+export {
+  definitionWarning,
+  droppedRangeWarning,
+  expiredRangeWarning,
+  expiryWarning,
+  floorWarning,
+  movedWarning,
+  passedRangeWarning,
+  resetWarning,
+  zoneWarning,
+} from "../definition/warnings.js";
+export { fewLeft } from "../draws/remaining.js";
+export type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../draws/stops.js";
+export { initialPortalWarnings, portalOf, twinWarning } from "../format/portals.js";
+export { typoWarning } from "../format/typos.js";
+
+// Prefixes, tenants and document ids
+
+export { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typoRemedy, typosAmong } from "../prefix-typos.js";
+export { SUSPICIOUS_IDS, suspiciousId } from "../suspicious-ids.js";
+export { describeDifference, isPlaceholder, plainId, tenantFindings } from "../tenant-typos.js";
