@@ -48,8 +48,8 @@ export const PLANTED: readonly Planted[] = [
   {
     name: "a gRPC error that no longer names its field",
     file: "src/api/grpc/error-status.ts",
-    find: "{ field, cause, request_id: requestId }",
-    replace: "{ cause, request_id: requestId }",
+    find: "{ field, cause, rejected, request_id: requestId }",
+    replace: "{ cause, rejected, request_id: requestId }",
     reported: /^gRPC .*: failure\.details\[0\]\.metadata\.field: ".+" -> absent$/,
   },
   {
