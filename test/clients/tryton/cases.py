@@ -12,7 +12,8 @@ from unittest import mock
 
 import erp as erp_program
 import psycopg2
-from erp import YEAR, Erp, copy_database, create_template
+from databases import copy_database
+from erp import YEAR, Erp, create_template
 from folio_numbers import FolioError
 from folio_setup import new_sequence, unsettled
 from trytond.exceptions import UserError

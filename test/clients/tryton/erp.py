@@ -1,6 +1,5 @@
 """A Tryton database to post invoices in. As a program, it posts one and dies: erp.py DATABASE INVOICE MOMENT"""
 
-import contextlib
 import datetime
 import os
 import signal
@@ -8,10 +7,8 @@ import sys
 from decimal import Decimal
 from unittest import mock
 
-import psycopg2
-from folio_setup import MODULES, TOMORROW
-from trytond import backend
-from trytond.cache import Cache
+from databases import copy_database, open_new_database
+from folio_setup import TOMORROW
 from trytond.pool import Pool
 from trytond.transaction import Transaction
 
@@ -23,9 +20,8 @@ TEMPLATE = "books"
 def create_template():
     """Creates a company with two fiscal years, which each test copies."""
     from proteus import Model
-    from trytond.tests.tools import activate_modules
 
-    config = activate_modules(MODULES)
+    config = open_new_database()
     from trytond.modules.account.tests.tools import create_chart, create_fiscalyear
     from trytond.modules.account_invoice.tests.tools import set_fiscalyear_invoice_sequences
     from trytond.modules.company.tests.tools import create_company, get_company
@@ -39,19 +35,6 @@ def create_template():
     create_chart(company)
     Model.get("party.party")(name="Customer").save()
     copy_database(config.database_name, TEMPLATE)
-
-
-def copy_database(source, target):
-    with contextlib.closing(psycopg2.connect(dbname="postgres")) as connection:
-        connection.autocommit = True
-        cursor = connection.cursor()
-        for name in (source, target):
-            cursor.execute("SELECT 1 FROM pg_database WHERE datname = %s", [name])
-            if cursor.fetchone():
-                Cache.drop(name)
-                backend.Database(name).close()
-        cursor.execute(f'DROP DATABASE IF EXISTS "{target}" WITH (FORCE)')
-        cursor.execute(f'CREATE DATABASE "{target}" TEMPLATE "{source}"')
 
 
 class Erp:

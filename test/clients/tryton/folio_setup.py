@@ -7,7 +7,6 @@ import uuid
 from folio_numbers import FolioClient
 from trytond.config import config
 
-MODULES = ["account_invoice", "sequence_folio"]
 #: A limit that includes every draw.
 TOMORROW = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)
 

@@ -4,16 +4,23 @@ import doctest
 import pathlib
 import sys
 import unittest
+from unittest import mock
 
-from folio_setup import MODULES, new_sequence, operator, unsettled
+from databases import MODULES, open_new_database
+from folio_setup import new_sequence, operator, unsettled
 from proteus import Model
-from trytond.tests import test_tryton, tools
+from trytond.tests import tools
 
-# This needs the modules that test_tryton has loaded.
+# This needs the modules that trytond.tests has loaded.
 from trytond.modules.account_invoice.tests import tools as invoice_tools
 
-activate_modules, set_sequences = tools.activate_modules, invoice_tools.set_fiscalyear_invoice_sequences
+set_sequences = invoice_tools.set_fiscalyear_invoice_sequences
 prefixes, numbered = [], []
+
+
+def activate_modules(module):
+    assert module in MODULES, module
+    return open_new_database()
 
 
 def set_folio_sequences(fiscalyear):
@@ -36,10 +43,10 @@ def check_numbers(test):
         numbered.extend(numbers)
     finally:
         prefixes.clear()
-        test_tryton.doctest_teardown(test)
+        mock.patch.stopall()
 
 
-tools.activate_modules = lambda module: activate_modules(sorted({module, *MODULES}))
+tools.activate_modules = activate_modules
 invoice_tools.set_fiscalyear_invoice_sequences = set_folio_sequences
 
 files = sorted(map(str, pathlib.Path(invoice_tools.__file__).parent.glob("scenario_*.rst")))
