@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { root } from "./paths.mjs";
 import { PrepareError, run, say } from "./step.mjs";
@@ -17,9 +17,7 @@ function readPackages(path) {
  * that out would take seconds.
  */
 function isUpToDate(projects, locked, installed) {
-  // The record can name a package that isn't there, for example if checkouts share it through a hard link.
-  const isPresent = (path) => path in installed && existsSync(join(root, path));
-  const has = (project, name) => [project, ""].some((folder) => isPresent(posix.join(folder, "node_modules", name)));
+  const has = (project, name) => [project, ""].some((folder) => posix.join(folder, "node_modules", name) in installed);
   const needs = (project) => Object.keys({ ...locked[project].dependencies, ...locked[project].devDependencies });
   return (
     projects.every((project) => needs(project).every((name) => has(project, name))) &&
