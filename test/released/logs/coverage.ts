@@ -38,8 +38,10 @@ function probe(site, flag, condition) {
 /** Branches that no log can execute. */
 const UNREACHABLE = [
   // These run before a command is proposed.
-  / (draw|change)ForOlderMembers: /,
+  / ((draw|change)ForOlderMembers|needsUpgrade): /,
   /^sequence\/machine\/dry-run\.ts /,
+  // Only queries run these. They are in the build because the entry file for hosts exports them.
+  /^sequence\/machine\/(queries\/|audit\/month-index\.ts )/,
   // Only levels with this flag set `wasRestored`.
   /strictImports is false in rules\.strictImports && series\.wasRestored/,
   // Only levels with this flag set `firstAfterRestore`.
