@@ -10,7 +10,7 @@ export const FIRST_LEVEL = 1;
  * The highest level that this version supports; docs/upgrades.md lists what came with each. A released level never
  * changes, so the first change to apply after a release raises this number.
  */
-export const NEWEST_LEVEL = 16;
+export const NEWEST_LEVEL = 17;
 
 /** The level that introduced each feature of the replication layer. Each state machine has its own such table. */
 export const LOG_LEVELS = {
