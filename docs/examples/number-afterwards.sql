@@ -1,0 +1,28 @@
+-- The columns that numbering needs, for PostgreSQL 13 or later. Add your own, such as the date of supply.
+CREATE TABLE invoices (
+  id       uuid PRIMARY KEY DEFAULT gen_random_uuid(), -- never a serial, which recurs after a restore
+  prefix   text NOT NULL, -- its sequence, such as INV or acme:CN
+  final_at timestamptz,   -- NULL: a draft
+  dated    date,          -- NULL: the day on which it is numbered. Leave it NULL in a chronological sequence
+  number   text,
+  UNIQUE (prefix, number)
+);
+
+CREATE INDEX invoices_waiting ON invoices (final_at) WHERE number IS NULL;
+
+-- A final invoice may already have a number in Folio, so deleting or reopening it would leave a gap.
+-- The trigger also rejects an ORM's save() of a stale object, which would erase the number.
+CREATE OR REPLACE FUNCTION keep_final() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  IF TG_OP = 'DELETE'
+    OR NEW.final_at IS NULL
+    OR (NEW.id, NEW.prefix) <> (OLD.id, OLD.prefix)
+    OR (OLD.number IS NOT NULL AND (NEW.number IS DISTINCT FROM OLD.number OR NEW.dated IS NULL))
+  THEN
+    RAISE 'invoice % is final', OLD.id;
+  END IF;
+  RETURN NEW;
+END $$;
+
+CREATE TRIGGER keep_final BEFORE UPDATE OR DELETE ON invoices
+  FOR EACH ROW WHEN (OLD.final_at IS NOT NULL) EXECUTE FUNCTION keep_final();
