@@ -1,6 +1,7 @@
-import { type ChannelCredentials, Client, connectivityState } from "@grpc/grpc-js";
+import { type ChannelOptions, Client, connectivityState } from "@grpc/grpc-js";
 import { FolioError } from "../error.js";
 import { DrawRouter, type DrawRouterOptions } from "./draw-stream.js";
+import type { ChannelSecurity } from "./tls.js";
 
 /** A response may hold 10 000 numbers of a long template. */
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
@@ -16,8 +17,7 @@ const OPTIONS = {
   "grpc.keepalive_timeout_ms": 5000,
 };
 
-export interface NodeConnectionOptions extends DrawRouterOptions {
-  readonly credentials: ChannelCredentials;
+export interface NodeConnectionOptions extends DrawRouterOptions, ChannelSecurity {
   /** Called when the connection is replaced because nothing has arrived on it since the given time. */
   readonly onSilence?: (since: number) => void;
 }
@@ -36,7 +36,7 @@ export class NodeConnection {
 
   constructor(options: NodeConnectionOptions) {
     this.#options = options;
-    this.#channel = new Client(options.address, options.credentials, OPTIONS);
+    this.#channel = this.#open();
     this.draws = new DrawRouter(this, options);
   }
 
@@ -88,10 +88,14 @@ export class NodeConnection {
 
   reconnect(): void {
     if (this.#isClosed) return;
-    const { address, credentials } = this.#options;
     this.draws.endStream();
     this.#channel.close();
     // Otherwise grpc-js would reuse the existing connection.
-    this.#channel = new Client(address, credentials, { ...OPTIONS, "grpc.use_local_subchannel_pool": 1 });
+    this.#channel = this.#open({ "grpc.use_local_subchannel_pool": 1 });
+  }
+
+  #open(extra: ChannelOptions = {}): Client {
+    const { address, credentials, channelOptions } = this.#options;
+    return new Client(address, credentials, { ...OPTIONS, ...channelOptions, ...extra });
   }
 }

@@ -1,4 +1,6 @@
-import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
+import { isIP } from "node:net";
+import { checkServerIdentity } from "node:tls";
+import { type ChannelCredentials, type ChannelOptions, credentials, type VerifyOptions } from "@grpc/grpc-js";
 import { FolioError } from "../error.js";
 
 /** PEM text, or the bytes of a PEM file. */
@@ -12,9 +14,34 @@ export interface TlsOptions {
   readonly key?: Pem;
 }
 
-/** @throws FolioError VALIDATION_ERROR for a certificate or key that cannot be used */
-export function credentialsOf(tls: boolean | TlsOptions): ChannelCredentials {
-  if (tls === false) return credentials.createInsecure();
+export interface ChannelSecurity {
+  readonly credentials: ChannelCredentials;
+  readonly channelOptions?: ChannelOptions;
+}
+
+/**
+ * grpc-js always sends a server name, which TLS doesn't allow to be an IP address, and Node 26 enforces that. So an IP
+ * address gets a placeholder name, and the certificate is still checked against the address.
+ * @throws FolioError VALIDATION_ERROR for a certificate or key that cannot be used
+ */
+export function channelSecurity(tls: boolean | TlsOptions, address: string): ChannelSecurity {
+  if (tls === false) return { credentials: credentials.createInsecure() };
+  const ip = ipOf(address);
+  if (ip === undefined) return { credentials: credentialsOf(tls) };
+  return {
+    credentials: credentialsOf(tls, { checkServerIdentity: (_name, peer) => checkServerIdentity(ip, peer) }),
+    channelOptions: { "grpc.ssl_target_name_override": "folio.invalid" },
+  };
+}
+
+/** Also reads gRPC's longer forms, such as dns:///10.0.0.1:9090. Like grpc-js, it takes the first address of a list. */
+function ipOf(address: string): string | undefined {
+  const [target = ""] = address.replace(/^(dns|ipv4|ipv6):(\/\/[^/]*\/)?/, "").split(",");
+  const host = target.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
+  return [target, host].find((candidate) => isIP(candidate) !== 0);
+}
+
+function credentialsOf(tls: true | TlsOptions, verify?: VerifyOptions): ChannelCredentials {
   const { ca, cert, key } = tls === true ? {} : tls;
   if ((cert === undefined) !== (key === undefined)) {
     throw new FolioError("VALIDATION_ERROR", "tls.cert and tls.key must be set together", { field: "tls" });
@@ -26,7 +53,7 @@ export function credentialsOf(tls: boolean | TlsOptions): ChannelCredentials {
     });
   }
   try {
-    return credentials.createSsl(bytesOf(ca), bytesOf(key), bytesOf(cert));
+    return credentials.createSsl(bytesOf(ca), bytesOf(key), bytesOf(cert), verify);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     throw new FolioError("VALIDATION_ERROR", `tls: ${error.message}`, { field: "tls", cause: error });

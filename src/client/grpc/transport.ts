@@ -24,7 +24,7 @@ import { NodeConnection } from "./connection.js";
 import type { DrawAttempt } from "./draw-stream.js";
 import { type Admission, DrawWindow } from "./draw-window.js";
 import { explainUnreached, folioErrorOf } from "./errors.js";
-import { credentialsOf, type TlsOptions } from "./tls.js";
+import { channelSecurity, type TlsOptions } from "./tls.js";
 
 export interface FolioClientOptions {
   /** gRPC addresses of the nodes, host:port. Draws and confirms go to the leader, reads to each in turn; all fail over. */
@@ -90,26 +90,23 @@ export class GrpcTransport implements Transport {
     const addresses = options.addresses.map(checkAddress);
     this.#token = options.token;
     this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
-    const credentials = options.channelCredentials ?? credentialsOf(options.tls ?? false);
-    checkClientOptions(
-      options,
-      ["addresses", "token", "tls", "channelCredentials"],
-      credentials._isSecure(),
-      "set tls",
-    );
+    const { channelCredentials } = options;
+    const tls = options.tls ?? false;
+    const targets = addresses.map((address) => ({
+      address,
+      ...(channelCredentials ? { credentials: channelCredentials } : channelSecurity(tls, address)),
+    }));
+    const usesTls = channelCredentials?._isSecure() ?? tls !== false;
+    checkClientOptions(options, ["addresses", "token", "tls", "channelCredentials"], usesTls, "set tls");
     const metadata = (authorization?: string) => this.#metadata(authorization);
     // A firewall that dropped one idle connection has usually dropped them all. Reconnect them together, because
     // timing out on each in turn would use up the call's deadline.
     const onSilence = (since: number) => {
       for (const node of this.#nodes) node.reconnectIfSilent(since);
     };
-    const hasCustomCredentials = options.channelCredentials !== undefined;
-    this.#nodes = addresses.map(
-      (address) => new NodeConnection({ address, credentials, hasCustomCredentials, metadata, onSilence }),
-    );
-    this.#balancer = new LoadBalancer(this.#nodes, ({ message }) =>
-      explainUnreached(addresses, credentials._isSecure(), message),
-    );
+    const hasCustomCredentials = channelCredentials !== undefined;
+    this.#nodes = targets.map((target) => new NodeConnection({ ...target, hasCustomCredentials, metadata, onSilence }));
+    this.#balancer = new LoadBalancer(this.#nodes, ({ message }) => explainUnreached(addresses, usesTls, message));
     this.#window = new DrawWindow(this.#balancer);
   }
 

@@ -121,7 +121,7 @@ t.test("a client that connects and stays silent, or stalls in the TLS handshake,
 
 t.test("gRPC works over TLS for clients that negotiate HTTP/2", async (t) => {
   const server = await startGrpcTestServer(t, { tls: await secured(t, false) });
-  const client = new SequentialIDServiceClient(server.address, credentials.createSsl(Buffer.from(ca)));
+  const client = new SequentialIDServiceClient(`localhost:${server.port}`, credentials.createSsl(Buffer.from(ca)));
   t.teardown(() => client.close());
   const request = GetNextRequest.fromPartial({ prefix: "SG" });
   t.match(await responseOf((done) => client.getNext(request, done)), { fullNumber: "SG000001" });
