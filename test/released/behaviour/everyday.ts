@@ -3,7 +3,7 @@ import { APPLIED_FILES, CHECK_DIGITS, DEFINITIONS, LETTERS, RANGES, TYPED_COUNTE
 import { FILES } from "./everyday/files.js";
 import { RPC_LINES } from "./everyday/grpc.js";
 import { DOCUMENT_IDS, GIVEN_UP_IMPORT, LISTS, LOOK_ALIKES, UNFINISHED_IMPORT } from "./everyday/imports.js";
-import { DATE_ORDER, MULTI_SITE, NUMBERS } from "./everyday/numbers.js";
+import { BILLING_RUN, DATE_ORDER, MULTI_SITE, NUMBERS } from "./everyday/numbers.js";
 import { PERIODS, READS } from "./everyday/reports.js";
 import { TENANTS } from "./everyday/tenants.js";
 import { type Call, keyOf, type Scenario, toRpc } from "./scenario.js";
@@ -34,6 +34,7 @@ const LINES = [
   LOOK_ALIKES,
   CLUSTER,
   DATE_ORDER,
+  BILLING_RUN,
 ]
   .flatMap((block) => block.trim().split("\n"))
   .flatMap((line) => (line.endsWith("-o *") ? ["json", "csv", "table"].map((form) => line.slice(0, -1) + form) : line));

@@ -48,8 +48,6 @@ const UNREACHABLE = [
   /restoreEndsReuse is false in !rules\.restoreEndsReuse \|\| firstAfterRestore === undefined/,
   // Only levels with this flag keep a document in an earlier epoch.
   /newSeries is false in rules\.newSeries && document\.epoch/,
-  // Only level 16 calls these. Remove this line when its logs are recorded.
-  / (dormantSinceRestore|mayStemFromSkip): /,
 ];
 
 interface Instrumented {

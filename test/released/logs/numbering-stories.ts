@@ -263,6 +263,31 @@ const CARRY_RESET = [
   build.draw("A"),
 ].map(propose);
 
+/** A reset of a series whose step can't reach the carried counter exactly. */
+const RESET_BETWEEN_STEPS = [
+  build.configure("A", { ...PLAIN, template: "{PREFIX}{YYYY}-{SEQ}" }),
+  build.reset("A", 470),
+  build.configure("A", { resetRule: "yearly", step: 10 }, { resetCounters: RESET_TO_470 }),
+  build.reset("A", 601),
+].map(propose);
+
+/** A backdated draw while a reservation holds the latest date. */
+const BACKDATE_PAST_RESERVATION = [
+  build.configure("A", { ...PLAIN, chronological: true }),
+  build.draw("A", { documentDate: "2020-12-01" }),
+  build.reserve("A", 1000, { documentDate: "2020-12-20" }),
+  build.draw("A", { documentDate: "2020-12-10" }),
+].map(propose);
+
+/** Level 15 mistakes a restore's skip for draws, and leaves the carried reset dormant in the new format. */
+const CARRY_AFTER_RESTORE = [
+  build.configure("A", { ...PLAIN, template: "{PREFIX}{YYYY}-{SEQ}" }),
+  build.reset("A", 470),
+  restore(4),
+  build.draw("A"),
+  build.configure("A", { template: "{PREFIX}{YYYY}/{SEQ}", resetRule: "yearly" }, { resetCounters: RESET_TO_470 }),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -289,4 +314,9 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[15, CARRY_RESET]],
   [[15, RESEND_RESET]],
   [[14, RESEND_RESET], [15, DRAWS]],
+  [[16, RESET_BETWEEN_STEPS]],
+  [[15, RESET_BETWEEN_STEPS], [16, DRAWS]],
+  [[15, BACKDATE_PAST_RESERVATION], [16, DRAWS]],
+  [[15, CARRY_AFTER_RESTORE], [16, DRAWS]],
+  [[16, CARRY_RESET]],
 ];

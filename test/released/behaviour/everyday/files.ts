@@ -58,5 +58,7 @@ export const FILES = {
     days_ahead: 366, days_back: 3653, chronological: false, suppressed_seconds: 1800, document_required: false,
     per_tenant: false, tenant_required: false, allow_overlap: true }
 `,
+  "run-first.csv": "Invoice\nRUN/1/x\n",
+  "run-rest.csv": "Invoice\nRUN/2/x\nRUN/3/x\n",
   "granted.csv": "Invoice\nFG1\nFG2\nFG12\n",
 };

@@ -44,6 +44,18 @@ GetNext {"prefix":"GR"}
 Audit {"prefix":"GR"}
 `;
 
+const LISTS = `
+NumberDocuments {"prefix":"GLIST","documents":[{"document_ref":"a"},{"document_ref":"b","document_date":"2026-03-10"}],${WHO}}
+NumberDocuments {"prefix":"GLIST","documents":[{"document_ref":"b"},{"document_ref":"c"}]}
+! NumberDocuments {"prefix":"GLIST","documents":[{"document_ref":"d"},{"document_ref":"d"}]}
+ReleaseBatch {"numbers":[{"prefix":"GLIST","full_number":"GLIST000001"}],"reason":"unused",${WHO}}
+! ReleaseBatch {"numbers":[{"prefix":"GLIST","full_number":"GLIST000099"}],"reason":"unused"}
+VoidBatch {"numbers":[{"prefix":"GLIST","full_number":"GLIST000002"}],"reason":"spoilt",${WHO}}
+! VoidBatch {"numbers":[{"prefix":"GLIST","full_number":"GLIST000003"}]}
+EndSkipping {"reason":"imported",${WHO}}
+! EndSkipping {}
+`;
+
 const DRAWS = `
 GetNext {"prefix":"GA"} ${CLIENT} x-request-id:request-1
 GetNext {"prefix":"GA","document_ref":"bill-2","document_date":"2026-02-10",${WHO},${SCOPE}}
@@ -263,7 +275,7 @@ const callsTo = (service: string, block: string) => block.trim().replace(/^(! )?
 /** All calls of this file, in the line format of ../everyday.ts. */
 export const RPC_LINES = [
   "folio tenants suspend wayne --reason unpaid -o json",
-  ...[DEFINITIONS, DRAWS, STATES, READS, TENANTS].map((block) => callsTo(NUMBERING, block)),
+  ...[DEFINITIONS, DRAWS, STATES, READS, TENANTS, LISTS].map((block) => callsTo(NUMBERING, block)),
   "folio keys create slow --role drawer --calls-per-minute 1 --yes -o json",
   callsTo(NUMBERING, LIMITED),
   callsTo("sequential_id.SequentialIDService", OLDER),

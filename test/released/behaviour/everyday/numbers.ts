@@ -90,3 +90,18 @@ POST void {"prefix":"ORDER","full_number":"ORDER/1/x","reason":"spoilt"}
 POST dates/ORDER {"full_number":"ORDER/1/x","document_date":"2026-03-09","reason":"typo"}
 POST sequences/ORDER {"gap_policy":"reuse"}
 `;
+
+export const BILLING_RUN = `
+POST sequences/RUN {"format_template":"RUN/{SEQ}/x","gap_policy":"reuse","allow_overlap":true}
+POST documents {"prefix":"RUN","documents":[{"document_ref":"a"},{"document_ref":"b"},{"document_ref":"c"}]}
+POST documents {"prefix":"RUN","documents":[{"document_ref":"c"},{"document_ref":"d"},{"document_ref":"e"}]}
+! POST documents {"prefix":"RUN","documents":[{"document_ref":""}]}
+folio release RUN --file run-first.csv --reason unused -o json
+folio release RUN --file run-first.csv --reason unused --write --yes -o json
+folio confirm RUN --file run-rest.csv --write --yes -o json
+! folio release RUN --file run-rest.csv --reason unused --write --yes
+folio void RUN --file run-rest.csv --reason spoilt --write --yes -o json
+POST release/batch {"numbers":[{"prefix":"RUN","full_number":"RUN/4/x"}],"reason":"unused"}
+POST void/batch {"numbers":[{"prefix":"RUN","full_number":"RUN/5/x"}],"reason":"spoilt"}
+! POST void/batch {"numbers":[{"prefix":"RUN","full_number":"RUN/9/x"}],"reason":"spoilt"}
+`;
