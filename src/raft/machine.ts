@@ -24,4 +24,4 @@ export {
   type Steps,
 } from "./state-machine/state-machine.js";
 export { storedUnderKey, Table } from "./state-machine/table.js";
-export type { StateRange, StateRow, StateStore } from "./storage/state-store.js";
+export type { KeyFilterSettings, StateRange, StateRow, StateStore } from "./storage/state-store.js";

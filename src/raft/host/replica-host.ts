@@ -87,8 +87,6 @@ export class ReplicaHost {
       const { recovery, storeId } = stores.log;
       if (options.join.length > 0 && recovery.empty && recovery.baseConfiguration === undefined)
         host.#contacts = await joinCluster(options, joinOptions(options, host.#calls), { nodeId, storeId });
-      // Start loading the Bloom filter of stored keys now, so that it is ready for the first draws.
-      stores.state.loadFilter();
       return host;
     } catch (error) {
       await closeStores(stores);
@@ -123,6 +121,8 @@ export class ReplicaHost {
    */
   mount(machines: readonly Machine[], hooks: HostHooks = {}): Replica {
     invariant(this.#mounted === undefined, "a host must be mounted only once");
+    // Start loading the key filter now, so that it is ready for the first commands.
+    this.#stores.state.loadFilter();
     const [options, contacts, calls] = [this.#options, this.#contacts, this.#calls];
     const { peers, address, autoRejoin, voter, learnerExpiryMs: silenceMs, logger } = options;
     const { sequencesHash = "", memberChangeStarted = () => undefined, bootstrapVeto } = hooks;

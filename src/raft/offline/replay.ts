@@ -50,17 +50,19 @@ export class Replay {
 function draftOf(state: StateStore): StateStore {
   let changes = new Map<string, Uint8Array | undefined>();
   let saved = new Map(changes);
-  const draft: Pick<StateStore, "get" | "put" | "delete" | "savepoint" | "rollBack" | "requireLevels"> = {
-    get: (key) => (changes.has(key) ? changes.get(key) : state.get(key)),
-    put: (key, value) => changes.set(key, value),
-    delete: (key) => changes.set(key, undefined),
-    savepoint: () => {
-      saved = new Map(changes);
-    },
-    rollBack: () => {
-      changes = new Map(saved);
-    },
-    requireLevels: () => undefined,
-  };
+  const draft: Pick<StateStore, "get" | "put" | "delete" | "savepoint" | "rollBack" | "requireLevels" | "filterKeys"> =
+    {
+      get: (key) => (changes.has(key) ? changes.get(key) : state.get(key)),
+      put: (key, value) => changes.set(key, value),
+      delete: (key) => changes.set(key, undefined),
+      savepoint: () => {
+        saved = new Map(changes);
+      },
+      rollBack: () => {
+        changes = new Map(saved);
+      },
+      requireLevels: () => undefined,
+      filterKeys: () => undefined,
+    };
   return draft as StateStore;
 }

@@ -46,6 +46,13 @@ export interface StateBuilder {
   abandon(done: () => void): void;
 }
 
+export interface KeyFilterSettings {
+  /** The prefixes of keys that are often looked up and rarely found. */
+  readonly prefixes: readonly string[];
+  /** Picks those keys under the prefixes that `mayHaveWatchedKeys` is about. It runs for every row that is written. */
+  isWatched(key: string): boolean;
+}
+
 /**
  * The state of one node: an overlay in memory over the rows on disk. Apply reads and changes
  * the overlay synchronously; `flush` makes everything in it durable as one synced batch.
@@ -53,16 +60,15 @@ export interface StateBuilder {
  * Keys are printable ASCII (asserted), so that JavaScript's string order is the order on disk.
  */
 export interface StateStore {
+  /** Answers lookups of missing keys from memory. One machine may ask for this; otherwise nothing is filtered. */
+  filterKeys(settings: KeyFilterSettings): void;
   /**
    * Starts loading the Bloom filter of stored keys (state/key-filter.ts), which otherwise loads after the first lookup.
    * It may only be called before that lookup. Until the filter is loaded, lookups go to the disk.
    */
   loadFilter(): void;
-  /**
-   * False if it is certain that no stored document id is an upper-case UUID, which saves a draw from looking up that
-   * spelling.
-   */
-  readonly mayHaveCapitalUuids?: boolean;
+  /** False only if the key filter is certain that the store has no watched key. */
+  readonly mayHaveWatchedKeys?: boolean;
   /** Overlay first, then a flush in flight, then disk (synchronously). */
   get(key: string): Uint8Array | undefined;
   put(key: string, value: Uint8Array): void;

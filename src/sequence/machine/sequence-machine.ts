@@ -28,6 +28,7 @@ import { decodeResult, encodeResult, outcomeOf, recordOf, storedText } from "./c
 import { allKeyedDraws } from "./codec/row-keys.js";
 import { scratchOver } from "./dry-run.js";
 import { ChangedSequences } from "./tables/changed-sequences.js";
+import { FILTERED_KEYS } from "./tables/filtered-keys.js";
 import { KeySweep, type Swept } from "./tables/idempotency-sweep.js";
 import { KnownNumbers } from "./tables/overlap-cache.js";
 import { SEQUENCES_KEPT } from "./tables/sequence-cache.js";
@@ -75,6 +76,7 @@ export class SequenceMachine implements Machine {
   /** @param sequencesKept how many sequences stay decoded in memory; a draw from any other reads its rows first */
   constructor(state: StateStore, sequencesKept = SEQUENCES_KEPT) {
     this.#state = state;
+    state.filterKeys(FILTERED_KEYS);
     this.knownNumbers = new KnownNumbers(state);
     this.tables = new SequenceTables(state, this.knownNumbers, sequencesKept);
     this.chain = new AuditChain(state, sequencesKept);

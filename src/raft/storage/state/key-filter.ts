@@ -1,48 +1,23 @@
 import { invariant } from "../../../lib/assert.js";
 import type { ViewRange } from "../disk.js";
-import type { StateView } from "../state-store.js";
-
-/** The rows of idempotency keys and of documents. Nearly every draw looks one up and doesn't find it. */
-const [KEYS, DOCUMENTS] = ["m1/k/", "m1/r/"];
-const FILTERED_PREFIXES = [KEYS, DOCUMENTS];
+import type { KeyFilterSettings, StateView } from "../state-store.js";
 
 /** The filter's size on a node: 16 bits for each of 16 million keys, at which one lookup in 750 still reaches the disk. */
 export const FILTER_BYTES = 32 * 1024 * 1024;
 
 /** A key sets one bit in each word of one block, so a lookup touches one cache line. */
 const BLOCK_WORDS = 8;
-/** A new UUID may be looked up in both letter cases. They share a block, so the second lookup needs no access to main memory. */
+/** Keys that differ only in letter case share a block, so looking up a second spelling needs no access to main memory. */
 const LOWER_CASE_BIT = 0x20;
-const CAPITAL_A = 0x41;
-const UUID_LENGTH = 36;
 /** Rows read per turn of the event loop while the filter loads. */
 const PAGE_BYTES = 64 * 1024;
 /**
  * The page size when only keys are loaded. It is large enough for a view's maximum of 4 096 rows, which take about 5
- * ms. Draws are slow until the filter is loaded, so loading quickly matters more than short pauses.
+ * ms. Lookups are slow until the filter is loaded, so loading quickly matters more than short pauses.
  */
 const KEYS_PAGE_BYTES = 1024 * 1024;
 
 type OpenView = (range: ViewRange) => StateView;
-
-function isFiltered(key: string): boolean {
-  for (const prefix of FILTERED_PREFIXES) if (key.startsWith(prefix)) return true;
-  return false;
-}
-
-/**
- * True for every key whose last part is a UUID in capitals, and for a few others. It only checks the length, one dash and the
- * last letter, because every row that is written passes here.
- */
-function endsInCapitalUuid(key: string): boolean {
-  const start = key.length - UUID_LENGTH;
-  if (start < 1 || key[start - 1] !== "/" || key[start + 8] !== "-") return false;
-  for (let at = key.length - 1; at >= start; at--) {
-    const code = key.charCodeAt(at);
-    if (code >= CAPITAL_A) return (code & LOWER_CASE_BIT) === 0;
-  }
-  return false;
-}
 
 /** A blocked Bloom filter. Its hash needs no secret: a false positive only costs the lookup that it would have saved. */
 class BloomFilter {
@@ -82,18 +57,18 @@ class BloomFilter {
 }
 
 /**
- * A Bloom filter that tells which documents and idempotency keys are certainly not on disk, so that LevelDB isn't asked
- * for them. LevelDB compacts a table after a few hundred lookups have searched it in vain, so lookups of new documents
- * would make it rewrite the whole state again and again.
+ * A Bloom filter that tells which keys are certainly not on disk, so that LevelDB isn't asked for them. LevelDB compacts
+ * a table after a few hundred lookups have searched it in vain, so lookups of new keys would make it rewrite the whole
+ * state again and again.
  *
- * A wrong "absent" would give a document a second number. So the filter is only used once it holds every key on the
- * disk: it loads a view that is opened between two flushes, and every later flush adds its keys before they leave the
- * overlay.
+ * A wrong "absent" would hide a row from its machine. So the filter is only used once it holds every key on the disk:
+ * it loads a view that is opened between two flushes, and every later flush adds its keys before they leave the overlay.
  */
 export class KeyFilter {
+  readonly settings: KeyFilterSettings;
   readonly #bytes: number;
   /**
-   * Allocated up front, because so large an array makes V8 run a full collection, which the first draw would wait for.
+   * Allocated up front, because so large an array makes V8 run a full collection, which the first command would wait for.
    * Its pages take no memory until a key touches them.
    */
   #bloom: BloomFilter | undefined;
@@ -103,33 +78,36 @@ export class KeyFilter {
   #keysAdded = 0;
   /** Deleted keys stay in a Bloom filter, so it is loaded again after this many additions. */
   #reloadAt = 0;
-  #hasSeenCapitalUuid = false;
+  #hasWatchedKey: boolean;
 
-  constructor(bytes: number) {
+  /** @param hasMissedKeys whether the overlay already has keys, which `watch` hasn't seen */
+  constructor(bytes: number, settings: KeyFilterSettings, hasMissedKeys = false) {
+    this.settings = settings;
+    this.#hasWatchedKey = hasMissedKeys;
     this.#bytes = bytes;
     this.#bloom = new BloomFilter(bytes);
   }
 
   isAbsent(key: string): boolean {
-    if (!isFiltered(key)) return false;
+    if (!this.#isFiltered(key)) return false;
     if (this.#state === "unused") this.#state = "wanted";
     return this.#state === "complete" && this.#bloom?.visit(key, false) === false;
   }
 
-  get mayHaveCapitalUuids(): boolean {
-    return this.#state !== "complete" || this.#hasSeenCapitalUuid;
+  get mayHaveWatchedKeys(): boolean {
+    return this.#state !== "complete" || this.#hasWatchedKey;
   }
 
   /**
-   * Records whether a document id is an upper-case UUID. Call it when the key enters the overlay, not when it is
-   * flushed: while `mayHaveCapitalUuids` is false, draws don't look for such keys in the overlay either.
+   * Call this when a key enters the overlay, not when it is flushed: while `mayHaveWatchedKeys` is false, the machine
+   * doesn't look for such keys in the overlay either.
    */
-  noteLetterCase(key: string): void {
-    this.#hasSeenCapitalUuid ||= endsInCapitalUuid(key) && key.startsWith(DOCUMENTS);
+  watch(key: string): void {
+    this.#hasWatchedKey ||= this.settings.isWatched(key);
   }
 
   add(key: string): void {
-    if ((this.#state !== "loading" && this.#state !== "complete") || !isFiltered(key)) return;
+    if ((this.#state !== "loading" && this.#state !== "complete") || !this.#isFiltered(key)) return;
     this.#bloom?.visit(key, true);
     this.#keysAdded += 1;
   }
@@ -153,7 +131,7 @@ export class KeyFilter {
     // A new filter is empty, and clearing it would touch every page while callers wait.
     if (isWorn) this.#bloom?.clear();
     this.#keysAdded = 0;
-    this.#views = FILTERED_PREFIXES.map((prefix) => openView({ gte: prefix, lt: `${prefix}\x7f`, keysOnly }));
+    this.#views = this.settings.prefixes.map((prefix) => openView({ gte: prefix, lt: `${prefix}\x7f`, keysOnly }));
     this.#loadPage(keysOnly ? KEYS_PAGE_BYTES : PAGE_BYTES);
   }
 
@@ -161,6 +139,11 @@ export class KeyFilter {
     this.#state = "off";
     this.#bloom = undefined;
     for (const view of this.#views.splice(0)) view.close();
+  }
+
+  #isFiltered(key: string): boolean {
+    for (const prefix of this.settings.prefixes) if (key.startsWith(prefix)) return true;
+    return false;
   }
 
   #loadPage(bytes: number): void {
@@ -175,7 +158,7 @@ export class KeyFilter {
       if (failure !== undefined) this.close();
       if (this.#state !== "loading") return;
       for (const { key } of rows) {
-        this.noteLetterCase(key);
+        this.watch(key);
         this.add(key);
       }
       if (rows.length === 0) this.#views.shift()?.close();

@@ -3,7 +3,7 @@ import { damaged, unreadable } from "../corruption.js";
 import type { Disk, DiskOperation, DiskRow, DiskView, ViewRange } from "../disk.js";
 import { StorageFailure } from "../log-store.js";
 import { allocateRow, hasValidChecksum, rowValue, seal } from "../row-checksum.js";
-import type { StateBuilder, StateRange, StateRow, StateStore, StateView } from "../state-store.js";
+import type { KeyFilterSettings, StateBuilder, StateRange, StateRow, StateStore, StateView } from "../state-store.js";
 import { levelsRequiredRow } from "../store-identity.js";
 import { FlushMarkers } from "./flush-markers.js";
 import { completionRow, type StateGenerations } from "./generations.js";
@@ -29,8 +29,8 @@ export class OverlayStateStore implements StateStore {
   #trail: FlushMarkers;
   #generation: number;
   readonly #filterBytes: number;
-  /** A Bloom filter that saves disk lookups of documents and idempotency keys that don't exist. */
-  #filter: KeyFilter;
+  /** Undefined until a machine calls `filterKeys`. */
+  #filter: KeyFilter | undefined;
   #active = new Overlay();
   /** The overlay that the flush in flight is writing. Reads consult it until it is durable. */
   #frozen: Overlay | undefined;
@@ -58,7 +58,6 @@ export class OverlayStateStore implements StateStore {
     filterBytes: number,
   ) {
     this.#filterBytes = filterBytes;
-    this.#filter = new KeyFilter(filterBytes);
     this.#generations = generations;
     this.#disk = inForce.disk;
     this.#trail = inForce.trail;
@@ -77,12 +76,17 @@ export class OverlayStateStore implements StateStore {
     return this.#flushing;
   }
 
-  get mayHaveCapitalUuids(): boolean {
-    return this.#filter.mayHaveCapitalUuids;
+  get mayHaveWatchedKeys(): boolean {
+    return this.#filter?.mayHaveWatchedKeys ?? true;
+  }
+
+  filterKeys(settings: KeyFilterSettings): void {
+    this.#filter ??= new KeyFilter(this.#filterBytes, settings, this.overlayBytes > 0);
+    invariant(this.#filter.settings === settings, "a state store must have only one key filter");
   }
 
   loadFilter(): void {
-    this.#filter.load((range) => this.openView(range));
+    this.#filter?.load((range) => this.openView(range));
   }
 
   /** The caller must not modify the result. @throws StorageFailure DAMAGED */
@@ -90,14 +94,14 @@ export class OverlayStateStore implements StateStore {
     this.#requireReadable();
     const change = this.#active.get(key) ?? this.#frozen?.get(key);
     if (change !== undefined) return change === "deleted" ? undefined : rowValue(change);
-    if (this.#filter.isAbsent(key)) return undefined;
+    if (this.#filter?.isAbsent(key)) return undefined;
     const row = this.#disk.get(key);
     return row === undefined ? undefined : this.#checkedValue(key, row);
   }
 
   put(key: string, value: Uint8Array): void {
     this.#checkChange(key);
-    this.#filter.noteLetterCase(key);
+    this.#filter?.watch(key);
     this.#active.put(key, value);
   }
 
@@ -135,7 +139,7 @@ export class OverlayStateStore implements StateStore {
       this.#flushing = false;
       if (error === undefined && this.#failure === undefined) this.#frozen = undefined;
       else this.#failure ??= this.#writeFailure(error);
-      if (this.#failure === undefined && !this.#closed) this.#filter.refresh((range) => this.openView(range));
+      if (this.#failure === undefined && !this.#closed) this.#filter?.refresh((range) => this.openView(range));
       done(this.#failure);
     };
     if (this.#failure !== undefined) {
@@ -213,8 +217,8 @@ export class OverlayStateStore implements StateStore {
     this.#disk = adopted.disk;
     this.#trail = adopted.trail;
     this.#generation = adopted.generation;
-    this.#filter.close();
-    this.#filter = new KeyFilter(this.#filterBytes);
+    this.#filter?.close();
+    this.#filter &&= new KeyFilter(this.#filterBytes, this.#filter.settings);
     this.#levels = "none";
     this.#note = undefined;
     this.#active = new Overlay();
@@ -227,7 +231,7 @@ export class OverlayStateStore implements StateStore {
   async close(refusal?: Error): Promise<void> {
     this.#closed = true;
     this.#refusal = refusal;
-    this.#filter.close();
+    this.#filter?.close();
     for (const view of this.#views) view.end();
     await Promise.all(this.#pending);
     await this.#builder?.close();
@@ -284,7 +288,7 @@ export class OverlayStateStore implements StateStore {
       if (operation !== undefined) yield operation;
     }
     for (const operation of frozen.operations()) {
-      if (operation.type === "put") this.#filter.add(operation.key);
+      if (operation.type === "put") this.#filter?.add(operation.key);
       yield operation;
     }
   }

@@ -345,8 +345,10 @@ export function keyedResetKey(prefix: string, key: string): string {
   return `m1/resets/${prefix}/${escapePart(key)}`;
 }
 
+export const DOCUMENT_ROWS = "m1/r/";
+
 export function documentKey(prefix: string, documentRef: string): string {
-  return `m1/r/${prefix}/${escapePart(documentRef)}`;
+  return `${DOCUMENT_ROWS}${prefix}/${escapePart(documentRef)}`;
 }
 
 export function auditKey(prefix: string, index: number): string {

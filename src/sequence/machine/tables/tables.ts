@@ -113,7 +113,7 @@ interface ListEndSearch {
   emptyWithin?: number;
 }
 
-type Rows = Pick<StateStore, "get" | "put" | "delete" | "mayHaveCapitalUuids">;
+type Rows = Pick<StateStore, "get" | "put" | "delete" | "mayHaveWatchedKeys">;
 
 /** The cache entries of all tenants share these two objects. */
 const [SUSPENDED, NOT_SUSPENDED] = [{ isSuspended: true }, { isSuspended: false }] as const;
@@ -487,7 +487,8 @@ export class SequenceTables implements SequenceState {
   }
 
   mayHaveCapitalUuids(): boolean {
-    return this.#state.mayHaveCapitalUuids ?? true;
+    // filtered-keys.ts has the store watch for them.
+    return this.#state.mayHaveWatchedKeys ?? true;
   }
 
   putDocumentDraw(prefix: string, documentRef: string, record: IdempotencyRecord): void {

@@ -5,6 +5,7 @@ import { MemoryStateDisks, openMemoryStateStore } from "../../../../src/raft/sto
 import { KeyFilter } from "../../../../src/raft/storage/state/key-filter.js";
 import type { StateBuilder } from "../../../../src/raft/storage/state-store.js";
 import { documentKey } from "../../../../src/sequence/machine/codec/row-keys.js";
+import { FILTERED_KEYS } from "../../../../src/sequence/machine/tables/filtered-keys.js";
 import { put, STORE_ID, textOf } from "../fixtures.js";
 
 // The key filter is a Bloom filter of the stored document keys, which spares the lookup of a new document a disk read.
@@ -18,13 +19,13 @@ const KEYS = [
 
 type Step =
   | { readonly kind: "put" | "delete" | "install"; readonly keys: readonly string[] }
-  | { readonly kind: "flush" | "advance" }
+  | { readonly kind: "flush" | "advance" | "filter" }
   | { readonly kind: "crash" | "crashAfterWrite"; readonly loadsAtStart: boolean };
 
 const keys = fc.subarray(KEYS);
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constantFrom("put", "put", "delete"), keys }) },
-  { weight: 20, arbitrary: fc.record({ kind: fc.constantFrom("flush", "advance", "advance") }) },
+  { weight: 20, arbitrary: fc.record({ kind: fc.constantFrom("flush", "advance", "advance", "filter") }) },
   {
     weight: 1,
     arbitrary: fc.record({ kind: fc.constantFrom("crash", "crashAfterWrite"), loadsAtStart: fc.boolean() }),
@@ -44,12 +45,13 @@ class Model {
   take(step: Step): void {
     if (step.kind === "flush") this.#flush();
     else if (step.kind === "advance") this.#pending.shift()?.();
+    else if (step.kind === "filter") this.#store.filterKeys(FILTERED_KEYS);
     else if (step.kind === "install") this.#install(step.keys);
     else if ("keys" in step) for (const key of step.keys) this.#change(step.kind, key);
     else if ("loadsAtStart" in step) this.#crash(step.kind === "crashAfterWrite", step.loadsAtStart);
     const wrong = KEYS.find((key) => (this.#store.get(key) !== undefined) !== this.#present.has(key));
     if (wrong !== undefined) throw new Error(`${wrong} should be ${this.#present.has(wrong) ? "present" : "absent"}`);
-    if (this.#present.has(CAPITAL_UUID) && !this.#store.mayHaveCapitalUuids)
+    if (this.#present.has(CAPITAL_UUID) && !this.#store.mayHaveWatchedKeys)
       throw new Error("a UUID in capitals was missed");
   }
 
@@ -106,7 +108,9 @@ class Model {
     this.#inFlight = undefined;
     this.#present = new Set(this.#durable);
     this.#store = this.#open(this.#store.generation);
-    if (loadsAtStart) this.#store.loadFilter();
+    if (!loadsAtStart) return;
+    this.#store.filterKeys(FILTERED_KEYS);
+    this.#store.loadFilter();
   }
 }
 
@@ -125,6 +129,7 @@ t.test("looking up a new document needs no disk read, unless the key filter fail
     const pending: (() => void)[] = [];
     const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
     if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
+    store.filterKeys(FILTERED_KEYS);
     store.get(known);
     put(store, known, "1");
     store.flush(() => {});
@@ -150,6 +155,7 @@ t.test("a key filter preloaded at startup is used for the first lookup, and hide
     await before.close();
     if (isDamaged) disk.apply([{ type: "put", key: documentKey("INV", "bad"), value: Buffer.from("no checksum") }]);
     const store = open();
+    store.filterKeys(FILTERED_KEYS);
     // At startup, the filter reads only the keys, so the corrupt row doesn't stop it from loading.
     store.loadFilter();
     while (pending.length > 0) pending.shift()?.();
@@ -162,16 +168,28 @@ t.test("a key filter preloaded at startup is used for the first lookup, and hide
   }
 });
 
+t.test("without a machine's settings, nothing is filtered and watched keys may exist", async (t) => {
+  const disk = new MemoryDisk();
+  const pending: (() => void)[] = [];
+  const store = openMemoryStateStore({ disk, nodeId: 1, storeId: STORE_ID, defer: (work) => pending.push(work) });
+  store.loadFilter();
+  while (pending.length > 0) pending.shift()?.();
+  const reads = t.capture(disk, "get", disk.get.bind(disk));
+  store.get(CAPITAL_UUID);
+  t.same(reads.args(), [[CAPITAL_UUID]]);
+  t.ok(store.mayHaveWatchedKeys);
+});
+
 t.test("the key filter notices any UUID in capitals, and none in lower case", async () => {
   const property = fc.property(
     fc.uuid().filter((id) => /[a-f]/.test(id)),
     (id) => {
-      const filter = new KeyFilter(64);
+      const filter = new KeyFilter(64, FILTERED_KEYS);
       filter.load(() => ({ next: (_, done) => done(undefined, []), close: () => {} }));
-      filter.noteLetterCase(documentKey("acme:INV", id));
-      const before = filter.mayHaveCapitalUuids;
-      filter.noteLetterCase(documentKey("acme:INV", id.toUpperCase()));
-      return !before && filter.mayHaveCapitalUuids;
+      filter.watch(documentKey("acme:INV", id));
+      const before = filter.mayHaveWatchedKeys;
+      filter.watch(documentKey("acme:INV", id.toUpperCase()));
+      return !before && filter.mayHaveWatchedKeys;
     },
   );
   fc.assert(property);
@@ -179,7 +197,7 @@ t.test("the key filter notices any UUID in capitals, and none in lower case", as
 
 t.test("at 16 bits per key, the false positive rate is below 1 in 500, and deleted keys are dropped", async (t) => {
   const count = 32_768;
-  const filter = new KeyFilter(2 * count);
+  const filter = new KeyFilter(2 * count, FILTERED_KEYS);
   const load = () => filter.refresh(() => ({ next: (_, done) => done(undefined, []), close: () => {} }));
   // How many of `count` keys, starting at order-<from>, the filter reports as possibly present.
   const passing = (from: number) =>
