@@ -1,0 +1,109 @@
+// Package invoices commits first and numbers afterwards, with database/sql and the table of number-afterwards.sql.
+// Your own transaction saves the invoice as final, and never calls Folio. docs/documents.md has the rules.
+package invoices
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"log"
+	"time"
+
+	"folio-numbers/folio"
+)
+
+// Numbering gives committed invoices their numbers.
+type Numbering struct {
+	// DB is never a transaction, which would see an invoice that can still roll back.
+	DB    *sql.DB
+	Folio *folio.Client
+	// Zone is the sequence's time zone.
+	Zone *time.Location
+}
+
+// NumberInvoice is safe to repeat. Call it after your commit. If it fails, the invoice is still saved: show "number
+// pending", not an error.
+func (n Numbering) NumberInvoice(ctx context.Context, id string) (string, error) {
+	// With the timeout, a row that another transaction holds doesn't stop the timer.
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+
+	const query = `SELECT id, prefix, number, coalesce(dated, $2)::text FROM invoices
+		WHERE id = $1 AND final_at IS NOT NULL`
+	today := time.Now().In(n.Zone).Format("2006-01-02")
+	var storedID, prefix, date string
+	var number sql.NullString
+	if err := n.DB.QueryRowContext(ctx, query, id, today).Scan(&storedID, &prefix, &number, &date); err != nil {
+		return "", fmt.Errorf("reading the final invoice %s: %w", id, err)
+	}
+	if number.Valid {
+		return number.String, nil
+	}
+
+	drawn, err := n.Folio.Next(ctx, prefix, folio.DrawOptions{DocumentRef: storedID, DocumentDate: date})
+	if err != nil {
+		return "", err
+	}
+	// A retry on a later day gets the first draw's date.
+	if drawn.DocumentDate != "" {
+		date = drawn.DocumentDate
+	}
+
+	const update = `UPDATE invoices SET number = $2, dated = $3
+		WHERE id = $1 AND coalesce(number, $2) = $2 AND coalesce(dated, $3) = $3 RETURNING number`
+	err = n.DB.QueryRowContext(ctx, update, id, drawn.FullNumber, date).Scan(&number)
+	if err == sql.ErrNoRows {
+		return "", fmt.Errorf("invoice %s was changed after it drew %s, dated %s", id, drawn.FullNumber, date)
+	}
+	return number.String, err
+}
+
+// NumberWaiting numbers the invoices that a crash or an outage left waiting. Several processes may run it at once.
+func (n Numbering) NumberWaiting(ctx context.Context) error {
+	ids, err := n.waiting(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		_, err := n.NumberInvoice(ctx, id)
+		// If Folio is down, each of the others would only wait for its deadline too.
+		if code := folio.CodeOf(err); code == folio.NotExecuted || code == folio.OutcomeUnknown || ctx.Err() != nil {
+			return err
+		}
+		if err != nil {
+			log.Printf("invoice %s is still waiting: %v", id, err)
+		}
+	}
+	return nil
+}
+
+// RunTimer runs until the context ends. Start it with your application.
+func (n Numbering) RunTimer(ctx context.Context) {
+	for ctx.Err() == nil {
+		if err := n.NumberWaiting(ctx); err != nil {
+			log.Print(err)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(5 * time.Second):
+		}
+	}
+}
+
+func (n Numbering) waiting(ctx context.Context) ([]string, error) {
+	const query = "SELECT id FROM invoices WHERE number IS NULL AND final_at IS NOT NULL ORDER BY dated, final_at"
+	rows, err := n.DB.QueryContext(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var ids []string
+	for rows.Next() {
+		var id string
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	return ids, rows.Err()
+}

@@ -1,0 +1,57 @@
+// Commit first, number afterwards, with Prisma 7 and schema.prisma. docs/documents.md has the rules.
+// Your own transaction sets the invoice's `finalAt`, and never calls Folio.
+import { setTimeout as sleep } from "node:timers/promises";
+import { PrismaPg } from "@prisma/adapter-pg";
+import { FolioClient } from "folio-numbers";
+import { PrismaClient } from "./generated/client.js";
+
+const addresses = ["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"];
+export const folio = new FolioClient({ addresses, apiKey: process.env.FOLIO_API_KEY, deadlineMs: 3000 });
+// With the lock timeout, a row that another transaction holds doesn't stop the timer.
+const adapter = new PrismaPg({ connectionString: process.env.DATABASE_URL, lock_timeout: 1000 });
+// Never use a transaction's `tx` here: it would see an invoice that can still roll back.
+const prisma = new PrismaClient({ adapter });
+
+/** Call it after your commit. If it throws, the invoice is still saved: show "number pending", not an error. */
+export async function numberInvoice(id: string): Promise<string> {
+  const invoice = await prisma.invoice.findUniqueOrThrow({ where: { id, finalAt: { not: null } } });
+  if (invoice.number !== null) return invoice.number;
+
+  const today = new Date().toLocaleDateString("sv", { timeZone: "UTC" }); // YYYY-MM-DD in the sequence's time zone
+  const documentDate = invoice.dated?.toISOString().slice(0, 10) ?? today;
+  const drawn = await folio.next(invoice.prefix, { documentRef: invoice.id, documentDate });
+  const date = drawn.documentDate ?? documentDate; // a retry on a later day gets the first draw's date
+
+  const number = drawn.fullNumber;
+  const dated = new Date(date);
+  const { count } = await prisma.invoice.updateMany({
+    where: { id, AND: [{ OR: [{ number: null }, { number }] }, { OR: [{ dated: null }, { dated }] }] },
+    data: { number, dated },
+  });
+  if (count === 0) throw new Error(`invoice ${id} was changed after it drew ${number}, dated ${date}`);
+  return number;
+}
+
+/** Numbers the invoices that a crash or an outage left waiting. Several processes may run it at once. */
+export async function numberWaiting(): Promise<void> {
+  const waiting = await prisma.invoice.findMany({
+    select: { id: true },
+    where: { number: null, finalAt: { not: null } },
+    orderBy: [{ dated: "asc" }, { finalAt: "asc" }],
+  });
+  for (const { id } of waiting) {
+    await numberInvoice(id).catch((error) => {
+      // Folio is down, so each of the others would only wait for its deadline too.
+      if (error.code === "NOT_EXECUTED" || error.code === "OUTCOME_UNKNOWN") throw error;
+      console.error(id, error);
+    });
+  }
+}
+
+/** Start it with your application. */
+export async function runTimer(stop?: AbortSignal): Promise<void> {
+  while (!stop?.aborted) {
+    await numberWaiting().catch(console.error);
+    await sleep(5000);
+  }
+}
