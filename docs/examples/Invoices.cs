@@ -1,11 +1,11 @@
-// Numbers an invoice over REST. Needs .NET 8 or later. Use it as Program.cs of a new console project.
-// Usage: dotnet run -- INVOICE_UUID YYYY-MM-DD [--discard]
+// Numbers a committed invoice over REST. Needs .NET 8 or later. Use it as Program.cs of a new console project.
+// Usage: dotnet run -- INVOICE_UUID YYYY-MM-DD
 
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 
-public record DrawnNumber(string Prefix, string FullNumber, string MessageId, string? DocumentDate);
+public record DrawnNumber(string FullNumber, string? DocumentDate);
 
 public static class Invoices
 {
@@ -24,24 +24,16 @@ public static class Invoices
 
     public static async Task Main(string[] args)
     {
-        var discard = args is [_, _, "--discard"];
-        if (args.Length != 2 && !discard)
+        if (args.Length != 2)
         {
-            throw new ArgumentException("expected: INVOICE_UUID YYYY-MM-DD [--discard]");
+            throw new ArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
         }
         var date = DateOnly.ParseExact(args[1], "yyyy-MM-dd", CultureInfo.InvariantCulture);
         var number = await DrawAsync(args[0], date);
-        if (discard)
-        {
-            await ReleaseAsync(number, "the draft was discarded");
-            Console.WriteLine($"{number.FullNumber} released");
-        }
-        else
-        {
-            // Save the invoice with its number here, and commit before you confirm.
-            await ConfirmAsync(number);
-            Console.WriteLine($"{number.FullNumber} confirmed");
-        }
+        // A retry on a later day gets the first draw's date.
+        var dated = number.DocumentDate ?? args[1];
+        // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
+        Console.WriteLine($"{number.FullNumber} {dated}");
     }
 
     // Returns the invoice's number. The same id gets the same number, and the date selects the year.
@@ -57,21 +49,8 @@ public static class Invoices
             ["document_ref"] = invoiceId,
             ["document_date"] = date,
         };
-        var number = JsonSerializer.Deserialize<DrawnNumber>(await PostAsync("next", body), Json)!;
-        if (number.DocumentDate is not null)
-        {
-            throw new InvalidOperationException($"this invoice already has a number dated {number.DocumentDate}");
-        }
-        return number;
+        return JsonSerializer.Deserialize<DrawnNumber>(await PostAsync("next", body), Json)!;
     }
-
-    // With MessageId, a retry can't affect another invoice that has drawn the number since.
-    public static Task ConfirmAsync(DrawnNumber number) =>
-        PostAsync("confirm", new { number.Prefix, number.FullNumber, number.MessageId });
-
-    // Call this only if you are sure that no saved invoice has the number.
-    public static Task ReleaseAsync(DrawnNumber number, string reason) =>
-        PostAsync("release", new { number.Prefix, number.FullNumber, number.MessageId, reason });
 
     // Tries the nodes in turn until one accepts or rejects the request.
     private static async Task<string> PostAsync(string path, object body)

@@ -1,5 +1,5 @@
-// Numbers an invoice over REST. Needs Java 11 or later, and Gson.
-// Usage: java -cp gson.jar Invoices.java INVOICE_UUID YYYY-MM-DD [--discard]
+// Numbers a committed invoice over REST. Needs Java 11 or later, and Gson.
+// Usage: java -cp gson.jar Invoices.java INVOICE_UUID YYYY-MM-DD
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -28,20 +28,15 @@ public class Invoices {
     private static volatile int preferredNode;
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        boolean discard = args.length == 3 && args[2].equals("--discard");
-        if (args.length != 2 && !discard) {
-            throw new IllegalArgumentException("expected: INVOICE_UUID YYYY-MM-DD [--discard]");
+        if (args.length != 2) {
+            throw new IllegalArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
         }
         JsonObject number = draw(args[0], LocalDate.parse(args[1]));
         String fullNumber = number.get("full_number").getAsString();
-        if (discard) {
-            release(number, "the draft was discarded");
-            System.out.println(fullNumber + " released");
-        } else {
-            // Save the invoice with its number here, and commit before you confirm.
-            confirm(number);
-            System.out.println(fullNumber + " confirmed");
-        }
+        // A retry on a later day gets the first draw's date.
+        String date = number.has("document_date") ? number.get("document_date").getAsString() : args[1];
+        // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
+        System.out.println(fullNumber + " " + date);
     }
 
     /** Returns the invoice's number. The same id gets the same number, and the date selects the year. */
@@ -53,32 +48,7 @@ public class Invoices {
         body.addProperty("prefix", "INV");
         body.addProperty("document_ref", invoiceId);
         body.addProperty("document_date", date.toString());
-        JsonObject number = post("next", body);
-        if (number.has("document_date")) {
-            String earlierDate = number.get("document_date").getAsString();
-            throw new IllegalStateException("this invoice already has a number dated " + earlierDate);
-        }
-        return number;
-    }
-
-    static void confirm(JsonObject number) throws IOException, InterruptedException {
-        post("confirm", identify(number));
-    }
-
-    /** Call this only if you are sure that no saved invoice has the number. */
-    static void release(JsonObject number, String reason) throws IOException, InterruptedException {
-        JsonObject body = identify(number);
-        body.addProperty("reason", reason);
-        post("release", body);
-    }
-
-    /** With message_id, a retry can't affect another invoice that has drawn the number since. */
-    private static JsonObject identify(JsonObject number) {
-        var body = new JsonObject();
-        body.add("prefix", number.get("prefix"));
-        body.add("full_number", number.get("full_number"));
-        body.add("message_id", number.get("message_id"));
-        return body;
+        return post("next", body);
     }
 
     /** Tries the nodes in turn until one accepts or rejects the request. */

@@ -1,7 +1,7 @@
 <?php
 
-// Numbers an invoice over REST. Needs PHP 7.4 or later, with the curl extension.
-// Usage: php invoices.php INVOICE_UUID YYYY-MM-DD [--discard]
+// Numbers a committed invoice over REST. Needs PHP 7.4 or later, with the curl extension.
+// Usage: php invoices.php INVOICE_UUID YYYY-MM-DD
 
 declare(strict_types=1);
 
@@ -15,36 +15,11 @@ function draw(string $invoiceId, DateTimeInterface $date): array
     if (trim($invoiceId) === "") {
         throw new InvalidArgumentException("a retry needs the document's id");
     }
-    $number = post("next", [
+    return post("next", [
         "prefix" => "INV",
         "document_ref" => $invoiceId,
         "document_date" => $date->format("Y-m-d"),
     ]);
-    if (isset($number["document_date"])) {
-        throw new RuntimeException("this invoice already has a number dated " . $number["document_date"]);
-    }
-    return $number;
-}
-
-function confirm(array $number): void
-{
-    post("confirm", identify($number));
-}
-
-/** Call this only if you are sure that no saved invoice has the number. */
-function release(array $number, string $reason): void
-{
-    post("release", identify($number) + ["reason" => $reason]);
-}
-
-/** With message_id, a retry can't affect another invoice that has drawn the number since. */
-function identify(array $number): array
-{
-    return [
-        "prefix" => $number["prefix"],
-        "full_number" => $number["full_number"],
-        "message_id" => $number["message_id"],
-    ];
 }
 
 /** Tries the nodes in turn until one accepts or rejects the request. */
@@ -83,19 +58,14 @@ function post(string $path, array $body): array
     }
 }
 
-$discard = $argc === 4 && $argv[3] === "--discard";
 $date = DateTimeImmutable::createFromFormat("Y-m-d", $argv[2] ?? "");
 // PHP would turn 30 February into a day in March.
 $isValidDate = $date !== false && $date->format("Y-m-d") === $argv[2];
-if (!$isValidDate || ($argc !== 3 && !$discard)) {
-    throw new InvalidArgumentException("expected: INVOICE_UUID YYYY-MM-DD [--discard]");
+if (!$isValidDate || $argc !== 3) {
+    throw new InvalidArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
 }
 $number = draw($argv[1], $date);
-if ($discard) {
-    release($number, "the draft was discarded");
-    echo $number["full_number"], " released\n";
-} else {
-    // Save the invoice with its number here, and commit before you confirm.
-    confirm($number);
-    echo $number["full_number"], " confirmed\n";
-}
+// A retry on a later day gets the first draw's date.
+$dated = $number["document_date"] ?? $argv[2];
+// Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
+echo $number["full_number"], " ", $dated, "\n";

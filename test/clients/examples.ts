@@ -2,6 +2,7 @@ import t, { type Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { ADMIN_KEY, realCluster } from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
+import { openClient } from "../support/client.js";
 import { buildExamples, type Example, type RunningExample } from "./example-programs.js";
 import { adminOf, makeLeader, unreadyNode } from "./faults.js";
 import { CLIENT_KEY } from "./run.js";
@@ -11,12 +12,6 @@ import { CLIENT_KEY } from "./run.js";
 /** Last year, so that a program that sends no date gets the wrong number. */
 const YEAR = new Date().getUTCFullYear() - 1;
 const DATE = `${YEAR}-12-31`;
-
-interface Unconfirmed {
-  readonly document_ref: string;
-  readonly first_full_number: string;
-  readonly message_id: string;
-}
 
 t.test("the Java, C#, PHP and gRPC examples give each document one number", async (t) => {
   const cluster = await realCluster(t, { env: { API_KEYS: CLIENT_KEY } });
@@ -41,8 +36,8 @@ t.test("the Java, C#, PHP and gRPC examples give each document one number", asyn
     for (const { prefix, main } of programs) {
       t.match(await main(" ", DATE), "a retry needs the document's id", prefix);
       t.match(await main("x".repeat(1000), DATE), "document_ref must be", prefix);
-      t.match(await main("a", DATE, "--discrad"), "expected: INVOICE_UUID", prefix);
-      t.notMatch(await main("a", `${YEAR}-02-30`), "confirmed", prefix);
+      t.match(await main("a", DATE, "--discard"), "expected: INVOICE_UUID", prefix);
+      t.notMatch(await main("a", `${YEAR}-02-30`), fullNumber(prefix, 2), prefix);
     }
   });
 
@@ -50,9 +45,9 @@ t.test("the Java, C#, PHP and gRPC examples give each document one number", asyn
     const programs = await startAll(t, cluster, examples);
     await whileFrozen(cluster, programs, async (program) => {
       await issue(t, program, 2, 2);
-      // These calls only draw, so one of them meets the frozen node in gRPC's rotation.
+      // One of these calls meets the frozen node in gRPC's rotation.
       for (const _ of cluster.ids) {
-        t.match(await program.main(documentId(2), `${YEAR}-12-30`), `already has a number dated ${DATE}`);
+        await issue(t, program, 2, 2);
       }
       await issue(t, program, 3, 10);
       t.notMatch(program.stderr(), "retrying GetNext", "hedging alone gets a gRPC draw past the frozen node");
@@ -71,14 +66,23 @@ t.test("the Java, C#, PHP and gRPC examples give each document one number", asyn
       }),
     );
     await cluster.restart(1);
-    for (const { prefix } of programs) t.same(await unconfirmed(cluster, prefix), [], `${prefix} drew nothing else`);
+    for (const { prefix } of programs) t.equal(await countDrawn(cluster, prefix), 30, `${prefix} drew nothing else`);
   });
 
-  await t.test("with a node that thaws after the number was released", (t) => thawsLate(t, cluster, examples));
+  await t.test("with a node that thaws after the number was voided", (t) => thawsLate(t, cluster, examples));
+
+  await t.test("after a crash before its write, a program gets the same number and date in the new year", async (t) => {
+    for (const example of examples) {
+      // The subtest's end kills the process.
+      await t.test("the first process draws", (t) => issue(t, example.start(t), 33, 33));
+      t.equal(await example.start(t).main(documentId(33), `${YEAR + 1}-01-01`), `${fullNumber(example.prefix, 33)} ${DATE}`);
+    }
+  });
 });
 
 async function thawsLate(t: Test, cluster: LocalCluster, examples: readonly Example[]): Promise<void> {
   const programs = await startAll(t, cluster, examples);
+  const awake = openClient(t, { addresses: [cluster.grpc(2), cluster.grpc(3)], apiKey: ADMIN_KEY });
   const lateAttempts = await whileFrozen(cluster, programs, async ({ prefix, main }) => {
     // The program's own attempt is dropped if the node notices in time that it has disconnected. This copy stays
     // connected, as it might behind a proxy, so it always runs.
@@ -86,18 +90,16 @@ async function thawsLate(t: Test, cluster: LocalCluster, examples: readonly Exam
     const response = fetch(`${cluster.rest(1)}/api/v1/next`, {
       method: "POST",
       headers: { "content-type": "application/json", "x-api-key": ADMIN_KEY },
-      body: JSON.stringify({ prefix, ...site, document_ref: "draft", document_date: DATE }),
+      body: JSON.stringify({ prefix, ...site, document_ref: "cancelled", document_date: DATE }),
     });
-    t.equal(await main("draft", DATE, "--discard"), `${fullNumber(prefix, 31)} released`);
+    t.equal(await main("cancelled", DATE), `${fullNumber(prefix, 31)} ${DATE}`);
+    await awake.void({ prefix, fullNumber: fullNumber(prefix, 31) }, { reason: "the order was cancelled" });
     return { prefix, response };
   });
   for (const { prefix, response } of lateAttempts) {
     const full_number = fullNumber(prefix, 32);
     t.has(await (await response).json(), { full_number }, "the late attempt draws again");
-    const listed = await unconfirmed(cluster, prefix);
-    t.has(listed, [{ document_ref: "draft", first_full_number: full_number }], "the nightly job finds that number");
-    const body = { prefix, full_number, message_id: listed[0]?.message_id, reason: "the draft was discarded" };
-    t.has(await post(cluster, "/void", body), { state: "void" });
+    t.match(await awake.find(prefix, "cancelled"), { fullNumbers: [full_number] });
   }
 }
 
@@ -125,7 +127,7 @@ async function whileFrozen<Result>(
 /** Checks that the nth invoice gets the nth number. */
 async function issue(t: Test, { prefix, main }: RunningExample, first: number, last: number): Promise<void> {
   for (let counter = first; counter <= last; counter++) {
-    t.equal(await main(documentId(counter), DATE), `${fullNumber(prefix, counter)} confirmed`);
+    t.equal(await main(documentId(counter), DATE), `${fullNumber(prefix, counter)} ${DATE}`);
   }
 }
 
@@ -141,7 +143,8 @@ function post(cluster: LocalCluster, path: string, body: Readonly<Record<string,
   return adminOf(cluster).call({ method: "POST", path, body, repeatability: "read" });
 }
 
-async function unconfirmed(cluster: LocalCluster, prefix: string): Promise<readonly Unconfirmed[]> {
+/** The programs confirm nothing, so this list has all their numbers. */
+async function countDrawn(cluster: LocalCluster, prefix: string): Promise<number> {
   const query = { drawn_before: `${YEAR + 3}-01-01T00:00:00Z` };
   const page = await adminOf(cluster).call({
     method: "GET",
@@ -149,5 +152,5 @@ async function unconfirmed(cluster: LocalCluster, prefix: string): Promise<reado
     query,
     repeatability: "read",
   });
-  return Object(page).numbers;
+  return Object(page).numbers.length;
 }

@@ -1,6 +1,6 @@
-// Numbers an invoice over gRPC. Needs Java 11 or later, grpc-java, Gson, and stubs generated from
+// Numbers a committed invoice over gRPC. Needs Java 11 or later, grpc-java, Gson, and stubs generated from
 // proto/sequentialid/sequential_id.proto. Put service-config.json on the class path.
-// Usage: java Invoices INVOICE_UUID YYYY-MM-DD [--discard]
+// Usage: java Invoices INVOICE_UUID YYYY-MM-DD
 
 import com.google.gson.Gson;
 import com.google.gson.reflect.TypeToken;
@@ -25,10 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import sequentialid.SequentialIDServiceGrpc;
 import sequentialid.SequentialIDServiceGrpc.SequentialIDServiceBlockingStub;
-import sequentialid.SequentialId.ConfirmRequest;
 import sequentialid.SequentialId.GetNextRequest;
 import sequentialid.SequentialId.GetNextResponse;
-import sequentialid.SequentialId.ReleaseRequest;
 
 public class Invoices {
     private static final String TARGET = "nodes:///127.0.0.1:9090,127.0.0.1:9091,127.0.0.1:9092";
@@ -44,19 +42,14 @@ public class Invoices {
     private static final SequentialIDServiceBlockingStub FOLIO = connect();
 
     public static void main(String[] args) throws InterruptedException {
-        boolean discard = args.length == 3 && args[2].equals("--discard");
-        if (args.length != 2 && !discard) {
-            throw new IllegalArgumentException("expected: INVOICE_UUID YYYY-MM-DD [--discard]");
+        if (args.length != 2) {
+            throw new IllegalArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
         }
         GetNextResponse number = draw(args[0], LocalDate.parse(args[1]));
-        if (discard) {
-            release(number, "the draft was discarded");
-            System.out.println(number.getFullNumber() + " released");
-        } else {
-            // Save the invoice with its number here, and commit before you confirm.
-            confirm(number);
-            System.out.println(number.getFullNumber() + " confirmed");
-        }
+        // A retry on a later day gets the first draw's date.
+        String date = number.getDocumentDate().isEmpty() ? args[1] : number.getDocumentDate();
+        // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
+        System.out.println(number.getFullNumber() + " " + date);
     }
 
     /** Returns the invoice's number. The same id gets the same number, and the date selects the year. */
@@ -69,32 +62,7 @@ public class Invoices {
                 .setDocumentRef(invoiceId)
                 .setDocumentDate(date.toString())
                 .build();
-        GetNextResponse number = retry("GetNext", () -> FOLIO.getNext(request));
-        if (!number.getDocumentDate().isEmpty()) {
-            throw new IllegalStateException("this invoice already has a number dated " + number.getDocumentDate());
-        }
-        return number;
-    }
-
-    /** With the message id, a retry can't affect another invoice that has drawn the number since. */
-    static void confirm(GetNextResponse number) throws InterruptedException {
-        var request = ConfirmRequest.newBuilder()
-                .setPrefix(number.getPrefix())
-                .setFullNumber(number.getFullNumber())
-                .setMessageId(number.getMessageId())
-                .build();
-        retry("Confirm", () -> FOLIO.confirm(request));
-    }
-
-    /** Call this only if you are sure that no saved invoice has the number. */
-    static void release(GetNextResponse number, String reason) throws InterruptedException {
-        var request = ReleaseRequest.newBuilder()
-                .setPrefix(number.getPrefix())
-                .setFullNumber(number.getFullNumber())
-                .setMessageId(number.getMessageId())
-                .setReason(reason)
-                .build();
-        retry("Release", () -> FOLIO.release(request));
+        return retry("GetNext", () -> FOLIO.getNext(request));
     }
 
     /** A retryPolicy can't replace this loop: its attempts share one timeout, which a frozen node uses up. */
