@@ -375,6 +375,19 @@
     - get_config: { prefix: "${prefix}" }
       gives: null
 
+- name: a change of a definition returns its warnings
+  steps:
+    - client: { api_key: administrator }
+    - next: { prefix: "${prefix}" }
+      gives: { counter: 1 }
+    - delete_sequence: { prefix: "${prefix}", reason: misspelt, force: true }
+      gives: { issued: 1 }
+    - update_config:
+        { prefix: "${prefix}", change: { template: "{PREFIX}/{YYYY}-{SEQ}", reset_rule: yearly, start: 4711 } }
+      gives: { warning: /can repeat its earlier numbers; it restarts yearly at 4711/ }
+    - update_config: { prefix: "${prefix}", change: { description: invoices } }
+      gives: { warning: "" }
+
 - name: health reports on one node
   steps:
     - client: {}

@@ -33,11 +33,11 @@ records:
   GrantedRange: { of: GrantedRange, later: valid_from valid_until }
   SequenceConfig:
     of: ConfigInfo
-    later: document_required per_tenant tenant_required ranges
+    later: document_required per_tenant tenant_required ranges warning
     fields: >-
       prefix template padding separator start step maximum reset_rule time_zone fiscal_year_start fiscal_year_start_day scope is_active
       any_date days_ahead days_back chronological valid_from valid_until suppressed_seconds series_code gap_policy profile description version
-      document_required per_tenant tenant_required ranges
+      document_required per_tenant tenant_required ranges warning
     # Nodes of earlier versions don't report the newer settings, and use these values.
     presets:
       {

@@ -172,6 +172,9 @@ type SequenceConfig struct {
 	// The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span.
 	// An update replaces the whole list.
 	Ranges []GrantedRange
+	// In the result of an update: all its warnings, for example that numbers can repeat. The change was still made.
+	// Ignored in a request.
+	Warning string
 }
 
 func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
@@ -205,6 +208,7 @@ func sequenceConfigOf(message *sequentialid.ConfigInfo) SequenceConfig {
 		PerTenant:          message.GetPerTenant(),
 		TenantRequired:     message.GetTenantRequired(),
 		Ranges:             each(message.GetRanges().GetItems(), grantedRangeOf),
+		Warning:            message.GetWarning(),
 	}
 }
 

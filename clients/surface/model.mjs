@@ -189,7 +189,7 @@ export function calls(language) {
 
 /**
  * Where each field of a request comes from: a parameter, a compound parameter or the options; messages have fields of their own.
- * A field that callers can't set is an error, except for stream cursors.
+ * A field that callers can't set is an error, except for stream cursors and the warning that only a response has.
  */
 export function requestFields(call, message = call.rpc.request) {
   return messages.get(message).fields.flatMap((field) => {
@@ -202,6 +202,7 @@ export function requestFields(call, message = call.rpc.request) {
     if (call.options?.all.some((option) => option.name === name)) return { ...field, name, from: "options" };
     if (field.type === "message") return { ...field, from: "message", fields: requestFields(call, field.message) };
     if (call.send === undefined && field.name === "after") return [];
+    if (message === "ConfigInfo" && field.name === "warning") return [];
     throw new Error(`clients/surface.yaml: callers of ${call.name} cannot give ${message}.${field.name}`);
   });
 }

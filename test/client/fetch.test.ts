@@ -124,6 +124,25 @@ t.test("every call returns the same result over REST as over gRPC", async (t) =>
   }
 });
 
+t.test("both clients return a change's warnings, and accept that result as the next change", async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const grpc = new GrpcClient({ addresses: [cluster.grpc(1)], apiKey: ADMIN_KEY });
+  t.teardown(() => grpc.close());
+  const rest = new FolioClient({ addresses: [cluster.rest(1)], apiKey: ADMIN_KEY });
+  for (const [prefix, folio] of Object.entries({ G: grpc, R: rest })) {
+    await folio.next(prefix);
+    await folio.deleteSequence(prefix, { reason: "a trial", force: true });
+    const config = await folio.updateConfig(prefix, {
+      template: "{PREFIX}{YYYY}-{SEQ}",
+      resetRule: "yearly",
+      start: 4711,
+    });
+    t.match(config.warning, /^. was deleted, and can repeat its earlier numbers; it restarts yearly at 4711/);
+    await folio.updateConfig(prefix, { ...config, start: 1 });
+    t.equal((await folio.updateConfig(prefix, { description: "invoices" })).warning, "");
+  }
+});
+
 t.test("creating a client per request doesn't exhaust the cluster's idempotency key storage", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1, env: { IDEMPOTENCY_KEYS_MAX: "5" } });
   const connect = () => new FolioClient({ addresses: [cluster.rest(1)] });

@@ -76,6 +76,15 @@ t.test("a new reset rule continues from a reset", async (t) => {
   t.has(next, { fullNumber: "RE2026-4711" });
 });
 
+t.test("a change gets the same warnings as over REST", async (t) => {
+  const { client } = await legacyServer(t);
+  const change = { prefix: "RE", formatTemplate: "RE-YYYY-{SEQ:4}", createIfNotExists: true };
+  const request = wire.UpdateConfigRequest.fromPartial(change);
+  t.match(await responseOf((done) => client.updateConfig(request, admin, done)), {
+    message: /^RE was created; .*\{YYYY\}/,
+  });
+});
+
 t.test("the legacy RPCs can create a definition and update individual fields", async (t) => {
   const { client, commands } = await legacyServer(t);
   const update = (change: Partial<wire.UpdateConfigRequest>) => (done: Callback<wire.UpdateConfigResponse>) =>

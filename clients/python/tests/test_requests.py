@@ -68,7 +68,8 @@ class Requests(unittest.TestCase):
             calls.watch(given(options.EventsOptions)),
         ):
             with self.subTest(call.rpc):
-                self.assertEqual(missing_in(call.request), [])
+                only_in_responses = ["sequentialid.ConfigInfo.warning"] if call.rpc == "UpdateConfig" else []
+                self.assertEqual(missing_in(call.request), only_in_responses)
 
 
 if __name__ == "__main__":

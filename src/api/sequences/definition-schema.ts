@@ -98,11 +98,12 @@ type Settings = { readonly [Name in SettingName as GrpcName<Name>]: never };
 type Whole<Message> = { readonly [Field in keyof Required<Message>]: Message[Field] };
 
 /** Converts a definition to a ConfigInfo message. */
-export function toConfigInfo(definition: Definition): Whole<ConfigInfo> {
+export function toConfigInfo(definition: Definition, warning = ""): Whole<ConfigInfo> {
   const settings = SETTING_NAMES.map((name) => [PUBLIC_NAMES[name].grpc, wireValue(name, definition[name])]);
   return {
     prefix: definition.prefix,
     version: BigInt(definition.version),
+    warning: warning || undefined,
     ...(Object.fromEntries(settings) as Settings),
   };
 }

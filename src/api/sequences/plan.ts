@@ -25,15 +25,7 @@ import { optional, withPurpose } from "../schema/purpose.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullable, nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
-import {
-  changeNotice,
-  changeWarning,
-  configureCommand,
-  currentLevel,
-  joinWarnings,
-  repeatsNumbers,
-  startHint,
-} from "./configure.js";
+import { configureCommand, currentLevel, joinWarnings, readAdvice, repeatsNumbers, startHint } from "./configure.js";
 import { definitionJson, settingProperties } from "./definition-schema.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { portalNotices } from "./portal-notices.js";
@@ -149,8 +141,8 @@ export const PLAN_SEQUENCES = defineEndpoint({
       const { result } = outcome;
       const one = sequences[index];
       if (one === undefined || one.outcome === "refused" || result.kind === "refused") continue;
-      const warnings = [await changeNotice(backend, result, outcome), await changeWarning(backend, result, outcome)];
-      warnings.push(portalNoticeOf(one.prefix));
+      const advice = await readAdvice(backend, result, outcome);
+      const warnings = [advice.notice, advice.warning, portalNoticeOf(one.prefix)];
       // An empty list tells the caller that this node has checked, unlike an older one.
       one.removed_protections = await removedProtections(backend, outcome, overlaps?.get(one.prefix));
       warnings.push(...otherMessages(one.removed_protections, joinWarnings(warnings)));

@@ -138,6 +138,11 @@ export interface SequenceConfig {
    * replaces the whole list.
    */
   readonly ranges: readonly GrantedRange[];
+  /**
+   * In the result of an update: all its warnings, for example that numbers can repeat. The change was still made. Ignored in a
+   * request.
+   */
+  readonly warning: string;
 }
 
 export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
@@ -148,7 +153,7 @@ export function sequenceConfigOf(message: wire.ConfigInfo): SequenceConfig {
     start: initialValue ?? 0,
     maximum: maxValue ?? 0,
     ranges: fields.ranges?.items.map(toNumbers) ?? [],
-    ...withPresets(fields, { prefix: "", padding: 0, separator: "", step: 1, resetRule: "", timeZone: "", fiscalYearStart: 1, fiscalYearStartDay: 1, scope: "", isActive: false, anyDate: false, daysAhead: 366, daysBack: 3653, chronological: false, validFrom: "", validUntil: "", suppressedSeconds: 1800, seriesCode: "", gapPolicy: "keep", profile: "", description: "", version: 0, documentRequired: false, perTenant: false, tenantRequired: false }),
+    ...withPresets(fields, { prefix: "", padding: 0, separator: "", step: 1, resetRule: "", timeZone: "", fiscalYearStart: 1, fiscalYearStartDay: 1, scope: "", isActive: false, anyDate: false, daysAhead: 366, daysBack: 3653, chronological: false, validFrom: "", validUntil: "", suppressedSeconds: 1800, seriesCode: "", gapPolicy: "keep", profile: "", description: "", version: 0, documentRequired: false, perTenant: false, tenantRequired: false, warning: "" }),
   };
 }
 

@@ -247,7 +247,9 @@ async function updateConfig({ config, expected_version: _version, ...request }: 
   const definition = await ask("setDefinition", request, headers).catch((error: unknown) =>
     Promise.reject(renameField(error, inConfig)),
   );
-  return { config: toConfig(definition) };
+  // REST's own `warning` is only one of those that follow the first semicolon of its message.
+  const [, warning] = /; (.+)/s.exec(definition["message"]) ?? [];
+  return { config: { ...toConfig(definition), warning } };
 }
 
 function toRequest(route: Route | "health", fields: Json) {
@@ -307,7 +309,10 @@ function toBatch({ first_counter: startCounter, last_counter: endCounter, contig
 
 function toConfig(definition: Json): Json {
   const renamed = Object.entries(SETTINGS).map(([name, restName]) => [name, definition[restName]]);
-  const same = omit(definition, /^(format_template|padding_length|explicit|warning|message)$|_at$/);
+  const same = omit(
+    definition,
+    /^(format_template|padding_length|explicit|warning|notice|removed_protections|message)$|_at$/,
+  );
   return toMessage({ ...same, ...Object.fromEntries(renamed), ranges: { items: same["ranges"] ?? [] } });
 }
 

@@ -673,7 +673,11 @@ export interface ConfigInfo {
     | boolean
     | undefined;
   /** The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span. An update replaces the whole list. */
-  ranges?: GrantedRanges | undefined;
+  ranges?:
+    | GrantedRanges
+    | undefined;
+  /** In the result of an update: all its warnings, for example that numbers can repeat. The change was still made. Ignored in a request. */
+  warning?: string | undefined;
 }
 
 /** Wraps the list, so that an update can tell an empty list from an absent one. */
@@ -6894,6 +6898,7 @@ function createBaseConfigInfo(): ConfigInfo {
     perTenant: undefined,
     tenantRequired: undefined,
     ranges: undefined,
+    warning: undefined,
   };
 }
 
@@ -6997,6 +7002,9 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     }
     if (message.ranges !== undefined) {
       GrantedRanges.encode(message.ranges, writer.uint32(354).fork()).join();
+    }
+    if (message.warning !== undefined) {
+      writer.uint32(362).string(message.warning);
     }
     return writer;
   },
@@ -7246,6 +7254,14 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
             message.ranges = GrantedRanges.decode(reader, reader.uint32());
             continue;
           }
+          case 45: {
+            if (tag !== 362) {
+              break;
+            }
+
+            message.warning = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7298,6 +7314,7 @@ export const ConfigInfo: MessageFns<ConfigInfo> = {
     message.ranges = (object.ranges !== undefined && object.ranges !== null)
       ? GrantedRanges.fromPartial(object.ranges)
       : undefined;
+    message.warning = object.warning ?? undefined;
     return message;
   },
 };

@@ -178,6 +178,9 @@ class SequenceConfig:
     #: The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their
     #: span. An update replaces the whole list.
     ranges: tuple[GrantedRange, ...] = ()
+    #: In the result of an update: all its warnings, for example that numbers can repeat. The change was still made.
+    #: Ignored in a request.
+    warning: str = ""
 
 
 def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
@@ -211,6 +214,7 @@ def sequence_config_of(message: wire.ConfigInfo) -> SequenceConfig:
         per_tenant=message.per_tenant,
         tenant_required=message.tenant_required,
         ranges=tuple(map(granted_range_of, message.ranges.items)),
+        warning=message.warning,
     )
 
 

@@ -157,7 +157,7 @@ class Closing(_message.Message):
     def __init__(self, first_day: _Optional[str] = ..., last_day: _Optional[str] = ..., mode: _Optional[str] = ...) -> None: ...
 
 class ConfigInfo(_message.Message):
-    __slots__ = ["any_date", "chronological", "days_ahead", "days_back", "description", "document_required", "fiscal_year_start", "fiscal_year_start_day", "format", "gap_policy", "initial_value", "is_active", "max_value", "padding", "per_tenant", "prefix", "profile", "ranges", "reset_rule", "scope", "separator", "series_code", "step", "suppressed_seconds", "tenant_required", "time_zone", "valid_from", "valid_until", "version"]
+    __slots__ = ["any_date", "chronological", "days_ahead", "days_back", "description", "document_required", "fiscal_year_start", "fiscal_year_start_day", "format", "gap_policy", "initial_value", "is_active", "max_value", "padding", "per_tenant", "prefix", "profile", "ranges", "reset_rule", "scope", "separator", "series_code", "step", "suppressed_seconds", "tenant_required", "time_zone", "valid_from", "valid_until", "version", "warning"]
     ANY_DATE_FIELD_NUMBER: _ClassVar[int]
     CHRONOLOGICAL_FIELD_NUMBER: _ClassVar[int]
     DAYS_AHEAD_FIELD_NUMBER: _ClassVar[int]
@@ -187,6 +187,7 @@ class ConfigInfo(_message.Message):
     VALID_FROM_FIELD_NUMBER: _ClassVar[int]
     VALID_UNTIL_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     any_date: bool
     chronological: bool
     days_ahead: int
@@ -216,7 +217,8 @@ class ConfigInfo(_message.Message):
     valid_from: str
     valid_until: str
     version: int
-    def __init__(self, prefix: _Optional[str] = ..., format: _Optional[str] = ..., padding: _Optional[int] = ..., separator: _Optional[str] = ..., initial_value: _Optional[int] = ..., max_value: _Optional[int] = ..., is_active: bool = ..., description: _Optional[str] = ..., reset_rule: _Optional[str] = ..., time_zone: _Optional[str] = ..., version: _Optional[int] = ..., step: _Optional[int] = ..., scope: _Optional[str] = ..., fiscal_year_start: _Optional[int] = ..., any_date: bool = ..., fiscal_year_start_day: _Optional[int] = ..., days_ahead: _Optional[int] = ..., days_back: _Optional[int] = ..., chronological: bool = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ..., profile: _Optional[str] = ..., suppressed_seconds: _Optional[int] = ..., series_code: _Optional[str] = ..., gap_policy: _Optional[str] = ..., document_required: bool = ..., per_tenant: bool = ..., tenant_required: bool = ..., ranges: _Optional[_Union[GrantedRanges, _Mapping]] = ...) -> None: ...
+    warning: str
+    def __init__(self, prefix: _Optional[str] = ..., format: _Optional[str] = ..., padding: _Optional[int] = ..., separator: _Optional[str] = ..., initial_value: _Optional[int] = ..., max_value: _Optional[int] = ..., is_active: bool = ..., description: _Optional[str] = ..., reset_rule: _Optional[str] = ..., time_zone: _Optional[str] = ..., version: _Optional[int] = ..., step: _Optional[int] = ..., scope: _Optional[str] = ..., fiscal_year_start: _Optional[int] = ..., any_date: bool = ..., fiscal_year_start_day: _Optional[int] = ..., days_ahead: _Optional[int] = ..., days_back: _Optional[int] = ..., chronological: bool = ..., valid_from: _Optional[str] = ..., valid_until: _Optional[str] = ..., profile: _Optional[str] = ..., suppressed_seconds: _Optional[int] = ..., series_code: _Optional[str] = ..., gap_policy: _Optional[str] = ..., document_required: bool = ..., per_tenant: bool = ..., tenant_required: bool = ..., ranges: _Optional[_Union[GrantedRanges, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class ConfirmBatchRequest(_message.Message):
     __slots__ = ["client_id", "correlation_id", "generated_by", "numbers"]
