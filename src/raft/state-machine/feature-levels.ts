@@ -7,7 +7,7 @@
 export const FIRST_LEVEL = 1;
 
 /**
- * The highest level that this version supports; docs/upgrades.md lists what came with each. A released level never
+ * The highest level that this version supports; CHANGELOG.md lists what came with each. A released level never
  * changes, so the first change to apply after a release raises this number.
  */
 export const NEWEST_LEVEL = 17;
