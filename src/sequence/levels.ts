@@ -206,6 +206,13 @@ const SINCE = {
    * (slots/date-order.ts). A void number's date can be corrected.
    */
   reuseInOrder: 16,
+
+  /** Until the skipping ends, no change of a format, reset rule or scope lowers a counter (draws/carry-over.ts). */
+  carriesWhileSkipping: 17,
+  /** A chronological series remembers 62 dates instead of 8. */
+  remembersTwoMonths: 17,
+  /** A key that is restricted to sites can settle their numbers in a counter that all sites share. */
+  settlesByDrawnSite: 17,
 } as const;
 
 export type Rule = keyof typeof SINCE;

@@ -27,6 +27,7 @@ import {
 import { isOutdated, type ResetCounters } from "../draws/carried-counters.js";
 import { carryOver } from "../draws/carry-over.js";
 import { addSkipPoints } from "../draws/skip-points.js";
+import { owesRestoreSkip } from "../draws/skips.js";
 import { type Rules, supports } from "../levels.js";
 import { isRefused, type Refused, refused } from "../refusal.js";
 import { recordUnused, type UnusedNumbers } from "../slots/added-ranges.js";
@@ -216,14 +217,16 @@ function amendAndCarry(
   if (resetCounters && identityText(wanted) !== identityText(before) && isOutdated(resetCounters, sequence)) {
     return refused("NOT_EXECUTED", RESET_COUNTERS_FIELD, "resetRace", { prefix });
   }
-  const { floor, carried, lastUse = { version: before.version, floor, carried } } = sequence.ledger;
+  const { floor, carried, lastUse: knownUse } = sequence.ledger;
+  const followsLostDraws = rules.carriesWhileSkipping && owesRestoreSkip(state, prefix, undefined);
+  const lastUse = followsLostDraws || knownUse === undefined ? { version: before.version, floor, carried } : knownUse;
   const refusal = amend(state, sequence, wanted, rules);
   if (refusal !== undefined) return refusal;
   // The replaced definition isn't stored under its version yet.
   const versions = (version: number) =>
     version === before.version ? before : state.definitionVersion(prefix, version);
   const counters = resetCounters?.counters ?? [];
-  if (rules.tiesCarriedCounters) carryOver(state, sequence, { before, lastUse, counters, versions });
+  if (rules.tiesCarriedCounters) carryOver(state, sequence, { before, lastUse, counters, followsLostDraws, versions });
   else carryWithoutTies(sequence, before, counters, versions);
   return undefined;
 }

@@ -56,7 +56,17 @@ export function withAdded(
   if (identity === nextIdentity) return ledger.carried;
   // A return to earlier settings finds their series as it left them.
   const kept = ledger.carried.filter((one) => one.identity !== nextIdentity);
-  const added = counters.map((one) => ({ ...one, identity, version: definition.version, isDormant: false }));
+  return appendCarried(kept, counters, identity, definition.version);
+}
+
+/** @param version the definition that carries the counters over */
+export function appendCarried(
+  kept: readonly CarriedCounter[],
+  counters: readonly DatedCounter[],
+  identity: string,
+  version: number,
+): readonly CarriedCounter[] {
+  const added = counters.map((one) => ({ ...one, identity, version, isDormant: false }));
   const merge = (a: CarriedCounter, b: CarriedCounter) => ({
     ...covering(a, b),
     identity: "",

@@ -1,7 +1,10 @@
 import { mayStemFromSkip } from "../compat/carried-counters.js";
+import { daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
+import { localDate } from "../definition/time-zone.js";
 import { isSameForm, isSpeltAlike } from "../definition-checks/uniqueness.js";
 import {
+  BEFORE_ALL_DAYS,
   type CarriedCounter,
   type DatedCounter,
   type Extent,
@@ -10,8 +13,9 @@ import {
   type Sequence,
 } from "../state/ledger.js";
 import { NO_FLOOR } from "../state/series.js";
+import { identityText } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
-import { withAdded } from "./carried-counters.js";
+import { appendCarried, withAdded } from "./carried-counters.js";
 import { issuedExtent } from "./restored-counters.js";
 import { isSkipping } from "./since-restore.js";
 
@@ -24,12 +28,17 @@ import { isSkipping } from "./since-restore.js";
 //    one would, and a change that is taken back moves nothing, unless a restore may have lost draws in between.
 // 3. After a restore, a change may be the repetition of a lost one. If it raises a bound, the lost draws began above
 //    that, so every series skips the safety distance again.
+// 4. Lost draws may also have come between two such changes. Say that format A is at 500, format B drew 501 to 510, and
+//    a yearly rule then continued above those. When both changes are redone, B seems unused, and would start again. So
+//    until the skipping ends, every form counts as used, no counter becomes dormant, and `lostBound` is carried too.
 
 export interface Change {
   readonly before: Definition;
   readonly lastUse: LastUse;
   /** The counters that resets have moved under the settings of `before`. */
   readonly counters: readonly DatedCounter[];
+  /** Lost draws may have used the settings of `before`. `lastUse` then describes those settings. */
+  readonly followsLostDraws: boolean;
   /** Reads an earlier version of the definition. */
   readonly versions: (version: number) => Definition;
 }
@@ -37,7 +46,7 @@ export interface Change {
 /** Updates the ledger of a sequence whose definition has just replaced `before`, and whose floor is already set. */
 export function carryOver(state: SequenceState, sequence: Sequence, change: Change): void {
   const { definition, ledger } = sequence;
-  const { before, lastUse, counters, versions } = change;
+  const { before, lastUse, counters, followsLostDraws, versions } = change;
   if (isSameForm(definition, before)) return;
   if (isSameForm(definition, versions(lastUse.version))) {
     const keepsFloor = ledger.floor.counter !== NO_FLOOR && mayHaveLostUse(state, change);
@@ -47,16 +56,42 @@ export function carryOver(state: SequenceState, sequence: Sequence, change: Chan
   }
   const extent = issuedExtent(state, ledger);
   const carried = withAdded(sequence, before, counters).map((one) => {
+    if (followsLostDraws && !one.isDormant) return one;
     const tiedTo = one.tiedTo ?? formatsToTie(state, sequence, one, extent, change);
     const holds = tiedTo?.versions.some((version) => isSpeltAlike(versions(version), definition)) ?? true;
     return { ...one, tiedTo, isDormant: !holds };
   });
   const heldBefore = (one: CarriedCounter) => lastUse.carried.some((old) => !old.isDormant && isSame(old, one));
-  const isRaised = ledger.floor.counter !== NO_FLOOR || carried.some((one) => !one.isDormant && !heldBefore(one));
+  const lost = followsLostDraws ? lostBound(sequence, change) : undefined;
+  const isRaised =
+    ledger.floor.counter !== NO_FLOOR ||
+    (lost !== undefined && hasNewSeries(sequence, change)) ||
+    carried.some((one) => !one.isDormant && !heldBefore(one));
   // Reports only look for jumps in a sequence whose floor has a new generation.
   const generation = ledger.floor.generation + (isRaised ? 1 : 0);
   const skipGeneration = isRaised && isSkipping(state.restore()) ? generation : lastUse.floor.skipGeneration;
   Object.assign(ledger, { floor: { ...ledger.floor, generation, skipGeneration }, carried, lastUse });
+  if (followsLostDraws) ledger.lastUse = undefined;
+  if (lost !== undefined) ledger.carried = appendCarried(carried, [lost], "", definition.version);
+}
+
+function hasNewSeries({ definition }: Sequence, { before }: Change): boolean {
+  return identityText(definition) !== identityText(before);
+}
+
+/**
+ * The counter above which lost draws may have continued after this change; undefined if there is none. New series may
+ * have got a floor, which is the highest counter of any period. Series that go on may have risen to the former floor.
+ */
+function lostBound(sequence: Sequence, change: Change): DatedCounter | undefined {
+  const { definition, ledger } = sequence;
+  const { floor, carried } = change.lastUse;
+  const today = daysFromCivil(localDate(definition.updatedAt, definition.zoneTransitions));
+  const latestDay = Math.max(today, (ledger.unskipped ?? ledger).latestDay);
+  const highest = Math.max(ledger.highest, ...[...carried, ...change.counters].map(({ counter }) => counter));
+  const bound = hasNewSeries(sequence, change) ? { counter: highest, latestDay } : floor;
+  if (bound.counter === NO_FLOOR) return undefined;
+  return { counter: bound.counter, firstDay: BEFORE_ALL_DAYS, lastDay: Math.min(bound.latestDay, latestDay) };
 }
 
 /**

@@ -1,6 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { configure, DAY_MS } from "../world.js";
+import { batch, configure, DAY_MS } from "../world.js";
 import { ChangingSequence, PREFIX } from "./changing-sequence.js";
 
 // Worked examples of src/sequence/draws/carry-over.ts. change-properties.test.ts has its general properties.
@@ -11,10 +11,15 @@ const YEARLY = { resetRule: "yearly" } as const;
 const NEW_FORM = { template: "RE{YYYY}-{SEQ:4}", ...YEARLY };
 
 /** Runs the first `oldCount` actions at level 15, and the others after an upgrade and a restart. */
-async function play(template: string, actions: readonly Action[], oldCount = 0): Promise<ChangingSequence> {
+async function play(
+  template: string,
+  actions: readonly Action[],
+  oldCount = 0,
+  level = NEWEST_LEVEL,
+): Promise<ChangingSequence> {
   const sequence = await ChangingSequence.define({ template }, 15);
   for (const action of actions.slice(0, oldCount)) await action(sequence);
-  sequence.world.level = NEWEST_LEVEL;
+  sequence.world.level = level;
   for (const action of actions.slice(oldCount)) {
     await sequence.world.restart();
     await action(sequence);
@@ -39,17 +44,49 @@ const change =
     if (!(await sequence.change(settings))) throw new Error(`rejected: ${JSON.stringify(settings)}`);
   };
 
-t.test("a lost change of format and rule that is redone starts the distance above the reset", async (t) => {
-  const next = async (between: readonly Action[], oldCount = 0) =>
-    (await play("RE-{SEQ:4}", [resetTo(470), restore, ...between, change(NEW_FORM)], oldCount)).number();
-  t.equal(await next([]), "RE2026-0571");
-  t.equal(await next([draw]), "RE2026-0571", "also if a client has drawn in the meantime");
-  t.equal(await next([restore]), "RE2026-0671", "two distances add up");
-  t.equal(await next([endSkipping]), "RE2026-0471", "after the skipping, the reset still counts");
-  t.equal(await next([draw, endSkipping]), "RE2026-0001", "until a number beyond it was issued");
-  t.equal(await next([], 1), "RE2026-0571", "with a backup from level 15");
-  t.equal(await next([], 2), "RE2026-0571", "with a restore at level 15");
-  t.equal(await next([], 3), "RE2026-0671", "with the change redone at level 15, which carried the skip");
+t.test(
+  "at level 16, a lost change of format and rule that is redone starts the distance above the reset",
+  async (t) => {
+    const next = async (between: readonly Action[], oldCount = 0) =>
+      (await play("RE-{SEQ:4}", [resetTo(470), restore, ...between, change(NEW_FORM)], oldCount, 16)).number();
+    t.equal(await next([]), "RE2026-0571");
+    t.equal(await next([draw]), "RE2026-0571", "also if a client has drawn in the meantime");
+    t.equal(await next([restore]), "RE2026-0671", "two distances add up");
+    t.equal(await next([endSkipping]), "RE2026-0471", "after the skipping, the reset still counts");
+    t.equal(await next([draw, endSkipping]), "RE2026-0001", "until a number beyond it was issued");
+    t.equal(await next([], 1), "RE2026-0571", "with a backup from level 15");
+    t.equal(await next([], 2), "RE2026-0571", "with a restore at level 15");
+    t.equal(await next([], 3), "RE2026-0671", "with the change redone at level 15, which carried the skip");
+  },
+);
+
+t.test("two lost changes with draws in between continue above those draws when they are redone", async (t) => {
+  const [format, rule] = [change({ template: "B/{YYYY}-{SEQ}" }), change(YEARLY)];
+  const drawMany: Action = ({ world }) => world.drawn(batch(PREFIX, 500));
+  const next = async (actions: readonly Action[], level?: number) =>
+    (await play("A/{YYYY}-{SEQ}", [drawMany, ...actions], 0, level)).number();
+  for (const [first, second] of [
+    [format, rule],
+    [rule, format],
+  ] as const) {
+    t.equal(await next([first, draw, second]), "B/2026-502", "a draw that the restore loses");
+    t.equal(await next([restore, first, second]), "B/2026-701");
+    t.equal(await next([restore, draw, first, second]), "B/2026-702", "also after a client's retry");
+    t.equal(await next([restore, first, second, endSkipping]), "B/2026-601", "and once the skipping has ended");
+    t.equal(await next([restore, first, second], 16), "B/2026-101", "level 16 starts too low");
+  }
+  t.equal(await next([restore, change({ template: "B/{YYYY}-{SEQ}", ...YEARLY })]), "B/2026-701", "redone as one");
+  t.equal(await next([restore, format]), "B/2026-601", "a new format alone doesn't skip again");
+  t.equal(await next([restore, format, rule, endSkipping, resetTo(0)]), "B/2026-1", "a reset can go back");
+  const nextYear: Action = ({ world }) => {
+    world.time += 365 * DAY_MS;
+  };
+  t.equal(await next([restore, format, rule, draw, endSkipping, nextYear]), "B/2027-1");
+});
+
+t.test("a redone change of format keeps the floor of a scope that the backup hadn't used yet", async (t) => {
+  const actions = [resetTo(499), draw, change({ scope: "site" }), restore, change({ template: "B/{SITE}-{SEQ}" })];
+  t.equal((await play("A/{SITE}-{SEQ}", actions)).number(), "B/HQ-601");
 });
 
 t.test("a counter that has skipped skips again if a redone change of format raises it", async (t) => {
@@ -68,15 +105,16 @@ t.test("a change that lost draws may have used keeps its floor when it is taken 
     };
   const [bySite, back] = [change({ scope: "site" }), change({ scope: "global" })];
   const start = [draw, change(YEARLY), resetTo(500), draw, waitDays(45), draw];
-  const next = async (actions: readonly Action[]) =>
-    (await play("{SITE}/{YYYY}-{SEQ:4}", [...start, ...actions])).number();
+  const next = async (actions: readonly Action[], level?: number) =>
+    (await play("{SITE}/{YYYY}-{SEQ:4}", [...start, ...actions], 0, level)).number();
   t.equal(await next([bySite]), "HQ/2027-0502", "the first draw that a restore loses");
   t.equal(await next([bySite, waitDays(1), restore, back]), "HQ/2027-0602");
   t.equal(
     await next([bySite, waitDays(1), restore, change({ resetRule: "never" }), change(YEARLY), back]),
     "HQ/2027-0602",
   );
-  t.equal(await next([restore, waitDays(1), bySite, back]), "HQ/2027-0102", "but not one made after the restore");
+  t.equal(await next([restore, waitDays(1), bySite, back]), "HQ/2027-0702", "so does one that may be redone");
+  t.equal(await next([restore, waitDays(1), bySite, back], 16), "HQ/2027-0102", "but not at level 16");
   t.equal(await next([bySite, waitDays(1), back]), "HQ/2027-0002", "or without a restore");
 });
 

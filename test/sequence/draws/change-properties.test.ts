@@ -7,6 +7,7 @@ import { ChangingSequence, PREFIX, scopeOf } from "./changing-sequence.js";
 
 // Properties of changes of a definition. Each plays a random life, and then compares two runs of the real code from
 // there, so it needs no reference model. Each must also find a counterexample at level 15, whose rules break it.
+// The last two keep numbers tidy. They only hold once the skipping has ended, because never repeating a number wins.
 
 const RUNS = Number(process.env["FOLIO_LIVES"] ?? 60);
 const RUNS_AT_LEVEL_15_MAX = 2000;
@@ -75,10 +76,8 @@ function definitionOf({ world }: ChangingSequence) {
 }
 
 /** Draws for two known sites and a new one, today and in two other years, and returns the counters. */
-function nextCounters(sequence: ChangingSequence): number[] {
-  const results = ["", "2025-12-31", "2027-06-30"].flatMap((date) =>
-    ["HQ", "NY", "LA"].map((name) => sequence.draw(name, date)),
-  );
+function nextCounters(sequence: ChangingSequence, dates = ["", "2025-12-31", "2027-06-30"]): number[] {
+  const results = dates.flatMap((date) => ["HQ", "NY", "LA"].map((name) => sequence.draw(name, date)));
   return results.flatMap((result) => {
     if (result.kind !== "drawn") throw new Error(`not drawn: ${JSON.stringify(result)}`);
     return counters(result);
@@ -112,9 +111,32 @@ const PROPERTIES = {
     });
   },
 
+  "changes that a restore lost with draws in between, if redone, continue above all those draws": (level: number) => {
+    const pastDraw = fc.record({ does: pick("draw" as const), site, date: pick("", "", "2025-12-31") });
+    const lost = fc.array(fc.tuple(changes, fc.array(pastDraw, { maxLength: 2 })), { minLength: 2, maxLength: 3 });
+    return fc.asyncProperty(lives, lost, fc.array(draws, { maxLength: 2 }), async (life, lost, early) => {
+      const first = await play(life, level);
+      // During an earlier restore's skipping, every lost change could have made the counter skip again.
+      first.endSkipping();
+      const restored = await first.copy();
+      await restored.restore(20);
+      for (const one of early) await take(restored, one, level);
+      for (const [change, between] of lost) {
+        await changeAll(first, [change]);
+        await changeAll(restored, [change]);
+        for (const one of between) await take(first, one, level);
+      }
+      const dates = ["", "2025-12-31"];
+      const [next, again] = [nextCounters(first, dates), nextCounters(restored, dates)];
+      if (again.some((counter, at) => counter < (next[at] ?? 0)))
+        throw new Error(`${again.join()} after ${next.join()}`);
+    });
+  },
+
   "changing the format and then the rule equals changing both at once": (level: number) =>
     fc.asyncProperty(lives, formats, rules, async (life, format, rule) => {
       const inSteps = await play(life, level);
+      inSteps.endSkipping();
       const atOnce = await inSteps.copy();
       await changeAll(inSteps, [format, rule]);
       await changeAll(atOnce, [{ ...format, ...rule }]);
@@ -124,6 +146,7 @@ const PROPERTIES = {
   "a change of format that is reverted changes nothing": (level: number) =>
     fc.asyncProperty(lives, formats, async (life, format) => {
       const reverted = await play(life, level);
+      reverted.endSkipping();
       const untouched = await reverted.copy();
       await changeAll(reverted, [format, { template: definitionOf(untouched).template }]);
       assertSame(nextCounters(reverted), nextCounters(untouched));
