@@ -123,11 +123,11 @@ function moveLastDay(
   if (hasEnded !== true) noteEarlierNumber(series, slot.first, to);
   if (slot.mark?.state === "void") {
     // A void number never blocks a series with a future date.
-    if (to <= today) recountDay(series, to, 0, 1);
-    recountDay(series, from, 0, -1);
+    if (to <= today) recountDay(series, rules, to, 0, 1);
+    recountDay(series, rules, from, 0, -1);
   } else if (series.recentDays.length > 0) {
-    recountDay(series, to, 1);
-    recountDay(series, from, -1);
+    recountDay(series, rules, to, 1);
+    recountDay(series, rules, from, -1);
   } else {
     if (rules.correctionChecks && hasEnded !== true) limitLastDay(series, slot.first, today);
     series.lastDay = Math.max(to, series.lastDay ?? to);

@@ -134,7 +134,7 @@ function forgetDay(
     const isForgotten = mark?.state === "released" || (mark?.state === "reserved" && mark.freeAt === 0);
     if (!isForgotten && (isAhead || stretch.first > countedAbove(newest))) {
       const stillBlocks = to === "void" && !isAhead && stateOf(mark, steadyTime) !== "released";
-      recountDay(newest, day, -sizeOf(stretch), stillBlocks ? sizeOf(stretch) : 0);
+      recountDay(newest, rules, day, -sizeOf(stretch), stillBlocks ? sizeOf(stretch) : 0);
     }
     if (isAhead && series.hasEnded !== true) limitLastDay(newest, stretch.last, today);
   }

@@ -15,7 +15,9 @@ import { markSlots, runFrom, stretchesOf } from "./slots.js";
 // and a draw can tell which released numbers fit its date. Days are counted from 1970-01-01.
 
 /** How many of its latest document dates a chronological series counts the numbers of. */
-const RECENT_DAYS_MAX = 8;
+function recentDaysMax(rules: Rules): number {
+  return rules.remembersTwoMonths ? 62 : 8;
+}
 
 type Moment = Pick<CommandContext, "steadyTime" | "rules">;
 
@@ -65,29 +67,32 @@ export function recordDay(
     const isFirst = series.issued === count;
     series.recentDays = [{ day: series.lastDay ?? (isFirst ? BEFORE_ALL_DAYS : day), count: 0, highestBefore }];
   }
-  recountDay(series, day, count);
+  recountDay(series, rules, day, count);
   if (highestBefore === undefined) return;
   // The bound holds for earlier days too. It lowers theirs if the draw took their last numbers, or began a new epoch.
-  series.recentDays = series.recentDays.map((known) => {
-    const isLowered =
-      highestBefore < (known.highestBefore ?? (known.day === BEFORE_ALL_DAYS ? -1 : Number.POSITIVE_INFINITY));
-    return isLowered ? { ...known, highestBefore } : known;
-  });
+  const isLowered = (known: DayCount) =>
+    highestBefore < (known.highestBefore ?? (known.day === BEFORE_ALL_DAYS ? -1 : Number.POSITIVE_INFINITY));
+  if (!series.recentDays.some(isLowered)) return;
+  series.recentDays = series.recentDays.map((known) => (isLowered(known) ? { ...known, highestBefore } : known));
 }
 
 /**
  * Changes how many numbers are dated on a day, and moves `lastDay` to the latest that has any. The first entry of
  * `recentDays` is a lower bound for all older numbers, so it is never recounted.
  */
-export function recountDay(series: Series, day: number, change: number, voidChange = 0): void {
-  const [earliest, ...later] = series.recentDays;
-  if (earliest === undefined || day <= earliest.day) return;
-  const known = later.find((other) => other.day === day);
+export function recountDay(series: Series, rules: Rules, day: number, change: number, voidChange = 0): void {
+  const { recentDays } = series;
+  if (day <= (recentDays[0]?.day ?? day)) return;
+  // Every draw runs this, nearly always for the latest date, so search from the end.
+  const place = recentDays.findLastIndex((other) => other.day < day) + 1;
+  const known = recentDays[place]?.day === day ? recentDays[place] : undefined;
   const count = Math.max(0, (known?.count ?? 0) + change);
   const voids = Math.max(0, (known?.voids ?? 0) + voidChange);
-  const days = [earliest, ...later.filter((other) => other !== known)];
-  if (count + voids > 0) days.push({ day, count, voids: voids || undefined, highestBefore: known?.highestBefore });
-  series.recentDays = days.sort((a, b) => a.day - b.day).slice(-RECENT_DAYS_MAX - 1);
+  const recounted =
+    count + voids > 0 ? [{ day, count, voids: voids || undefined, highestBefore: known?.highestBefore }] : [];
+  const days = recentDays.toSpliced(place, known === undefined ? 0 : 1, ...recounted);
+  if (days.length > recentDaysMax(rules) + 1) days.shift();
+  series.recentDays = days;
   series.lastDay = days.at(-1)?.day;
 }
 
@@ -130,26 +135,26 @@ function countedExpired(state: SequenceState, series: Series, { steadyTime, rule
 }
 
 /** Recounts each day once, because every backdated draw does this, and thousands of reservations may have expired. */
-function subtract(series: Series, ranges: readonly PoolRange[]): void {
+function subtract(series: Series, ranges: readonly PoolRange[], rules: Rules): void {
   const counts = new Map<number, number>();
   for (const range of ranges) {
     if (range.day !== undefined) counts.set(range.day, (counts.get(range.day) ?? 0) + sizeOf(range));
   }
-  for (const [day, count] of counts) recountDay(series, day, -count);
+  for (const [day, count] of counts) recountDay(series, rules, day, -count);
 }
 
 /** A copy of the series whose `lastDay` ignores expired reservations. Changes nothing. */
 export function withoutExpired(state: SequenceState, series: Series | undefined, now: Moment): Series | undefined {
   if (series === undefined) return undefined;
   const copy = { ...series };
-  subtract(copy, countedExpired(state, series, now));
+  subtract(copy, countedExpired(state, series, now), now.rules);
   return copy;
 }
 
 /** Stops counting expired reservations. Their `freeAt` becomes 0, so that nothing subtracts them again. */
 export function forgetExpired(state: SequenceState, series: Series, now: Moment): void {
   const expired = countedExpired(state, series, now);
-  subtract(series, expired);
+  subtract(series, expired, now.rules);
   for (const range of expired) {
     putIntoPool(state, series, { ...range, freeAt: 0 }, now.rules);
     for (const { mark, ...slots } of [...stretchesOf(state, series, range)]) {

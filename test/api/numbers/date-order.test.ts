@@ -1,6 +1,7 @@
 import t, { type Test } from "tap";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { POOL_RANGES_MAX } from "../../../src/sequence/slots/pool.js";
+import { addDays } from "../../sequence/model/reference/calendar.js";
 import { batch, configure, importing, NumberingWorld, release, reserve } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
@@ -151,4 +152,18 @@ t.test("below level 16, released numbers block and aren't reused, and void ones 
   world.configured("INV", { gapPolicy: "reuse" });
   await end("release", 3, 4);
   t.equal(await draw(MONDAY, TUESDAY), "CONFLICT N3", "a number that was released before the upgrade still blocks");
+});
+
+t.test("a series remembers 62 dates from level 17, and those that it forgot before stay forgotten", async (t) => {
+  const rerun = async (length: number, level: number) => {
+    const { world, draw, end } = await chronological(t, { gapPolicy: "reuse" }, level);
+    const dates = Array.from({ length }, (_, day) => addDays("2026-09-01", day));
+    await draw(...dates);
+    world.level = 17;
+    await world.restart();
+    await end("release", ...dates.map((_, place) => place + 1));
+    return draw("2026-08-31");
+  };
+  t.same([await rerun(62, 17), await rerun(63, 17)], ["N1", "CONFLICT"]);
+  t.same([await rerun(8, 16), await rerun(9, 16)], ["N1", "CONFLICT"]);
 });
