@@ -1,6 +1,6 @@
 import type { Backend, ProposeOptions } from "../api/backend.js";
 import { expectResult, queryExisting } from "../api/endpoint/results.js";
-import { isEqual } from "../api/numbers/resolve-number.js";
+import { drawnSiteOf, isEqual } from "../api/numbers/resolve-number.js";
 import { Problem } from "../api/schema/problem.js";
 import type { ScopeValues } from "../sequence/public/definitions.js";
 import { type FoundNumber, type Provenance, toNumberRef } from "../sequence/public/requests.js";
@@ -47,7 +47,14 @@ export async function releaseForSite(
     }
 
     const result = await backend.propose(
-      { kind: "release", ...toNumberRef(holder), ...details, reservation: "", provenance },
+      {
+        kind: "release",
+        ...toNumberRef(holder),
+        ...drawnSiteOf(holder, backend),
+        ...details,
+        reservation: "",
+        provenance,
+      },
       options,
     );
     // Another draw has taken the number since the lookup.

@@ -4,6 +4,7 @@ import type { Definition } from "./definition/definition.js";
 import type { NumberRenderers } from "./format/render.js";
 import type { Rule } from "./levels.js";
 import type { Refused } from "./refusal.js";
+import type { DrawnSite } from "./state/api-keys.js";
 import type { EarlierPrincipals } from "./state/draw-request.js";
 import type { NormalForms } from "./state/normalize.js";
 import type { Provenance } from "./state/provenance.js";
@@ -17,8 +18,8 @@ export type ResultMessage = NonNullable<stored.Result["body"]>;
 /** The member of a protobuf `oneof` that has this name. */
 type Named<Message extends { readonly $case: string }, Name> = Extract<Message, { readonly $case: Name }>;
 
-/** Optional fields that few commands carry: the Unicode normal forms of their texts, and the caller's former names. */
-type Rare = NormalForms & EarlierPrincipals;
+/** Optional fields that few commands carry: their texts' normal forms, the caller's former names, and a draw's site. */
+type Rare = NormalForms & EarlierPrincipals & DrawnSite;
 
 /**
  * Requires a decoder to list every field, so that it can't forget one. An optional field must be listed too, but may be

@@ -136,5 +136,8 @@ function siteOf(state: SequenceState, command: Command, rules: Rules): string {
     return state.reservation(command.reservation)?.scope.site ?? "";
   }
   if ("scope" in command) return normalizedScope(command, rules).site;
-  return "scopeKey" in command ? (scopeValuesOf("site", command.scopeKey)?.site ?? "") : "";
+  if (!("scopeKey" in command)) return "";
+  // `findNumber` rejects the command if the draw `messageId` has lost the number since the API looked its site up.
+  const namesDraw = rules.settlesByDrawnSite && "drawnSite" in command && command.messageId !== "";
+  return scopeValuesOf("site", command.scopeKey)?.site ?? (namesDraw ? command.drawnSite : undefined) ?? "";
 }

@@ -66,6 +66,7 @@ export const CORRECT_DATE = defineEndpoint({
     const wanted = given === undefined ? await numberOfDocument(prefix, document, context) : { full_number: given };
     const {
       reservation: _,
+      drawnSite: _onlyForSettling,
       counter = 0,
       ...number
     } = await resolveNumber({ prefix, ...wanted }, context.backend, undefined);

@@ -7,6 +7,7 @@ import {
   type NumberRef,
   type Provenance,
   type Query,
+  rulesAt,
   toNumberRef,
 } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
@@ -42,7 +43,7 @@ export async function resolveNumber(
   given: NumberFields,
   backend: NumberReader,
   releasing: Provenance | undefined,
-): Promise<NumberRef & { readonly reservation: string }> {
+): Promise<NumberRef & { readonly reservation: string; readonly drawnSite?: string }> {
   const { reservation_id: id, counter, full_number: fullNumber = "", message_id: messageId = "" } = given;
   if (id !== undefined) {
     const [prefix = "", reservation = ""] = id.split("~");
@@ -71,7 +72,13 @@ export async function resolveNumber(
     throw conflict(found, "message_id", owner, `${what}: send message_id ${owner} to release the new draw`);
   }
   if (releasing !== undefined) await requireReleasable(found, backend);
-  return { ...toNumberRef(found), reservation: "" };
+  return { ...toNumberRef(found), ...drawnSiteOf(found, backend), reservation: "" };
+}
+
+/** Tells apply a number's site if its counter doesn't, because the caller's key may be restricted to sites. */
+export function drawnSiteOf({ site, scopeKey }: FoundNumber, backend: NumberReader) {
+  const isShared = site !== "" && !scopeKey.startsWith("site=");
+  return isShared && rulesAt(backend.cluster().level).settlesByDrawnSite ? { drawnSite: normalized(site) } : undefined;
 }
 
 /**

@@ -12,13 +12,14 @@ import {
   settlementDetails,
   settlementOf,
 } from "../settlement/result.js";
+import { type DrawnSite, drawnSiteNeeds } from "../state/api-keys.js";
 import { type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { recordedStep } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Marks numbers as permanently used: a whole reservation, one of its numbers, or any drawn number. */
-export interface Confirm extends NumberRef, ReservationRef, NormalForms {
+export interface Confirm extends NumberRef, DrawnSite, ReservationRef, NormalForms {
   readonly kind: "confirm";
   readonly provenance: Provenance;
   readonly prefix: string;
@@ -55,6 +56,7 @@ const AUDIT_FIELDS = {
 export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   result: "confirmed",
   needs: "settlement",
+  fieldsNeed: drawnSiteNeeds,
   toMessage: (confirm) => {
     const { composed, decomposed } = normalForms(EMPTY_SCOPE, confirm.documentRef);
     const { prefix, reservation, period, scopeKey, counter, fullNumber, messageId, documentRef, date, epoch } = confirm;
@@ -71,6 +73,7 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
       epoch,
       composed,
       decomposed,
+      drawnSite: confirm.drawnSite,
     };
   },
   fromMessage: (message, provenance) => {
@@ -87,6 +90,7 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
       epoch,
       composed,
       decomposed,
+      drawnSite,
     } = message;
     const confirm = {
       kind: "confirm",
@@ -102,7 +106,8 @@ export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
       date,
       epoch,
     } as const;
-    return composed === undefined || decomposed === undefined ? confirm : { ...confirm, composed, decomposed };
+    const withSite = drawnSite === undefined ? confirm : { ...confirm, drawnSite };
+    return composed === undefined || decomposed === undefined ? withSite : { ...withSite, composed, decomposed };
   },
   apply: applyConfirm,
   toRecord: settledRecord,

@@ -12,12 +12,13 @@ import {
   settlementDetails,
   settlementOf,
 } from "../settlement/result.js";
+import { type DrawnSite, drawnSiteNeeds } from "../state/api-keys.js";
 import type { KeyedCall } from "../state/idempotency-record.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Gives unused numbers back: to be drawn again, or as gaps with a reason. */
-export interface Release extends NumberRef, ReservationRef {
+export interface Release extends NumberRef, DrawnSite, ReservationRef {
   readonly kind: "release";
   readonly provenance: Provenance;
   readonly prefix: string;
@@ -75,7 +76,7 @@ const AUDIT_FIELDS = { ...SETTLED_FIELDS, reservation: "text", reason: "text" } 
 export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
   result: "released",
   needs: "settlement",
-  fieldsNeed: ({ idempotencyKey }) => (idempotencyKey ? ["keyPerCall"] : []),
+  fieldsNeed: (release) => [release.idempotencyKey ? "keyPerCall" : undefined, ...drawnSiteNeeds(release)],
   toMessage: ({ idempotencyKey = "", ...release }) => ({ ...release, counter: release.counter, idempotencyKey }),
   fromMessage: (message, provenance) => ({
     kind: "release",

@@ -9,11 +9,12 @@ import {
   settlementDetails,
   settlementOf,
 } from "../settlement/result.js";
+import { type DrawnSite, drawnSiteNeeds } from "../state/api-keys.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
 
 /** Makes a number a permanent gap, with a reason such as a spoilt form or a cancelled document. */
-export interface Void extends NumberRef {
+export interface Void extends NumberRef, DrawnSite {
   readonly kind: "void";
   readonly provenance: Provenance;
   readonly reason: string;
@@ -33,6 +34,7 @@ const AUDIT_FIELDS = { ...SETTLED_FIELDS, reason: "text" } as const;
 export const VOID: CommandKind<Void, Voided, typeof AUDIT_FIELDS> = {
   result: "voided",
   needs: "settlement",
+  fieldsNeed: drawnSiteNeeds,
   toMessage: (command) => ({ ...command, counter: command.counter }),
   fromMessage: (message, provenance) => ({
     kind: "void",

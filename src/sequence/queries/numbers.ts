@@ -107,6 +107,8 @@ export interface FoundNumber extends NumberSlot {
   readonly state: SlotState;
   /** The document's date, after any corrections. */
   readonly date: CivilDate;
+  /** The site that it was drawn for; "" if none. `draw` lacks it for a late-binding reservation. */
+  readonly site: string;
   /** false: it was drawn again since, or its sequence was deleted or reset by force. */
   readonly isCurrent: boolean;
   /**

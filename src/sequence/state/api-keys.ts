@@ -1,3 +1,4 @@
+import type { Rule } from "../levels.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { selects } from "../tenants.js";
 
@@ -138,4 +139,14 @@ export function keyRefusal(
   if (limits.sites.length === 0 || limits.sites.includes(about.site())) return undefined;
   const values = { name, sites: limits.sites, site: about.site() };
   return refused("FORBIDDEN", "site", values.site === "" ? "keyNeedsSite" : "keyOtherSite", values);
+}
+
+/** Lets a key that is restricted to sites settle a number of a counter that all sites share. */
+export interface DrawnSite {
+  /** The normalized site of the draw that the command's `messageId` names. The API reads it from the journal. */
+  readonly drawnSite?: string | undefined;
+}
+
+export function drawnSiteNeeds({ drawnSite }: DrawnSite): readonly Rule[] {
+  return drawnSite === undefined ? [] : ["settlesByDrawnSite"];
 }

@@ -50,6 +50,7 @@ const FOUND: FoundNumber = {
   scopeKey: "",
   state: "issued",
   date: { year: 2026, month: 11, day: 20 },
+  site: "",
   isCurrent: true,
   draw: { kind: "drawn", messageId: "1-0", prefix: "SG", time: 0, ...NOBODY },
   changes: [],

@@ -67,6 +67,8 @@ const named = {
   epoch: fc.option(fc.nat(), { nil: undefined }),
 };
 
+const settled = { ...named, drawnSite: optional(text) };
+
 type FieldsOf<One> = One extends unknown ? Omit<Whole<One>, "kind" | "provenance"> : never;
 
 /** A generator for each command's fields, including the optional ones. A new command must be added here. */
@@ -135,14 +137,14 @@ const fields: { readonly [Kind in Command["kind"]]: fc.Arbitrary<FieldsOf<Extrac
     documentDate: text,
     idempotencyKey: optional(text.filter((key) => key !== "")),
   }),
-  confirm: fc.record({ ...named, reservation: text, documentRef: text }),
+  confirm: fc.record({ ...settled, reservation: text, documentRef: text }),
   release: fc.record({
-    ...named,
+    ...settled,
     reservation: text,
     reason: text,
     idempotencyKey: optional(text.filter((key) => key !== "")),
   }),
-  void: fc.record({ ...named, reason: text }),
+  void: fc.record({ ...settled, reason: text }),
   closePeriod: fc.record({
     prefix,
     period: text,

@@ -125,6 +125,7 @@ export function toNumbers(
       counter,
       state: wasRedrawn ? "released" : stateOf(use, reading.steadyTime),
       date: documentDate(use),
+      site: use.scope.site,
       isCurrent: !wasRedrawn && series !== undefined && use.epoch >= series.epoch - series.keptEpochs,
       draw,
       changes,

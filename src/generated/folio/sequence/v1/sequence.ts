@@ -303,7 +303,11 @@ export interface Confirm {
     | string
     | undefined;
   /** The epoch that issued the number; absent: the current one. Ignored below level 9. */
-  epoch?: number | undefined;
+  epoch?:
+    | number
+    | undefined;
+  /** Level 17: the site that the draw `message_id` was for, if all sites share its counter. */
+  drawnSite?: string | undefined;
 }
 
 export interface Release {
@@ -321,7 +325,11 @@ export interface Release {
     | string
     | undefined;
   /** The epoch that issued the number; absent: the current one. Ignored below level 9. */
-  epoch?: number | undefined;
+  epoch?:
+    | number
+    | undefined;
+  /** Level 17: the site that the draw `message_id` was for, if all sites share its counter. */
+  drawnSite?: string | undefined;
 }
 
 export interface Void {
@@ -337,7 +345,11 @@ export interface Void {
     | string
     | undefined;
   /** The epoch that issued the number; absent: the current one. Ignored below level 9. */
-  epoch?: number | undefined;
+  epoch?:
+    | number
+    | undefined;
+  /** Level 17: the site that the draw `message_id` was for, if all sites share its counter. */
+  drawnSite?: string | undefined;
 }
 
 export interface CorrectDate {
@@ -3685,6 +3697,7 @@ function createBaseConfirm(): Confirm {
     decomposed: undefined,
     date: undefined,
     epoch: undefined,
+    drawnSite: undefined,
   };
 }
 
@@ -3725,6 +3738,9 @@ export const Confirm: MessageFns<Confirm> = {
     }
     if (message.epoch !== undefined) {
       writer.uint32(160).uint64(message.epoch);
+    }
+    if (message.drawnSite !== undefined) {
+      writer.uint32(170).string(message.drawnSite);
     }
     return writer;
   },
@@ -3838,6 +3854,14 @@ export const Confirm: MessageFns<Confirm> = {
             message.epoch = longToNumber(reader.uint64());
             continue;
           }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.drawnSite = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3864,6 +3888,7 @@ function createBaseRelease(): Release {
     idempotencyKey: "",
     date: undefined,
     epoch: undefined,
+    drawnSite: undefined,
   };
 }
 
@@ -3901,6 +3926,9 @@ export const Release: MessageFns<Release> = {
     }
     if (message.epoch !== undefined) {
       writer.uint32(160).uint64(message.epoch);
+    }
+    if (message.drawnSite !== undefined) {
+      writer.uint32(170).string(message.drawnSite);
     }
     return writer;
   },
@@ -4006,6 +4034,14 @@ export const Release: MessageFns<Release> = {
             message.epoch = longToNumber(reader.uint64());
             continue;
           }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.drawnSite = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4030,6 +4066,7 @@ function createBaseVoid(): Void {
     reason: "",
     date: undefined,
     epoch: undefined,
+    drawnSite: undefined,
   };
 }
 
@@ -4061,6 +4098,9 @@ export const Void: MessageFns<Void> = {
     }
     if (message.epoch !== undefined) {
       writer.uint32(160).uint64(message.epoch);
+    }
+    if (message.drawnSite !== undefined) {
+      writer.uint32(170).string(message.drawnSite);
     }
     return writer;
   },
@@ -4148,6 +4188,14 @@ export const Void: MessageFns<Void> = {
             }
 
             message.epoch = longToNumber(reader.uint64());
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.drawnSite = reader.string();
             continue;
           }
         }

@@ -1,0 +1,63 @@
+import t, { type Test } from "tap";
+import { draw, NOWHERE, release } from "../../sequence/world.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
+
+const STATES = { confirm: "confirmed", release: "released", void: "void" };
+const invoice = (counter: number) => ({ prefix: "INV", full_number: `N${counter}` });
+
+/** One counter for all sites. N1 is drawn for the key's site, N2 for another, and N3 for none. */
+async function sharedCounter(t: Test, level?: number) {
+  const { world, callRest, make } = await startServerWithKeys(t);
+  world.level = level ?? world.level;
+  world.configured("INV", { template: "N{SEQ}", gapPolicy: "reuse" });
+  const key = await make("till", "drawer", { sites: ["Café"] });
+  for (const site of ["Cafe\u0301 ", "B", ""]) await callRest("POST", "/next", { prefix: "INV", site });
+  const asTill = async (path: string, body: object) => (await callRest("POST", path, body, key)).body;
+  return { world, callRest, asTill };
+}
+
+for (const [action, state] of Object.entries(STATES)) {
+  const reason = action === "confirm" ? {} : { reason: "unused" };
+
+  t.test(`a site's key can ${action} only its site's numbers of a shared counter`, async (t) => {
+    const { asTill } = await sharedCounter(t);
+    const settle = (number: object) => asTill(`/${action}`, { ...number, ...reason });
+    t.match(await settle(invoice(2)), { status: 403, detail: /can't change site B/ });
+    t.match(await settle({ ...invoice(2), site: "Café" }), { status: 409 });
+    t.match(await settle({ ...invoice(3), site: "Café" }), { status: 403 }, "the request's site grants nothing");
+    t.match(await settle({ prefix: "INV", counter: 1 }), { state });
+    t.match(await asTill(`/${action}/batch`, { numbers: [1, 2, 3].map(invoice), ...reason }), {
+      status: 403,
+      errors: [{ field: "numbers/1" }, { field: "numbers/2" }],
+    });
+  });
+
+  t.test(`a site's key can't ${action} a released number that another site has drawn`, async (t) => {
+    const { world, asTill } = await sharedCounter(t);
+    const apply = world.apply.bind(world);
+    world.apply = (command) => {
+      world.apply = apply;
+      world.entry([release({ prefix: "INV", counter: 1 }), draw("INV", { scope: { ...NOWHERE, site: "B" } })]);
+      return apply(command);
+    };
+    const settle = () => asTill(`/${action}`, { ...invoice(1), ...reason });
+    t.match(await settle(), { status: 409, detail: /drawn again/ }, "between the lookup and the command");
+    t.match(await settle(), { status: 403, detail: /can't change site B/ }, "before the lookup");
+  });
+
+  t.test(`below level 17, only an unrestricted key can ${action} a number of a shared counter`, async (t) => {
+    const { callRest, asTill } = await sharedCounter(t, 16);
+    const body = { ...invoice(1), ...reason };
+    t.match(await asTill(`/${action}`, body), { status: 403 });
+    t.match((await callRest("POST", `/${action}`, body)).body, { state });
+  });
+}
+
+t.test("a site's key can void the numbers of its reservations", async (t) => {
+  const { asTill } = await sharedCounter(t);
+  for (const binding of ["early", "late"]) {
+    const reserved = await asTill("/reservations", { prefix: "INV", site: "Café", ttl_seconds: 60, binding });
+    const { full_number } = await asTill(`/reservations/${reserved["reservation_id"]}/confirm`, {});
+    t.match(await asTill("/void", { prefix: "INV", full_number, reason: "misprinted" }), { state: "void" }, binding);
+  }
+});
