@@ -56,6 +56,9 @@ function familyOf(seed: number) {
   if (seed % 8 === 5) return "letters";
   if (seed % 16 === 11) return "resets";
   if (seed % 16 === 3) return "order";
+  if (seed % 32 === 7) return "redone";
+  if (seed % 64 === 23) return "billing";
+  if (seed % 64 === 55) return "sites";
   if (seed % 16 === 10) return "rare";
   return seed % 16 === 2 ? "settings" : "general";
 }

@@ -104,6 +104,8 @@ function familyOf(bug: string): Family {
   if (bug.startsWith("resets-")) return "resets";
   if (bug.startsWith("redone-")) return "redone";
   if (bug.startsWith("order-")) return "order";
+  if (bug.startsWith("billing-")) return "billing";
+  if (bug.startsWith("sites-")) return "sites";
   if (RARE.includes(bug)) return "rare";
   return FOCUSED.includes(bug) ? "focused" : "general";
 }

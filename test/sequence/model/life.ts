@@ -25,6 +25,7 @@ import { RESETS_LEVEL, withResetKey } from "./reset-lives.js";
 import { type Request, type RestDriver, toRequest } from "./rest.js";
 import type { RestoreLife } from "./restore-lives.js";
 import { type Disaster, lossSince, RestoreProcedure } from "./restore-procedure.js";
+import { withSiteKey } from "./site-lives.js";
 
 /** In the past, because the summary decides by the real clock which reservations have expired. */
 const YEAR = 2020;
@@ -147,7 +148,7 @@ export class LifeRun {
     const tenants = this.world.level >= TENANTS_LEVEL ? ["acme:A", "acme:B", "globex:A"] : [];
     const prefixes = ["A", "B", "A1", ...tenants] as const;
     const scene: Scene = { books: this.books, sent: this.#sent, prefixes, year: YEAR, usesRest };
-    const command = withResetKey(step, toCommand({ ...step, isJoined }, scene), scene);
+    const command = withSiteKey(withResetKey(step, toCommand({ ...step, isJoined }, scene), scene), scene);
     const { allowsOverlap } = step.fields;
     const request = command && usesRest ? toRequest(command, this.books, allowsOverlap) : undefined;
     if (request === undefined) this.#send(command, await this.#resetCounters(command));

@@ -20,6 +20,8 @@ const LETTER_LIVES = 12;
 const RESET_LIVES = 24;
 const REDONE_LIVES = 10;
 const ORDER_LIVES = 24;
+const BILLING_LIVES = 4;
+const SITE_LIVES = 6;
 const LIVES_MAX = 500;
 
 /** The kinds of commands and queries that succeeded in any life (random history), plus "REST" and "direct". */
@@ -88,6 +90,14 @@ t.test("no lost number is issued again once a lost change of format, reset rule 
 
 t.test("a chronological series keeps its numbers in date order when it reuses them", async (t) => {
   t.equal(await playLives({ seed: 1, count: ORDER_LIVES, family: "order", shrinks: true }), undefined);
+});
+
+t.test("a released run can be numbered again as far back as its series remembers", async (t) => {
+  t.equal(await playLives({ seed: 1, count: BILLING_LIVES, family: "billing", shrinks: true }), undefined);
+});
+
+t.test("a site's key settles the numbers that were drawn for its site, and no others", async (t) => {
+  t.equal(await playLives({ seed: 1, count: SITE_LIVES, family: "sites", shrinks: true }), undefined);
 });
 
 t.test("the generated histories cover every command and query, both directly and through REST", async (t) => {

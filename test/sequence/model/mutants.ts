@@ -54,6 +54,22 @@ export const RULE_MUTANTS: readonly Mutant[] = [
       { file: "test/sequence/model/reference/carried.js", find: "TIES_LEVEL = 16", replace: "TIES_LEVEL = 99" },
     ],
   },
+  {
+    bug: "redone-twice",
+    name: "a redone change ignores the lost draws before it, and the reference expects that",
+    patches: [
+      { file: "src/sequence/levels.js", find: "carriesWhileSkipping: 17", replace: "carriesWhileSkipping: 99" },
+      { file: "test/sequence/model/reference/carried.js", find: "books.level >= 17", replace: "false" },
+    ],
+  },
+  mutant("billing-short", "a series remembers one date too few", "slots/date-order", "? 62", "? 61"),
+  mutant(
+    "sites-stale",
+    "a site settles a number that another site has drawn since",
+    "settlement/number",
+    "belongsToOtherDraw(mark, ref.messageId)",
+    "!ref.drawnSite && belongsToOtherDraw(mark, ref.messageId)",
+  ),
   mutant("resets-twice", "a resent reset is applied again", "commands/reset", "!context.rules.resetKeys", "true"),
   mutant(
     "settings-no-room",

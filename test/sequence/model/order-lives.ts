@@ -2,9 +2,9 @@
 import fc from "fast-check";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { commandSteps, type Life, restore, SEQUENCE_STEPS, type Step } from "./generator.js";
-import { DAY_MS } from "./reference/calendar.js";
+import { addDays, DAY_MS } from "./reference/calendar.js";
 import { REUSE_IN_ORDER_LEVEL } from "./reference/date-order.js";
-import { pick } from "./values.js";
+import { type Fields, pick } from "./values.js";
 
 const KEEPING = { template: "{PREFIX}-{SEQ}", resetRule: "never", chronological: true } as const;
 const REUSING = { ...KEEPING, gapPolicy: "reuse" } as const;
@@ -74,4 +74,29 @@ export function orderLives(levels: readonly number[]): fc.Arbitrary<Life> {
     life(REUSE_IN_ORDER_LEVEL - 1, KEEPING, orderly),
     life(REUSE_IN_ORDER_LEVEL - 1, KEEPING, any),
   );
+}
+
+/** Lives that number about as many dates as a series remembers, release most or all of them, and start again. */
+export function billingLives(levels: readonly number[]): fc.Arbitrary<Life> {
+  const single = { ...FIELDS, count: pick(1) };
+  const drawOn = (day: number): fc.Arbitrary<Step> => {
+    const date = fc.constant(addDays("2020-10-01", day) as Fields["date"]);
+    return fc.oneof(...commandSteps({ draw }, { ...single, date }));
+  };
+  const releaseOf = (back: number): fc.Arbitrary<Step> => {
+    const parameters = fc.constant({ back, namesDraw: true });
+    return fc.oneof(...commandSteps({ release: { ...release, parameters } }, single));
+  };
+  const run = ([dates, kept, upgradeAt]: readonly [number, number, number]) => {
+    const days = [...Array(dates).keys()];
+    const steps = [...days.map(drawOn), ...days.slice(0, dates - kept).map(releaseOf), ...[0, 1, 2, 3].map(drawOn)];
+    return fc.tuple(...steps.toSpliced(upgradeAt, 0, fc.constant({ does: "raiseLevel" })));
+  };
+  return fc.record({
+    level: pick(Math.max(...levels), REUSE_IN_ORDER_LEVEL),
+    usesRest: pick(false),
+    definition: pick<DefinitionChange>(REUSING, REUSING, KEEPING),
+    skipped: fc.constant([]),
+    steps: fc.tuple(pick(10, 31, 63, 64), pick(0, 0, 1), pick(5, 10, 30)).chain(run),
+  });
 }

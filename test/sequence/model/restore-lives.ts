@@ -63,25 +63,28 @@ export function restoreLives(levels: readonly number[]): fc.Arbitrary<RestoreLif
   });
 }
 
-/** Lives that lose a change of the format, reset rule or scope after resets, and the draws that followed it. */
+/** Lives that lose up to three changes of the format, reset rule or scope, and the draws around them. */
 export function redoneLives(levels: readonly number[]): fc.Arbitrary<RestoreLife> {
   const fields = { prefix: pick(0), key: pick(""), document: pick(""), count: pick(1, 2), date: pick("" as const) };
   const { draw, reset } = SEQUENCE_STEPS;
   const withFormat = FORM_CHANGES.map((change) => ({ template: "{SITE}/{YYYY}{MM}_{SEQ:3}", ...change }));
-  const change = configure(10, [...FORM_CHANGES, ...withFormat]);
+  const onlyFormats = [..."-._-._-._"].map((mark) => ({ template: `{SITE}/{YYYY}{MM}${mark}{SEQ:3}` }));
+  const change = configure(10, [...FORM_CHANGES, ...withFormat, ...onlyFormats]);
   const kept = commandSteps(
     { draw: { ...draw, weight: 8 }, reset: { ...reset, weight: 14 }, configure: change },
-    fields,
+    { ...fields, count: pick(1, 2, 12), date: pick("", "", "0-11-30") },
   );
+  const lostDraw = fc.oneof(...commandSteps({ draw }, fields));
+  const drawsAndChange = fc.tuple(upTo(2, lostDraw), fc.oneof(...commandSteps({ configure: change }, fields)));
   const steps = fc.tuple(
     upTo(6, fc.oneof(...kept), 1),
-    upTo(2, fc.oneof(...commandSteps({ configure: change }, fields)), 1),
-    upTo(5, fc.oneof(...commandSteps({ draw }, fields)), 1),
+    fc.array(drawsAndChange, { minLength: 1, maxLength: 3 }).map((rounds) => rounds.flat(2)),
+    upTo(5, lostDraw, 1),
     disaster,
   );
   const newest = Math.max(...levels);
   return fc.record({
-    level: pick(newest, newest, newest - 1),
+    level: pick(newest, newest, 16, 15),
     usesRest: pick(false),
     definition: pick<DefinitionChange>(FORMAT, { ...FORMAT, scope: "site" }),
     skipped: fc.constant([]),

@@ -127,8 +127,8 @@ export class RestoreProcedure {
 
   /**
    * The lost numbers that the safety distance must protect even before the import. That is only guaranteed if the
-   * restore lost nothing but draws and either one change of the ranges, or changes of the form that came before all
-   * draws, and those have been redone.
+   * restore lost nothing but draws and either one change of the ranges, or any changes of the form, and those
+   * have been redone. A draw before such a change must not be dated in a later period.
    */
   #coveredByDistance(): readonly Row[] {
     if (this.#lostOnlyForms()) return this.#loss.rows.filter(({ isLost }) => isLost);
@@ -145,8 +145,13 @@ export class RestoreProcedure {
     const { commands } = this.#loss;
     const isOfForm = (command: Command) =>
       command.kind === "configure" && Object.keys(command.change).every((name) => FORM_SETTINGS.includes(name));
-    const changes = commands.filter(isOfForm).length;
-    return changes > 0 && commands.slice(changes).every(({ kind }) => kind === "draw");
+    const isForToday = (command: Command) => command.kind === "draw" && command.documentDate === "";
+    const untilLastChange = commands.slice(0, commands.findLastIndex(isOfForm) + 1);
+    return (
+      untilLastChange.length > 0 &&
+      untilLastChange.every((command) => isOfForm(command) || isForToday(command)) &&
+      commands.slice(untilLastChange.length).every(({ kind }) => kind === "draw")
+    );
   }
 
   /** Whether a lost tenant had reached its second range before its ranges changed, which the guarantees except. */

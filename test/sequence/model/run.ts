@@ -4,13 +4,14 @@ import { focusedLives } from "./focused-lives.js";
 import { lives } from "./generator.js";
 import { letterLives } from "./letter-lives.js";
 import { LifeRun } from "./life.js";
-import { orderLives } from "./order-lives.js";
+import { billingLives, orderLives } from "./order-lives.js";
 import { rangeLives } from "./range-lives.js";
 import { rareLives } from "./rare-lives.js";
 import { resetLives } from "./reset-lives.js";
 import { RestDriver } from "./rest.js";
 import { type RestoreLife, redoneLives, restoreLives } from "./restore-lives.js";
 import { settingsLives } from "./settings-lives.js";
+import { siteLives } from "./site-lives.js";
 
 /** About two in three lives start at an older level, which rises in the middle. */
 const LEVELS = [NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL, 12, 11, 10, 9, 8, 7, 6, 5, 3];
@@ -33,6 +34,8 @@ const FAMILIES = {
   resets: resetLives,
   order: orderLives,
   redone: redoneLives,
+  billing: billingLives,
+  sites: siteLives,
 };
 export type Family = keyof typeof FAMILIES;
 

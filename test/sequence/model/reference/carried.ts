@@ -2,7 +2,7 @@
 
 import type { ScopeValues } from "../../../../src/sequence/command.js";
 import { type Books, type Form, gapDate, insist, type Sequence, type Series, type Settings } from "./books.js";
-import { addDays, type Days, daysOfPeriod, includes } from "./calendar.js";
+import { ALL_DAYS, addDays, type Days, daysOfPeriod, includes } from "./calendar.js";
 
 interface Carried {
   readonly counter: number;
@@ -83,6 +83,24 @@ export function noteIssued(sequence: Sequence, counter: number, date: string): v
 /** Whether a restore may have lost numbers of the sequence, and the skipping hasn't ended. */
 function isSkipping({ skips }: Books, { prefix }: Sequence): boolean {
   return skips.some(({ distance, lost }) => distance > 0 || lost.some((one) => one.prefix === prefix));
+}
+
+/** Whether a change must assume that lost draws have used the sequence's current settings. */
+export function followsLostDraws(books: Books, sequence: Sequence): boolean {
+  return books.level >= 17 && isSkipping(books, sequence);
+}
+
+/** Carries a counter for all periods up to `lastDate`, but for none after today's and that of the latest number. */
+export function carryLost(
+  books: Books,
+  sequence: Sequence,
+  { counter, lastDate }: Sequence["floor"],
+  today: string,
+): void {
+  const { carried, issued } = resetNotes(sequence);
+  const latest = issued.lastDate > today ? issued.lastDate : today;
+  const days = { ...ALL_DAYS, last: lastDate < latest ? lastDate : latest };
+  if (counter >= 0) carried.push({ counter, days, origin: "", isDormant: false, lowered: new Set(), time: books.time });
 }
 
 /** The numbers that count as issued beyond a carried counter. Until the skipping ends, those of before the restore. */

@@ -37,11 +37,17 @@ function removeOne(dates: string[], date: string): void {
   if (dates.includes(date)) dates.splice(dates.indexOf(date), 1);
 }
 
-/** Records a number's date. Only the eight latest days stay correctable; older ones are merged into `lastDate`. */
-export function rememberDate({ memory }: Series, date: string, list: "recentDates" | "voidDates" = "recentDates") {
+/** Records a number's date. Only the latest days stay correctable; older ones are merged into `lastDate`. */
+export function rememberDate(
+  { level }: Books,
+  { memory }: Series,
+  date: string,
+  list: "recentDates" | "voidDates" = "recentDates",
+) {
   if (memory.recentDates === undefined || date <= memory.lastDate) return;
   memory[list]?.push(date);
-  memory.lastDate = [...new Set([...memory.recentDates, ...memory.voidDates])].sort().at(-9) ?? memory.lastDate;
+  const kept = level >= 17 ? 62 : 8;
+  memory.lastDate = [...new Set([...memory.recentDates, ...memory.voidDates])].sort().at(-kept - 1) ?? memory.lastDate;
   memory.recentDates = memory.recentDates.filter((date) => date > memory.lastDate);
   memory.voidDates = memory.voidDates.filter((date) => date > memory.lastDate);
 }
@@ -94,7 +100,7 @@ export function noteDraw(books: Books, holdings: readonly Holding[], floor: numb
   }
   const isFirst = memory.recentDates === undefined;
   memory.recentDates ??= [];
-  for (const _ of holdings) rememberDate(series, date);
+  for (const _ of holdings) rememberDate(books, series, date);
   if (books.level >= REUSE_IN_ORDER_LEVEL) {
     const { highestBefore } = memory;
     const earliest = isFirst || memory.lastDate !== "" ? [memory.lastDate] : [];

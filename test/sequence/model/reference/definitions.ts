@@ -16,8 +16,17 @@ import {
   type Sequence,
   type Settings,
 } from "./books.js";
-import { dateAt, dateTokens, daysOfPeriod, fiscalStart } from "./calendar.js";
-import { carryOver, isDoubtful, issuedExtent, type LastUse, resetNotes, TIES_LEVEL } from "./carried.js";
+import { ALL_DAYS, dateAt, dateTokens, daysOfPeriod, fiscalStart } from "./calendar.js";
+import {
+  carryLost,
+  carryOver,
+  followsLostDraws,
+  isDoubtful,
+  issuedExtent,
+  type LastUse,
+  resetNotes,
+  TIES_LEVEL,
+} from "./carried.js";
 import { REUSE_IN_ORDER_LEVEL } from "./date-order.js";
 import {
   COUNTER_DIGITS_MAX,
@@ -219,7 +228,7 @@ export function judgeConfigure(books: Books, call: Call<Configure>): void {
   if (rest?.allowsOverlap) sequence.mayOverlap = books.living;
   if (!isChanged) return;
   const { datedYears } = sequence;
-  const lastUse = lastUseOf(sequence, call.time);
+  const lastUse = lastUseOf(books, sequence);
   changeForm(sequence, next, call.level);
   carryResets(books, call, sequence, { next, datedYears });
   if (call.level >= TIES_LEVEL && existing !== undefined) tieCarried(books, sequence, { next, datedYears, lastUse });
@@ -264,11 +273,12 @@ function carryResets(
   }
 }
 
-function lastUseOf(sequence: Sequence, leftAt: number): LastUse {
+function lastUseOf(books: Books, sequence: Sequence): LastUse {
   const { settings, datedYears, floor } = sequence;
   const { lastUse, carried, skipsAgain } = resetNotes(sequence);
   const copies = carried.map((one) => ({ ...one }));
-  return lastUse ?? { settings, datedYears, floor, floorCounter: floor.counter, carried: copies, skipsAgain, leftAt };
+  if (lastUse !== undefined && !followsLostDraws(books, sequence)) return lastUse;
+  return { settings, datedYears, floor, floorCounter: floor.counter, carried: copies, skipsAgain, leftAt: books.time };
 }
 
 /** Decides in which formats the carried counters hold. Runs while the sequence still has its old settings. */
@@ -291,11 +301,18 @@ function tieCarried(
   }
   const { highest, lastDate } = issuedExtent(books, sequence);
   const used = [...usedForms(sequence), lastUse].map((form) => form.settings).concat(notes.resetSettings ?? []);
-  for (const one of notes.carried) {
+  const mayBeRedone = followsLostDraws(books, sequence);
+  for (const one of notes.carried.filter(({ isDormant }) => isDormant || !mayBeRedone)) {
     if (!one.isDormant) one.tiedTo ??= highest >= one.counter && lastDate >= one.days.first ? used : undefined;
     else if (!isDoubtful(books, sequence, one))
       one.tiedTo ??= used.filter((old) => !isSameSpelling(prefix, old, settings));
     one.isDormant = one.tiedTo?.some((old) => isSameSpelling(prefix, old, next)) === false;
+  }
+  const today = dateAt(books.time, next.timeZone);
+  const hasOtherCounters = countersName(lastUse) !== countersName({ ...sequence, settings: next });
+  if (mayBeRedone && hasOtherCounters) {
+    const counter = Math.max(sequence.highest, ...[...lastUse.carried, ...notes.carried].map((one) => one.counter));
+    carryLost(books, sequence, { counter, lastDate: ALL_DAYS.last }, today);
   }
   // A copy shares `lowered` with its original.
   const held = lastUse.carried.filter((one) => !one.isDormant).map((one) => one.lowered);
@@ -303,6 +320,9 @@ function tieCarried(
     sequence.floor.counter >= 0 || notes.carried.some((one) => !one.isDormant && !held.includes(one.lowered));
   sequence.hadFloor ||= isRaised;
   if (isRaised && books.skips.length > 0) notes.skipsAgain = new Set(sequence.series.values());
+  if (!mayBeRedone) return;
+  notes.lastUse = undefined;
+  if (!hasOtherCounters) carryLost(books, sequence, { ...lastUse.floor, counter: lastUse.floorCounter }, today);
 }
 
 /**

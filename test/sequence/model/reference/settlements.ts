@@ -25,6 +25,7 @@ import { Key } from "./draws.js";
 import { hasText } from "./letters.js";
 import { admit, dateReasons, issueNext, scopeText, textsOf } from "./numbers.js";
 import { isGrantedOn, isInRangeInUse } from "./ranges.js";
+import { siteReasons } from "./site-keys.js";
 
 type Settling = Call<Confirm | Release | Void>;
 type Naming = Pick<Settling | Call<CorrectDate>, "command" | "rest">;
@@ -116,7 +117,8 @@ function endDate(books: Books, holding: Holding, to: "released" | "void"): void 
   const isAhead = date > books.today(series.sequence);
   const isKept = holding.state !== "released" && holding.expiry !== "forgotten";
   if (isKept && (isAhead || (books.level >= REUSE_IN_ORDER_LEVEL && isRemembered(holding)))) {
-    if (to === "void" && !isAhead && books.stateOf(holding) !== "released") rememberDate(series, date, "voidDates");
+    if (to === "void" && !isAhead && books.stateOf(holding) !== "released")
+      rememberDate(books, series, date, "voidDates");
     forgetDate(series, date);
   }
   if (isAhead) limitLastDate(books, holding);
@@ -139,6 +141,7 @@ function judgeNumber(books: Books, call: Settling): void {
   const must: Reasons = {
     ...named.must,
     ...key?.reasons,
+    ...siteReasons(books, command),
     "CONFLICT: its state can't change that way": state !== undefined && state !== to && !CAN_BECOME[state].includes(to),
     "CONFLICT: its day is hard-closed": isFrozen && state !== to && state !== "reserved" && to !== "confirmed",
     "VALIDATION_ERROR: only a reservation is confirmed for a document": documentOf(call) !== "",
@@ -252,10 +255,10 @@ export function judgeCorrection(books: Books, call: Call<CorrectDate>): void {
     if (day > date) memory.highestBefore.set(day, Math.max(counter, holding.counter));
   }
   if (holding.state === "void") {
-    if (date <= books.today(sequence)) rememberDate(series, date, "voidDates");
+    if (date <= books.today(sequence)) rememberDate(books, series, date, "voidDates");
     forgetDate(series, holding.date, "voidDates");
   } else if (memory.recentDates !== undefined) {
-    rememberDate(series, date);
+    rememberDate(books, series, date);
     forgetDate(series, holding.date);
   } else {
     limitLastDate(books, holding);
