@@ -1,0 +1,38 @@
+import { symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { Books } from "../docs/afterwards/books.js";
+import { skipsStuckInvoices, survivesCrash, timerOf } from "../docs/afterwards/contract.js";
+import { exampleOf, root } from "../docs/page.js";
+import { withoutPostgres } from "../support/postgres.js";
+import { outputOf } from "./language.js";
+
+// Not part of `npm test`, because Prisma is a large download.
+const PACKAGES = "prisma@7.10.1 @prisma/client@7.10.1 @prisma/adapter-pg@7.10.1 @types/node@20.19.43";
+
+t.test("the example for Prisma survives a crash, and skips stuck invoices", { skip: withoutPostgres() }, async (t) => {
+  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
+  const cwd = books.folder;
+  const env = {
+    CHECKPOINT_DISABLE: "1",
+    // Only migrations need this engine. Naming a program keeps Prisma from downloading it.
+    PRISMA_SCHEMA_ENGINE_BINARY: "/bin/false",
+    TSC: join(root, "node_modules/@typescript/native/bin/tsc"),
+  };
+  const shell = (line: string) => outputOf({ program: "sh", parameters: ["-c", line], cwd, env });
+  const source = exampleOf("prisma/number-afterwards.mts").replace(/127\.0\.0\.1:909\d/g, books.cluster.grpc(1));
+  writeFileSync(join(cwd, "example.mts"), source);
+  writeFileSync(join(cwd, "schema.prisma"), exampleOf("prisma/schema.prisma"));
+  writeFileSync(join(cwd, "package.json"), '{ "type": "module" }');
+  const compilerOptions = { strict: true, skipLibCheck: true, module: "nodenext", target: "es2023", types: ["node"] };
+  writeFileSync(join(cwd, "tsconfig.json"), JSON.stringify({ compilerOptions }));
+  await shell(`npm install --prefer-offline --no-audit --no-engine-strict --ignore-scripts ${PACKAGES}`);
+  symlinkSync(root, join(cwd, "node_modules/folio-numbers"));
+  await shell('node_modules/.bin/prisma generate && node "$TSC"');
+
+  // With an empty URL, pg reads PGHOST and so on.
+  const timer = { ...timerOf("./example.mjs"), cwd, env: { DATABASE_URL: "" } };
+  await survivesCrash(t, books, timer);
+  await skipsStuckInvoices(t, books, timer);
+});

@@ -1,0 +1,121 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import pg from "pg";
+import type { Test } from "tap";
+import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import type { FolioClient } from "../../../src/client/folio-client.js";
+import { folio as commandLine } from "../../cli/harness/command-line.js";
+import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+import { openClient } from "../../support/client.js";
+import { postgres } from "../../support/postgres.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { exampleOf, programOf } from "../page.js";
+
+export const RECIPE = exampleOf("number-afterwards.mts");
+export const FORMAT = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" };
+
+/** The exports of number-afterwards.mts. */
+export interface Recipe {
+  readonly folio: FolioClient;
+  readonly db: pg.Pool;
+  numberInvoice(id: string): Promise<string>;
+  numberWaiting(report?: (id: string, error: Error) => void): Promise<void>;
+  runTimer(stop?: AbortSignal, pauseMs?: number): Promise<void>;
+}
+
+export interface Invoice {
+  readonly id: string;
+  readonly prefix: string;
+  readonly number: string | null;
+  readonly dated: string | null;
+}
+
+/** A PostgreSQL server with the recipe's table, and a cluster with the sequence INV. */
+export class Books {
+  readonly cluster: LocalCluster;
+  readonly db: pg.Pool;
+  readonly folio: FolioClient;
+  /** Replacements for the three addresses of `npm start`. */
+  readonly addresses: readonly string[];
+  readonly folder: string;
+
+  /** Also points this process's environment at the database, for the examples. */
+  static async open(t: Test, cluster: LocalCluster): Promise<Books> {
+    const server = await postgres(t);
+    for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
+    const books = new Books(t, cluster);
+    await books.db.query(exampleOf("number-afterwards.sql"));
+    await books.folio.updateConfig("INV", FORMAT);
+    return books;
+  }
+
+  private constructor(t: Test, cluster: LocalCluster) {
+    this.cluster = cluster;
+    this.addresses = [0, 1, 2].map((place) => cluster.grpc((place % cluster.ids.length) + 1));
+    this.folio = openClient(t, { addresses: this.addresses, apiKey: ADMIN_KEY });
+    this.folder = temporaryFolder(t);
+    this.db = new pg.Pool().on("error", () => undefined);
+    t.teardown(() => this.db.end());
+  }
+
+  /** Loads the recipe into this process. */
+  async load(t: Test, source = RECIPE): Promise<Recipe> {
+    const recipe = (await programOf(t, source, this.addresses)) as Recipe;
+    t.teardown(async () => {
+      recipe.folio.close();
+      await recipe.db.end();
+    });
+    return recipe;
+  }
+
+  /** Commits a final invoice. @returns its id */
+  async commit(prefix = "INV", dated: string | null = null): Promise<string> {
+    const insert = "INSERT INTO invoices (prefix, dated, final_at) VALUES ($1, $2, now()) RETURNING id";
+    return (await this.db.query(insert, [prefix, dated])).rows[0].id;
+  }
+
+  async invoices(): Promise<readonly Invoice[]> {
+    return (await this.db.query("SELECT id, prefix, number, dated::text FROM invoices ORDER BY number")).rows;
+  }
+
+  async invoice(id: string): Promise<Invoice | undefined> {
+    return (await this.invoices()).find((invoice) => invoice.id === id);
+  }
+
+  /** Commits a final invoice and locks its row, so that it can draw a number but not save it. */
+  async commitLocked(t: Test) {
+    const holder = new pg.Client().on("error", () => undefined);
+    await holder.connect();
+    t.teardown(() => holder.end());
+    await holder.query("BEGIN");
+    const lock = "SELECT id, pg_backend_pid() AS pid FROM invoices WHERE id = $1 AND number IS NULL FOR UPDATE";
+    let locked: { id: string; pid: number } | undefined;
+    // A running timer may number the invoice first.
+    while (locked === undefined) [locked] = (await holder.query(lock, [await this.commit()])).rows;
+    const { id, pid } = locked;
+    const blocked = `FROM pg_stat_activity WHERE ${pid} = ANY (pg_blocking_pids(pid))`;
+    return {
+      id,
+      untilWriteWaits: () => until(async () => (await this.db.query(`SELECT ${blocked}`)).rowCount !== 0),
+      /** PostgreSQL would still execute a dead process's statement once it gets the lock. */
+      dropWrites: () => until(async () => (await this.db.query(`SELECT pg_terminate_backend(pid) ${blocked}`)).rowCount === 0),
+      unlock: () => holder.query("ROLLBACK"),
+    };
+  }
+
+  command(...words: readonly string[]) {
+    const servers = this.cluster.ids.map((id) => this.cluster.rest(id));
+    return commandLine(words, { FOLIO_SERVER: servers.join(), FOLIO_API_KEY: ADMIN_KEY });
+  }
+
+  /** Runs `folio reconcile` on a sequence's numbered invoices. */
+  async reconcile(prefix: string) {
+    const lines = (await this.invoices())
+      .filter((invoice) => invoice.prefix === prefix && invoice.number !== null)
+      .map(({ number, dated, id }) => `${number},${dated},${id}\n`);
+    const list = join(this.folder, "invoices.csv");
+    writeFileSync(list, `full_number,document_date,document_ref\n${lines.join("")}`);
+    return this.command("reconcile", prefix, list);
+  }
+}

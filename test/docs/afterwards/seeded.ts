@@ -1,0 +1,151 @@
+import { spawn } from "node:child_process";
+import { renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
+import type { Test } from "tap";
+import type { NodeControl } from "../../../bench/chaos/systems/preload.js";
+import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+import { until } from "../../cluster/harness/wait.js";
+import { Random } from "../../simulation/engine/random.js";
+import { yearsAgo } from "../../support/clock.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { compiledProgram } from "../page.js";
+import { Books, RECIPE } from "./books.js";
+import { startTimer, timerOf } from "./contract.js";
+
+// Three processes number a chronological series with the shipped recipe, from 30 December to 1 January. A seed fixes
+// their rollbacks and deaths, and the order of the cluster's faults. How they interleave is up to the machine.
+
+const STEPS = [
+  "before the commit",
+  "after the commit",
+  "after the timer's query",
+  "after the read",
+  "during the draw",
+  "after the draw",
+  "after the write",
+] as const;
+export type Step = (typeof STEPS)[number];
+
+const PROCESSES = 3;
+const APPLICATION = fileURLToPath(new URL("application.js", import.meta.url));
+/** The chaos benchmark's preload lets a file set a process's clock. */
+const WITH_CLOCK = `--import=${new URL("../../../bench/chaos/systems/preload.js", import.meta.url)}`;
+
+/** @returns what is wrong at the end */
+export async function playSeed(t: Test, seed: number, source = RECIPE): Promise<readonly string[]> {
+  const random = new Random(seed, "afterwards");
+  const setClock = shareClock(t);
+  setClock(Date.parse(`${yearsAgo(2)}-12-30T22:00:00Z`));
+  const books = await Books.open(t, await realCluster(t, { command: () => [WITH_CLOCK, ...nodeCommand()] }));
+  await books.folio.updateConfig("INV", { chronological: true, daysAhead: 0 });
+  const program = await compiledProgram(t, source, books.addresses);
+  const application = startApplication(program, new Random(seed, "processes"));
+  const faults = random.chance(0.5) ? [killLeader, stopAllNodes] : [stopAllNodes, killLeader];
+  try {
+    for (const tomorrow of [`${yearsAgo(2)}-12-31`, `${yearsAgo(1)}-01-01`]) {
+      await untilMore(books, "number", random.integer(5, 15));
+      await faults.pop()?.(books);
+      // This invoice draws before midnight, and is written after it.
+      const overnight = await books.commitLocked(t);
+      await overnight.untilWriteWaits();
+      setClock(Date.parse(tomorrow) - random.integer(100, 500));
+      await until(async () => (await books.invoices()).some(({ dated }) => dated === tomorrow));
+      await overnight.dropWrites();
+      await overnight.unlock();
+      await until(async () => (await books.invoice(overnight.id))?.number !== null);
+    }
+    await until(() => STEPS.every((step) => application.deaths.includes(step)));
+  } finally {
+    await application.stop();
+  }
+  const timer = startTimer(t, timerOf(program, WITH_CLOCK));
+  await timer.achieve(until(async () => (await books.invoices()).every(({ number }) => number !== null)));
+  t.comment(`seed ${seed}: ${(await books.invoices()).length} invoices, ${application.deaths.length} deaths`);
+  return [...application.failures, ...(await judge(books, application.told))];
+}
+
+/** @returns a function that sets the clock of the nodes and of the application */
+function shareClock(t: Test): (now: number) => void {
+  const file = join(temporaryFolder(t), "control.json");
+  process.env["CHAOS_CONTROL_FILE"] = file;
+  return (now) => {
+    const control: NodeControl = { proxies: {}, diskDelayMs: 0, clockOffsetMs: now - Date.now() };
+    writeFileSync(`${file}.new`, JSON.stringify(control));
+    renameSync(`${file}.new`, file);
+  };
+}
+
+/** Waits until this many more rows have a value in the column. */
+async function untilMore({ db }: Books, column: "id" | "number", more: number): Promise<void> {
+  const count = async () => Number((await db.query(`SELECT count(${column}) FROM invoices`)).rows[0].count);
+  const goal = (await count()) + more;
+  await until(async () => (await count()) >= goal, { what: () => `${goal} invoices to have their ${column}` });
+}
+
+async function killLeader(books: Books): Promise<void> {
+  const leader = await agreedLeader(books.cluster);
+  await books.cluster.kill(leader);
+  await untilMore(books, "number", 5);
+  await books.cluster.restart(leader);
+}
+
+async function stopAllNodes(books: Books): Promise<void> {
+  const { cluster } = books;
+  await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+  // Sales must go on without Folio.
+  await untilMore(books, "id", PROCESSES + 1);
+  await Promise.all(cluster.ids.map((id) => cluster.restart(id)));
+}
+
+/** Runs the processes, and replaces each one that dies. */
+function startApplication(program: string, random: Random) {
+  const deaths: Step[] = [];
+  const failures: string[] = [];
+  const told: string[] = [];
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  let turn = random.integer(1, STEPS.length);
+
+  const keepRunning = async () => {
+    while (!signal.aborted) {
+      const step = STEPS[turn++ % STEPS.length] as Step;
+      const child = spawn(process.execPath, [WITH_CLOCK, APPLICATION, program, String(random.uint32()), step]);
+      const kill = () => child.kill("SIGKILL");
+      signal.addEventListener("abort", kill);
+      const closed = new Promise((resolve) => child.once("close", resolve));
+      const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), closed]);
+      signal.removeEventListener("abort", kill);
+      told.push(...output.split("\n").slice(0, -1));
+      if (child.signalCode !== "SIGKILL") failures.push(`a sale or the timer failed: ${errors.slice(-1000)}`);
+      else if (!signal.aborted) deaths.push(step);
+    }
+  };
+  const running = Array.from({ length: PROCESSES }, keepRunning);
+  const stop = () => {
+    stopping.abort();
+    return Promise.all(running);
+  };
+  return { deaths, failures, told, stop };
+}
+
+async function judge(books: Books, told: readonly string[]): Promise<readonly string[]> {
+  const faults: string[] = [];
+  const invoices = await books.invoices();
+  for (const year of [yearsAgo(2), yearsAgo(1)]) {
+    const series = invoices.filter(({ number }) => number?.startsWith(`INV${year}-`));
+    const afterGap = series.find(({ number }, place) => Number(number?.split("-")[1]) !== place + 1);
+    if (afterGap !== undefined) faults.push(`there is a gap before ${afterGap.number}`);
+  }
+  for (const [place, { number, dated }] of invoices.entries()) {
+    if (!number?.startsWith(`INV${dated?.slice(0, 4)}-`)) faults.push(`${number} has the wrong date, ${dated}`);
+    if ((dated ?? "") < (invoices[place - 1]?.dated ?? "")) faults.push(`${number} is out of date order`);
+  }
+  const saved = new Set(invoices.flatMap(({ id, number }) => [id, `${id} ${number}`]));
+  faults.push(...told.filter((line) => !saved.has(line)).map((line) => `no row has ${line}`));
+  const { code, stdout, stderr } = await books.reconcile("INV");
+  if (code !== 0) faults.push(`reconcile disagrees: ${stdout}${stderr}`);
+  return faults;
+}
