@@ -75,7 +75,10 @@ t.test("the Java, C#, PHP and gRPC examples give each document one number", asyn
     for (const example of examples) {
       // The subtest's end kills the process.
       await t.test("the first process draws", (t) => issue(t, example.start(t), 33, 33));
-      t.equal(await example.start(t).main(documentId(33), `${YEAR + 1}-01-01`), `${fullNumber(example.prefix, 33)} ${DATE}`);
+      t.equal(
+        await example.start(t).main(documentId(33), `${YEAR + 1}-01-01`),
+        `${fullNumber(example.prefix, 33)} ${DATE}`,
+      );
     }
   });
 });

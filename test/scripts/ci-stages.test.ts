@@ -35,7 +35,7 @@ t.test("the workflow's groups cover every CI stage that can run in a container",
 });
 
 t.test(
-  "a plain run of CI tests what users run, and leaves only repeats, benchmarks and Tryton to --all",
+  "a plain run of CI tests what users run, and leaves only repeats, benchmarks, Prisma and Tryton to --all",
   { skip },
   async (t) => {
     const plain = listed();
@@ -49,6 +49,7 @@ t.test(
       "workers",
       "more-workers",
       "benchmarks",
+      "prisma",
       "tryton",
     ]);
   },

@@ -99,7 +99,8 @@ export class Books {
       id,
       untilWriteWaits: () => until(async () => (await this.db.query(`SELECT ${blocked}`)).rowCount !== 0),
       /** PostgreSQL would still execute a dead process's statement once it gets the lock. */
-      dropWrites: () => until(async () => (await this.db.query(`SELECT pg_terminate_backend(pid) ${blocked}`)).rowCount === 0),
+      dropWrites: () =>
+        until(async () => (await this.db.query(`SELECT pg_terminate_backend(pid) ${blocked}`)).rowCount === 0),
       unlock: () => holder.query("ROLLBACK"),
     };
   }

@@ -61,7 +61,10 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     // The old code's last four postings never reach their confirm.
     const documentDate = `${MAY}-31`;
     const saved = await transactions.begin().next("INV", { documentDate });
-    await db.query("INSERT INTO invoices (prefix, number, dated) VALUES ('INV', $1, $2)", [saved.fullNumber, documentDate]);
+    await db.query("INSERT INTO invoices (prefix, number, dated) VALUES ('INV', $1, $2)", [
+      saved.fullNumber,
+      documentDate,
+    ]);
     const abandoned = await transactions.begin().next("INV", { documentDate });
     const stored = await books.commit();
     const kept = await transactions.begin().next("INV", { documentDate, documentRef: stored });

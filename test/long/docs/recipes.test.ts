@@ -55,9 +55,7 @@ function commandOf(name: string): string {
 
 t.test("the recipes page matches the example source code exactly", async (t) => {
   t.strictSame(
-    blocksOf(PAGE, "ts").map((block) =>
-      exampleOf("billing-run.mts").includes(block),
-    ),
+    blocksOf(PAGE, "ts").map((block) => exampleOf("billing-run.mts").includes(block)),
     [true],
   );
 });
