@@ -1,16 +1,34 @@
-// In a chronological sequence, one draw with a mistyped year blocks all draws until that date.
+// In a chronological sequence, one draw with a mistyped year blocks all draws until that date. A date that the
+// series no longer counts does so even after its numbers were released or corrected.
 
 import { OperatingFailure } from "../../lib/errors.js";
 import { folioCommand } from "../../lib/shell-word.js";
-import type { Command, CommandResult, Query } from "../../sequence/public/requests.js";
+import type { Command, CommandResult, Found, Query } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 
-export function describeFutureDate(prefix: string, date: string, fullNumber: string | undefined) {
+type Blocker = Omit<Found<"futureDate">, "kind">;
+
+export function describeBlockingDate(prefix: string, { date, fullNumber, fixedLimit }: Blocker) {
+  if (fixedLimit !== undefined) return describeFixedLimit(prefix, fixedLimit);
   const correct = folioCommand("correct-date", [prefix, fullNumber ?? "NUMBER", "DATE"], '--reason "mistyped date"');
   const search = fullNumber === undefined ? "find the number in the audit trail, and " : "";
   return {
     problem: `${fullNumber ?? "one of its numbers"} is dated ${date}, which is in the future, so draws for today fail`,
     remedy: `if that is a typo, ${search}void it or correct its date: ${correct}`,
+  };
+}
+
+function describeFixedLimit(prefix: string, { date, profile }: NonNullable<Blocker["fixedLimit"]>) {
+  const off = folioCommand("config set", [prefix], `--no-chronological${profile && ' --profile ""'}`);
+  const on = folioCommand("config set", [prefix], `--chronological${profile && ` --profile ${profile}`}`);
+  return {
+    problem:
+      `draws dated before ${date} fail even if no number has that date any more, because a series only remembers ` +
+      "its last 62 dates (8 below level 17), and none from before an import",
+    remedy:
+      "check that no number in use is dated after your next document, stop other callers, and void any released " +
+      `number below the last one in use. Then switch the order off: ${off}. ` +
+      `Draw that document's number, and switch the order on again: ${on}`,
   };
 }
 
@@ -30,7 +48,10 @@ export class FutureDateAdvice {
   addTo(command: Command, result: CommandResult): CommandResult | Promise<CommandResult> {
     if (result.kind !== "refused" || result.code !== "CONFLICT" || result.field !== "documentDate") return result;
     if (command.kind !== "draw" && command.kind !== "reserve" && command.kind !== "confirm") return result;
-    const series = command.kind === "confirm" ? { reservation: command.reservation } : { scope: command.scope };
+    const series =
+      command.kind === "confirm"
+        ? { reservation: command.reservation }
+        : { scope: command.scope, documentDate: command.documentDate };
     const query = { kind: "futureDate", prefix: command.prefix, ...series } as const;
     const key = JSON.stringify(query);
     const advice = this.#pending.get(key) ?? this.#lookUp(query).finally(() => this.#pending.delete(key));
@@ -41,8 +62,8 @@ export class FutureDateAdvice {
   async #lookUp(query: Query<"futureDate">): Promise<string> {
     try {
       const { answer } = await this.#backend.query(query, "local");
-      if (answer.kind === "absent" || answer.date === undefined) return "";
-      const { problem, remedy } = describeFutureDate(query.prefix, answer.date, answer.fullNumber);
+      if (answer.kind === "absent" || (answer.date ?? answer.fixedLimit) === undefined) return "";
+      const { problem, remedy } = describeBlockingDate(query.prefix, answer);
       return `; ${problem}; ${remedy}`;
     } catch (error) {
       // The rejection is certain, even if this node is stopping and can't explain it.

@@ -3,10 +3,11 @@ import { folioCommand, shellWord } from "../../lib/shell-word.js";
 import { instantText } from "../../lib/time.js";
 import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../sequence/public/advice.js";
 import { lastWithDigits, lettersOf, referenceLimit, writeLetters } from "../../sequence/public/formats.js";
+import type { Found } from "../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import { nullable } from "../schema/responses.js";
-import { describeFutureDate } from "./future-date.js";
+import { describeBlockingDate } from "./future-date.js";
 
 /** Naming a number takes a search of the journal, so only this many warnings do. `folio doctor` shows no more. */
 const LOOKUPS_MAX = 20;
@@ -63,14 +64,14 @@ export const LIST_WARNINGS = defineEndpoint({
   handler: async (_fields, { backend, caller, readOptions }) => {
     const { answer } = await backend.query({ kind: "upcomingLimits" }, "linearizable", readOptions);
     const { near, isComplete, time } = answer;
-    const numberOf = async ({ definition: { prefix }, scopeKey }: FutureDateLimit) => {
+    const lookUp = async ({ definition: { prefix }, scopeKey }: FutureDateLimit) => {
       const { answer: found } = await backend.query({ kind: "futureDate", prefix, scopeKey }, "local", readOptions);
-      return found.kind === "absent" ? undefined : found.fullNumber;
+      return found.kind === "absent" ? undefined : found;
     };
     const visible = near.filter(({ definition }) => mayRead(caller, definition.prefix));
     const warnings = visible.map(async (stop, index) =>
       stop.kind === "future_date"
-        ? futureDateWarning(stop, index < LOOKUPS_MAX ? await numberOf(stop) : undefined)
+        ? futureDateWarning(stop, index < LOOKUPS_MAX ? await lookUp(stop) : undefined)
         : toWarning(stop),
     );
     return {
@@ -81,8 +82,11 @@ export const LIST_WARNINGS = defineEndpoint({
   },
 });
 
-function futureDateWarning({ kind, definition: { prefix }, scopeKey, date }: FutureDateLimit, fullNumber?: string) {
-  const texts = describeFutureDate(prefix, date, fullNumber);
+function futureDateWarning(
+  { kind, definition: { prefix }, scopeKey, date }: FutureDateLimit,
+  found?: Found<"futureDate">,
+) {
+  const texts = describeBlockingDate(prefix, { ...found, date });
   return { prefix, kind, scope_key: scopeKey, remaining: null, last_valid_day: null, ...texts };
 }
 

@@ -25,10 +25,11 @@ export interface NumberQueries {
   /**
    * The future date that blocks today's draws in a chronological series, if any. `fullNumber` has that date, and is
    * absent unless it is among the newest. The series is named by its scope, its key or one of its reservations.
+   * `fixedLimit` is set if a date that the series no longer counts blocks `documentDate`, which defaults to today.
    */
   futureDate: Kind<
-    { prefix: string; scope?: ScopeValues; scopeKey?: string; reservation?: string },
-    { date: string | undefined; fullNumber?: string },
+    { prefix: string; scope?: ScopeValues; scopeKey?: string; reservation?: string; documentDate?: string },
+    { date: string | undefined; fullNumber?: string; fixedLimit?: { date: string; profile: string } },
     Absent
   >;
 

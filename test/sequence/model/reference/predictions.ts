@@ -189,10 +189,13 @@ export async function judgeFutureDate(books: Books, folio: Folio, sequence: Sequ
   const { prefix, settings, holdings } = sequence;
   for (const scope of new Set([HQ, holdings.at(-1)?.scope ?? HQ])) {
     if (lacksScope(settings, scope)) continue;
-    const latest = latestDate(books, findTarget(books, { prefix, scope, documentDate: "" }).series);
-    const { date, fullNumber } = await read(folio, { kind: "futureDate", prefix, scope });
+    const { series } = findTarget(books, { prefix, scope, documentDate: "" });
+    const latest = latestDate(books, series);
+    const { date, fullNumber, fixedLimit } = await read(folio, { kind: "futureDate", prefix, scope });
     const isBlocked = settings.chronological && latest > books.today(sequence);
     same(`future date of ${prefix}`, [date], [isBlocked ? latest : undefined]);
+    const isAtLimit = isBlocked && fullNumber === undefined && latest === series?.memory.lastDate;
+    same(`fixed limit of ${prefix}`, [fixedLimit?.date], [isAtLimit ? latest : undefined]);
     const hasDate = holdings.some((holding) => holding.text === fullNumber && holding.date === date);
     insist(fullNumber === undefined || hasDate, `${fullNumber} isn't dated ${date}`);
   }
