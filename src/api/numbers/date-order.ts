@@ -82,7 +82,8 @@ export class DateOrder {
     if (rejected === undefined || rejected.day === place?.day) return undefined;
     return new Problem(
       "CONFLICT",
-      `held back, because documents/${rejected.position} has an earlier date and was rejected`,
+      `held back, because documents/${rejected.position} has an earlier date and was rejected. ` +
+        "This document wasn't tried, and may already have a number, so keep it in the list",
     );
   }
 }

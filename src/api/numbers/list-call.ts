@@ -18,7 +18,7 @@ export type Outcome<Result> = Result | Problem;
 export const listRoute = { access: "drawer", tag: "numbers", bodyBytesMax: 1_048_576 } as const;
 
 export function listField<Item extends TSchema>(field: ListField, item: Item, purpose: string) {
-  const limits = { minItems: 1, maxItems: ITEMS_MAX, description: `1 to ${ITEMS_MAX} ${field}` };
+  const limits = { minItems: 1, maxItems: ITEMS_MAX, description: `an array of 1 to ${ITEMS_MAX} ${field}` };
   return withPurpose(Type.Array(item, limits), purpose);
 }
 
@@ -80,5 +80,6 @@ function requireAll<Result>(list: List<Result>, outcomes: readonly Outcome<Resul
   const quoted = errors.slice(0, QUOTED_MAX).map(({ message }) => message);
   if (errors.length > QUOTED_MAX) quoted.push(`and ${errors.length - QUOTED_MAX} more`);
   const message = `${list.done} ${results.length} of ${list.length} ${list.field}, and rejected ${quoted.join("; ")}`;
-  throw new Problem(first.code, message, { errors, kind: first.kind, principal: first.principal });
+  const kind = results.length > 0 ? "partlyDone" : first.kind;
+  throw new Problem(first.code, message, { errors, kind, principal: first.principal });
 }

@@ -36,7 +36,7 @@ function takesHeader({ schema }: RouteOptions, name: string): boolean {
 /** Headers that callers rely on, and the error text for a change that doesn't support them. */
 const SAFETY_HEADERS = {
   "idempotency-key":
-    "omitted: only draws, reservations and orders support it. For other requests, check the current state before retrying",
+    "omitted: only draws, reservations and orders support it. A list needs none: each item's document_ref or message_id makes it safe to repeat. For other requests, check the current state before retrying",
   "if-match": "omitted: this endpoint doesn't check versions",
   "if-unmodified-since": "omitted: use If-Match with an ETag instead, on endpoints that support it",
 } as const;

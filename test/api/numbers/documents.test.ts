@@ -161,7 +161,8 @@ t.test(
     await post("/sequences/INV", CHRONOLOGICAL);
     await number([{ document_ref: "d0", document_date: "2026-11-01", site: "C" }]);
     const list = dated("2026-11-18 A", "2026-11-18 A", "2026-11-19 A", "2026-11-19 B", "2026-11-20 A");
-    const heldBack = /held back, because documents\/0 has an earlier date/;
+    const heldBack =
+      /held back, because documents\/0 has an earlier date.* wasn't tried, and may already have a number/;
     t.match(await number(list), {
       code: "IDEMPOTENCY_MISMATCH",
       errors: [
@@ -204,4 +205,31 @@ t.test("gRPC reports every rejected position, however long the messages are", as
   const { details, metadata } = Object(error.cause);
   const trailer: Buffer = metadata.get("grpc-status-details-bin")[0];
   t.ok(encodeURI(details).length + trailer.toString("base64").length < 7500, "they fit the usual limit of 8 KiB");
+});
+
+t.test("a rerun's held-back documents keep their numbers once the void invoice is left out", async (t) => {
+  const { post, number } = await startServer(t);
+  await post("/sequences/INV", CHRONOLOGICAL);
+  const list = dated("2026-11-18 A", "2026-11-19 A");
+  await number(list);
+  await post("/void", { prefix: "INV", full_number: "A-2026-1", reason: "cancelled" });
+  t.match(await number(list), { errors: [{ message: /is chronological/ }, { message: /keep it in the list/ }] });
+  t.has(await number(list.slice(1)), { results: [{ full_number: "A-2026-2", replayed: true }] });
+});
+
+t.test("a list that fails has the cause partlyDone if some of its items took effect", async (t) => {
+  const { post, number } = await startServer(t);
+  const none = await number(dated("2062-11-20"));
+  t.same([none["status"], none["cause"]], [400, undefined]);
+  t.has(await number(dated("2026-11-19", "2062-11-20", "2026-11-20")), { status: 400, cause: "partlyDone" });
+  const numbers = ["INV000001", "INV000009"].map((full_number) => ({ prefix: "INV", full_number }));
+  t.has((await post("/confirm/batch", { numbers })).body, { status: 404, cause: "partlyDone" });
+});
+
+t.test("the errors about a list's form say what to send instead", async (t) => {
+  const { post, number } = await startServer(t);
+  t.has(await number({ document_ref: UUID }), { detail: "documents must be an array of 1 to 1000 documents" });
+  const keyed = await post("/documents", { prefix: "INV", documents: documents(1) }, { "idempotency-key": "run" });
+  t.match(keyed.body, { status: 400, detail: /document_ref or message_id makes it safe to repeat/ });
+  for (const replayed of [false, true]) t.has(await number(documents(1)), { results: [{ counter: 1, replayed }] });
 });
