@@ -361,7 +361,7 @@ function checkSkipping({ skipping }: Cluster): readonly Finding[] {
   const count = skipping.distance > 0 ? skipping.distance : "the lost";
   const problem = `since the restore on ${skipping.restored_at.slice(0, 10)}, new sequences, sites and periods skip ${count} numbers, so next year would start with a gap`;
   const remedy =
-    "import and reconcile every application's list from a day before the restored time, then run folio end-skipping --reason TEXT; a series that is missing from those lists can then repeat numbers (docs/operations/disasters.md)";
+    "redo any lost changes to your sequences, import and reconcile every application's list from a day before the restored time, then run folio end-skipping --reason TEXT; a series that is missing from those lists can then repeat numbers (docs/operations/disasters.md)";
   return [{ about: CLUSTER, problem, remedy }];
 }
 

@@ -97,6 +97,7 @@ function describeSeries({ prefix, period, scopeKey, isKnown, outcome }: SkippedS
 function skippingReminder(distance: number): string {
   return (
     `New sequences, sites and periods skip ${distance > 0 ? distance : "the lost"} numbers at their first draw, because the lost data may have used them. ` +
+    "First redo any lost changes to your sequences, in their order. " +
     "Import each application's list of numbers, starting a day before the restored time, and run `folio reconcile <prefix> <list>`. " +
     "Then run `folio end-skipping --reason <text>`, or next year starts with a gap. A series that is missing from those lists can then repeat numbers. " +
     "A program that embeds Folio calls importNumbers and endSkipping instead (docs/embedding.md#restore-an-embedded-node)."

@@ -57,3 +57,18 @@ t.test("once the lost numbers are imported, end-skipping lists no counters, and 
   t.match(await atTerminal(END), { code: 0, stderr: /^Folio can't know .* only in the lost data\.[^\n]*\n$/ });
   t.equal(world.number("FE"), "FE503");
 });
+
+t.test(
+  "end-skipping says to redo lost changes before the import, which keeps their numbers from repeating",
+  async (t) => {
+    for (const answer of ["n\n", "y\n"]) {
+      const { atTerminal, script, callRest, world } = await restored(t);
+      t.match(await atTerminal(END, answer), { stderr: /first redo any lost changes|redo it before that import/ });
+      t.match(await script("config set INV --template B{YYYY}{MM}-{SEQ} --reset-rule monthly"), { code: 0 });
+      const numbers = [{ full_number: "B202611-1", count: 15 }];
+      t.match(await callRest("POST", "/import/INV", { numbers, reason: "lost" }), { status: 200 });
+      await script(END);
+      t.equal(world.number("INV"), answer === "n\n" ? "B202611-21" : "B202611-16");
+    }
+  },
+);

@@ -16,14 +16,14 @@ type Pending = Partial<Pick<Body<"getSkipping">, "counters" | "more">>;
  * risk.
  */
 const UNKNOWN_COUNTERS =
-  "Folio can't know the sequences, tenants, sites and periods that existed only in the lost data. They repeat their numbers unless you import their lists before their next draw.\n";
+  "Folio can't know the sequences, tenants, sites and periods that existed only in the lost data. They repeat their numbers unless you import their lists before their next draw. If a lost change of a format, reset rule, scope or range is not redone yet, redo it before that import.\n";
 
 const SKIPPING_ENDED_CSV = ["message", "was_skipping"];
 
 export function endSkippingCommand() {
   const command = defineCommand("end-skipping", { effect: REPEATABLE_WRITE, exitCodes: WRITE_CODES })
     .description(
-      "after a restore and the import of its lost numbers, stop skipping the safety distance (administrators)",
+      "stop skipping a restore's safety distance; first redo lost changes and import lost numbers (administrators)",
     )
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option("-y, --yes", "don't ask about counters that could repeat numbers; scripts are never asked")
@@ -51,7 +51,10 @@ async function confirm(client: Api): Promise<string> {
   const risk = describeRisk(pending);
   if (risk === "") return risk;
   process.stderr.write(risk);
-  await requireYes("End the skipping anyway?", "nothing was changed: import their lists first, with folio import");
+  await requireYes(
+    "End the skipping anyway?",
+    "nothing was changed: first redo any lost changes to your sequences, and then import their lists with folio import",
+  );
   return risk;
 }
 
