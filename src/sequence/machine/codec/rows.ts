@@ -116,14 +116,38 @@ export function decodeClosings(bytes: Uint8Array | undefined): readonly Closing[
 }
 
 export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array {
-  const stored = {
-    ...series,
+  // Field by field: spreading takes longer than encoding 62 dates. The type makes sure that none is forgotten.
+  const stored: Required<StoredSeries> = {
+    epoch: series.epoch,
+    current: series.current,
+    guard: series.guard,
+    issued: series.issued,
+    lastGenerated: series.lastGenerated,
+    floorGeneration: series.floorGeneration,
+    lastIndex: series.lastIndex,
+    scopeKey: series.scopeKey,
+    pooled: series.pooled,
+    gaps: series.gaps,
+    endedIndex: series.endedIndex,
+    lastDay: series.lastDay,
+    takenUntil: series.takenUntil,
+    hasFills: series.hasFills,
+    wasRestored: series.wasRestored,
+    keptEpochs: series.keptEpochs,
+    lastVersion: series.lastVersion,
+    recentDays: series.recentDays as DayCount[],
+    forcedEpoch: series.forcedEpoch,
+    firstAfterRestore: series.firstAfterRestore,
+    restoredIndex: series.restoredIndex,
+    listEnd: series.listEnd,
+    loweredVersion: series.loweredVersion,
+    resetBeforeSkip: series.resetBeforeSkip,
     // The stored schema keeps older names for these three fields.
     segment: series.run,
     sealedSegments: series.sealedRuns,
     hasEqualText: series.hasPassedSpellings,
   };
-  return StoredSeries.encode(stored as typeof stored & { recentDays: DayCount[] }, writer).finish();
+  return StoredSeries.encode(stored, writer).finish();
 }
 
 export function decodeSeries(key: SeriesRef, bytes: Uint8Array): Series {
