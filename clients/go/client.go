@@ -105,7 +105,8 @@ func dialOptions(options Options) []grpc.DialOption {
 	if options.TLS != nil {
 		security = grpc.WithTransportCredentials(credentials.NewTLS(options.TLS))
 	}
-	pauses := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 2 * time.Second}
+	// With the jitter, a restarted node is dialled within 250 ms.
+	pauses := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 200 * time.Millisecond}
 	return append([]grpc.DialOption{
 		security,
 		// Only this client knows which calls are safe to retry.

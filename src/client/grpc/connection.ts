@@ -12,7 +12,8 @@ const OPTIONS = {
   "grpc.service_config_disable_resolution": 1,
   "grpc.max_receive_message_length": RESPONSE_BYTES_MAX,
   "grpc.initial_reconnect_backoff_ms": 100,
-  "grpc.max_reconnect_backoff_ms": 2000,
+  // With gRPC's jitter of a fifth, a restarted node is dialled within 250 ms.
+  "grpc.max_reconnect_backoff_ms": 200,
   "grpc.keepalive_time_ms": 30_000,
   "grpc.keepalive_timeout_ms": 5000,
 };

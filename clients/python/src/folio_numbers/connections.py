@@ -26,7 +26,8 @@ CHANNEL_OPTIONS = (
     # A response may hold 10 000 numbers of a long template.
     ("grpc.max_receive_message_length", 64 * 1024 * 1024),
     ("grpc.initial_reconnect_backoff_ms", 100),
-    ("grpc.max_reconnect_backoff_ms", 2000),
+    # With gRPC's jitter of a fifth, a restarted node is dialled within 250 ms.
+    ("grpc.max_reconnect_backoff_ms", 200),
     ("grpc.keepalive_time_ms", 30_000),
     ("grpc.keepalive_timeout_ms", 5000),
     # Newer versions of grpcio use this one for keepalive pings, and would wait a minute.
