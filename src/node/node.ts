@@ -232,16 +232,14 @@ async function watchSequences(
   logger: Logger,
   signal: AbortSignal,
 ): Promise<void> {
-  const watchZones = async () => {
-    await compareZones(backend, { logger, pause: systemPause, signal });
-    await watchYearEnd(backend, { logger, now: systemClock.wall, signal });
-  };
+  const zoneChecks = Promise.all([
+    compareZones(backend, { logger, pause: systemPause, signal }),
+    watchYearEnd(backend, { logger, now: systemClock.wall, signal }),
+  ]);
   await Promise.all([
     watchLimits(backend, metrics.ranges, { logger, signal }),
     logSettings(backend, logger, signal),
-    watchZones().catch((error: unknown) =>
-      logger.warn({ err: error }, "the sequences' time zones could not be checked"),
-    ),
+    zoneChecks.catch((error: unknown) => logger.warn({ err: error }, "the sequences' time zones could not be checked")),
   ]);
 }
 

@@ -20,6 +20,7 @@ const END_MS = Date.UTC(2101, 0, 1);
  * day).
  */
 const STRIDE_MS = 4 * 24 * 60 * 60 * 1000;
+const SAMPLES_PER_STEP = 500;
 const SECOND_MS = 1000;
 const FORMATTED = /^(\d+)\/(\d+)\/(\d+), (\d+):(\d+):(\d+)$/;
 
@@ -28,6 +29,23 @@ const FORMATTED = /^(\d+)\/(\d+)\/(\d+), (\d+):(\d+):(\d+)$/;
  * @throws Problem VALIDATION_ERROR on time_zone for a zone that the platform does not know
  */
 export function expandZone(name: string): ExpandedZone {
+  const steps = expansionSteps(name);
+  let step = steps.next();
+  while (!step.done) step = steps.next();
+  return step.value;
+}
+
+/** Like `expandZone`, for background work: it pauses every few milliseconds, so that draws needn't wait for it. */
+export async function expandZoneInSteps(name: string, pause: () => Promise<void>): Promise<ExpandedZone> {
+  const steps = expansionSteps(name);
+  for (;;) {
+    await pause();
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+function* expansionSteps(name: string): Generator<void, ExpandedZone> {
   const format = zoneFormat(name);
   const resolved = format.resolvedOptions().timeZone;
   const timeZone = resolved.toLowerCase() === name.toLowerCase() ? resolved : name;
@@ -36,7 +54,8 @@ export function expandZone(name: string): ExpandedZone {
   const zoneTransitions: ZoneTransition[] = [];
   let offset = offsetAt(0);
   if (offset !== 0) zoneTransitions.push({ from: 0, offsetSeconds: offset });
-  for (let from = 0; from < END_MS; ) {
+  for (let from = 0, samples = 0; from < END_MS; samples++) {
+    if (samples % SAMPLES_PER_STEP === 0) yield;
     const to = Math.min(from + STRIDE_MS, END_MS);
     if (offsetAt(to) === offset) {
       from = to;

@@ -1,7 +1,7 @@
 import { pino } from "pino";
 import t, { type Test } from "tap";
 import type { Backend } from "../../../src/api/backend.js";
-import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
+import { expandZone, expandZoneInSteps } from "../../../src/api/sequences/zone-transitions.js";
 import { compareZones } from "../../../src/node/tasks/time-zone-check.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
@@ -17,7 +17,7 @@ async function compared(backend: Backend) {
   const lines: string[] = [];
   const logger = pino({}, { write: (line: string) => lines.push(line) });
   const { signal } = new AbortController();
-  return { found: await compareZones(backend, { logger, pause: () => Promise.resolve(), signal }), lines };
+  return { found: await compareZones(backend, { logger, pause: () => Promise.resolve(), signal, delayMs: 0 }), lines };
 }
 
 async function clusterWith(t: Test): Promise<{ world: NumberingWorld; backend: Backend; server: string }> {
@@ -55,4 +55,18 @@ t.test("outdated time zone rules are reported, and one command updates them", as
   t.same(await compared(backend), { found: [], lines: [] });
   const again = await folio(`config refresh-zones -o table --api-key admin-key --server ${server}`);
   t.match(again.stdout, /^all sequences already use/);
+});
+
+t.test("the check reads nothing while the node starts, and doesn't delay a stop", async (t) => {
+  const query = t.captureFn(() => Promise.reject(new Error("too early")));
+  const stopping = new AbortController();
+  setImmediate(() => stopping.abort());
+  const options = { logger: pino({ enabled: false }), pause: () => Promise.resolve(), signal: stopping.signal };
+  t.same([await compareZones({ query }, options), query.calls], [[], []]);
+});
+
+t.test("the check pauses many times within one zone", async (t) => {
+  const pause = t.captureFn(() => Promise.resolve());
+  t.same(await expandZoneInSteps("Europe/Berlin", pause), BERLIN);
+  t.ok(pause.calls.length > 20);
 });
