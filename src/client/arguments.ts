@@ -2,6 +2,7 @@ import { propertiesOf } from "../lib/properties.js";
 import { isOneEditAway } from "../lib/similar-names.js";
 import { FolioError } from "./error.js";
 import { shapes } from "./generated/shapes.js";
+import { MAY_SHARE } from "./transport.js";
 
 // Runtime checks of callers' arguments. Plain JavaScript has no type checks, and protobuf turns any value into a
 // string: a forgotten `await` would give every invoice the document "[object Promise]", and therefore the same
@@ -51,11 +52,12 @@ export function checkObject<Fields>(fields: Fields, shape: Shape, name = "option
   for (const field of Object.keys(values)) {
     if (!Object.hasOwn(shape, field) && values[field] !== undefined) checkUnknown(field, values, shape, path);
   }
-  const checked: Record<string, unknown> = {};
+  const checked: Record<string | symbol, unknown> = {};
   for (const field in shape) {
     const value = checkValue(values[field], shape[field] as string, path + field);
     if (value !== undefined) checked[field] = value;
   }
+  if (MAY_SHARE in values) checked[MAY_SHARE] = true;
   return checked as Fields;
 }
 

@@ -14,6 +14,9 @@ export interface CallOptions {
   readonly requestId?: string;
 }
 
+/** Marks the options of a `confirmBatch` from `FolioTransactions`, which a transport may join with others. */
+export const MAY_SHARE = Symbol("mayShare");
+
 /**
  * What keeps a retried draw from getting a second number: the caller's idempotency key ("" for none), the draw's
  * document, or a key that the client generates ("lane", see idempotency-lanes.ts).
@@ -38,6 +41,8 @@ export interface Responses<Response> {
 
 /** Carries RPCs to Folio, over gRPC or in process. Rejects only with FolioError. */
 export interface Transport {
+  /** The deadline of calls that set none, if it can differ from the default. */
+  readonly deadlineMs?: number;
   /** Makes a unary call. Text fields that the request omits default to "", and unknown fields are ignored. */
   run<Name extends RpcName>(rpc: Name, request: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>>;
   /** Resolves when the first response arrives. */

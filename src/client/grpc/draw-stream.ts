@@ -263,7 +263,7 @@ export class DrawRouter {
  * Whether OpenTelemetry traces this channel's calls. It marks the methods that it wraps with `__wrapped`. The result
  * isn't cached, because tracing can be enabled at any time.
  */
-function isInstrumented(channel: Client): boolean {
+export function isInstrumented(channel: Client): boolean {
   return "__wrapped" in channel.makeUnaryRequest;
 }
 

@@ -7,6 +7,7 @@ import {
   type ServiceError,
 } from "@grpc/grpc-js";
 import {
+  type ConfirmBatchRequest,
   type GetNextRequest,
   type GetNextResponse,
   SequentialIDServiceService as rpcs,
@@ -19,11 +20,21 @@ import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
 import { LanesByCaller } from "../idempotency-lanes.js";
 import { subjectOf, type Token, withToken } from "../token.js";
-import type { Call, CallOptions, RequestOf, ResponseOf, Responses, RpcName, Transport } from "../transport.js";
+import {
+  type Call,
+  type CallOptions,
+  MAY_SHARE,
+  type RequestOf,
+  type ResponseOf,
+  type Responses,
+  type RpcName,
+  type Transport,
+} from "../transport.js";
 import { NodeConnection } from "./connection.js";
-import type { DrawAttempt } from "./draw-stream.js";
+import { type DrawAttempt, isInstrumented } from "./draw-stream.js";
 import { type Admission, DrawWindow } from "./draw-window.js";
 import { explainUnreached, folioErrorOf } from "./errors.js";
+import { SharedConfirms } from "./shared-confirms.js";
 import { channelSecurity, type TlsOptions } from "./tls.js";
 
 export interface FolioClientOptions {
@@ -54,6 +65,12 @@ type Attempt<Request, Response> = (
   at: Omit<DrawAttempt, "request">,
 ) => Promise<Response>;
 
+/** The values that all attempts of a call send. */
+interface Identity {
+  readonly requestId: string;
+  readonly authorization: string | undefined;
+}
+
 /** Decoding an empty buffer gives a message in which every field has its default value. */
 const NO_BYTES = Buffer.alloc(0);
 
@@ -78,6 +95,8 @@ export class GrpcTransport implements Transport {
   readonly #nodes: readonly NodeConnection[];
   readonly #lanes = new LanesByCaller();
   readonly #window: DrawWindow<NodeConnection>;
+  /** Undefined with custom credentials, which may name another caller in each call. */
+  readonly #confirms: SharedConfirms | undefined;
   readonly #limits: RetryLimits;
   readonly #apiKey: string | undefined;
   readonly #token: Token | undefined;
@@ -105,9 +124,14 @@ export class GrpcTransport implements Transport {
       for (const node of this.#nodes) node.reconnectIfSilent(since);
     };
     const hasCustomCredentials = channelCredentials !== undefined;
+    this.#confirms = hasCustomCredentials ? undefined : new SharedConfirms();
     this.#nodes = targets.map((target) => new NodeConnection({ ...target, hasCustomCredentials, metadata, onSilence }));
     this.#balancer = new LoadBalancer(this.#nodes, ({ message }) => explainUnreached(addresses, usesTls, message));
     this.#window = new DrawWindow(this.#balancer);
+  }
+
+  get deadlineMs(): number {
+    return this.#limits.deadlineMs;
   }
 
   close(): void {
@@ -136,43 +160,65 @@ export class GrpcTransport implements Transport {
   }
 
   run<Name extends RpcName>(name: Name, fields: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>> {
-    const rpc = rpcNamed(name);
     const request = Object.assign(rpcs[name].requestDeserialize(NO_BYTES), fields) as RequestOf<Name>;
-    // Single draws can share a stream.
-    const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = this.#limits.deadlineMs } = call.options;
-    return this.#call(requestId, deadlineMs, (authorization, callMs) => {
-      const metadata = this.#metadata(authorization, requestId);
-      const isIdempotent = call.repeatability !== "once";
-      const endsAt = performance.now() + callMs;
-      const { draw, repeatability } = call;
-      // From the outside in: the window limits the draws in flight, the lanes give a draw its idempotency key if it
-      // needs one, and `withFailover` tries one node after the other. Each token subject has its own lanes.
-      const lanes = this.#lanes.of(subjectOf(authorization));
-      const send = ({ waitedMs = 0, queuedBehind = 0, pickNode }: Partial<Admission<NodeConnection>>) =>
-        lanes.run(draw, request, callMs, (keyed, leftMs) =>
-          withFailover(
-            this.#balancer,
-            this.#limitsFor(leftMs),
-            { draw, repeatability, waitedMs, pickNode },
-            (node, timeoutMs) =>
-              node.attempt(() =>
-                attempt(node, rpc, keyed, metadata, {
-                  requestId,
-                  authorization,
-                  isIdempotent,
-                  timeoutMs,
-                  endsAt,
-                  queuedBehind,
-                }),
-              ),
-          ),
-        );
-      if (draw === undefined) return send(PREFER_LEADER.has(name) ? { pickNode: this.#leaderFirst } : {});
-      const { prefix } = request as GetNextRequest;
-      return this.#window.run({ prefix, deadlineMs: callMs, repeatability, requestId }, send);
+    const mayShare = name === "confirmBatch" && this.#mayShare(call);
+    return this.#call(requestId, deadlineMs, (authorization, leftMs) => {
+      const identity = { requestId, authorization };
+      if (!mayShare || this.#confirms === undefined) return this.#send(name, request, call, identity, leftMs);
+      const terms = { authorization, deadlineMs, leftMs };
+      return this.#confirms.confirm(request as ConfirmBatchRequest, terms, (list, callMs) =>
+        this.#send("confirmBatch", list, call, identity, callMs),
+      ) as Promise<ResponseOf<Name>>;
     });
+  }
+
+  /** A call with its own request id or trace would lose that in a shared one. */
+  #mayShare({ options }: Call): boolean {
+    const isTraced = this.#nodes.some(({ channel }) => isInstrumented(channel));
+    return MAY_SHARE in options && options.requestId === undefined && !isTraced;
+  }
+
+  #send<Name extends RpcName>(
+    name: Name,
+    request: RequestOf<Name>,
+    call: Call,
+    { requestId, authorization }: Identity,
+    callMs: number,
+  ): Promise<ResponseOf<Name>> {
+    const rpc = rpcNamed(name);
+    // Single draws can share a stream.
+    const attempt = name === "getNext" ? (drawAt as unknown as Attempt<RequestOf<Name>, ResponseOf<Name>>) : invoke;
+    const metadata = this.#metadata(authorization, requestId);
+    const isIdempotent = call.repeatability !== "once";
+    const endsAt = performance.now() + callMs;
+    const { draw, repeatability } = call;
+    // From the outside in: the window limits the draws in flight, the lanes give a draw its idempotency key if it
+    // needs one, and `withFailover` tries one node after the other. Each token subject has its own lanes.
+    const lanes = this.#lanes.of(subjectOf(authorization));
+    const send = ({ waitedMs = 0, queuedBehind = 0, pickNode }: Partial<Admission<NodeConnection>>) =>
+      lanes.run(draw, request, callMs, (keyed, leftMs) =>
+        withFailover(
+          this.#balancer,
+          this.#limitsFor(leftMs),
+          { draw, repeatability, waitedMs, pickNode },
+          (node, timeoutMs) =>
+            node.attempt(() =>
+              attempt(node, rpc, keyed, metadata, {
+                requestId,
+                authorization,
+                isIdempotent,
+                timeoutMs,
+                endsAt,
+                queuedBehind,
+              }),
+            ),
+        ),
+      );
+    if (draw === undefined) return send(PREFER_LEADER.has(name) ? { pickNode: this.#leaderFirst } : {});
+    const { prefix } = request as GetNextRequest;
+    return this.#window.run({ prefix, deadlineMs: callMs, repeatability, requestId }, send);
   }
 
   readonly #leaderFirst = (isRetry: boolean) =>

@@ -1,6 +1,7 @@
 import { errorText } from "../../lib/thrown.js";
 import { FolioError, type FolioErrorCode } from "../error.js";
 import type { IssuedNumber } from "../generated/options.js";
+import { MAY_SHARE } from "../transport.js";
 import type { Caller } from "./calls.js";
 
 /** A number that couldn't be confirmed, released or voided as it should have been. */
@@ -66,6 +67,7 @@ export class NumberChanges {
   async confirm<Own extends OwnNumber>(numbers: readonly Own[]): Promise<Own[]> {
     const { folio, clientId, limits } = this.#caller;
     const options = { ...limits, clientId };
+    const listOptions = { ...options, [MAY_SHARE]: true };
     const confirmed: Own[] = [];
     const confirmOne = async (number: Own) => {
       const failure = await this.#try(() => folio.confirm(nameOf(number), options));
@@ -73,7 +75,7 @@ export class NumberChanges {
       else this.#reportFailure(number, "is saved, but couldn't be confirmed", failure);
     };
     for (const slice of slices(numbers, CONFIRMS_PER_CALL)) {
-      const failure = await this.#try(() => folio.confirmBatch(slice.map(nameOf), options));
+      const failure = await this.#try(() => folio.confirmBatch(slice.map(nameOf), listOptions));
       if (failure === undefined) confirmed.push(...slice);
       // The list's error doesn't give each number's cause.
       else await forEach(slice, confirmOne);
@@ -129,7 +131,7 @@ function isRejection(error: unknown): error is FolioError {
   return hasCode(error, REJECTIONS);
 }
 
-function nameOf({ prefix, fullNumber, messageId }: OwnNumber): OwnNumber {
+export function nameOf({ prefix, fullNumber, messageId }: OwnNumber): OwnNumber {
   return { prefix, fullNumber, messageId };
 }
 
