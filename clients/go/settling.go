@@ -90,7 +90,7 @@ type settlingJob struct {
 func (j *settlingJob) examine(ctx context.Context, entry UnconfirmedNumbers) {
 	number := unsettledNumberOf(entry)
 	if entry.Count > 1 || entry.DocumentRef == "" {
-		const text = "has this client id, but was drawn in a batch or without a document: confirm or void it yourself"
+		const text = "has this client id, but was drawn in a batch or without a document: look the number up in every system, then confirm or void it"
 		j.report(problemOf(ProblemConflict, number.issued(), text, nil))
 		return
 	}

@@ -88,7 +88,7 @@ func (d *Draws) draw(
 	if err := d.hold(replay, !isStored); err != nil {
 		// The application never sees this number, so no transaction can save it.
 		if !isStored {
-			d.release(ctx, issuedNumberOf(number))
+			d.changes().release(uncancelled{ctx}, []IssuedNumber{issuedNumberOf(number)})
 		}
 		return DrawnNumber{}, err
 	}
@@ -137,7 +137,7 @@ func (d *Draws) hold(replay replay, isReleasable bool) error {
 func (d *Draws) Discard(ctx context.Context, number DrawnNumber) error {
 	held, err := d.forget(issuedNumberOf(number))
 	if err == nil && held.isReleasable {
-		d.release(ctx, held.number)
+		d.giveUp(ctx, held.number)
 	}
 	return err
 }
@@ -176,7 +176,7 @@ func (d *Draws) Committed(ctx context.Context) {
 // nothing once the attempt has ended, so it can be deferred.
 func (d *Draws) RolledBack(ctx context.Context) {
 	if d.move(attemptRolledBack, attemptOpen) {
-		d.release(ctx, d.finalNumbers(true)...)
+		d.giveUp(ctx, d.finalNumbers(true)...)
 	} else if d.move(attemptRolledBack, attemptCommitting) {
 		const text = "is left for the settling job, because its transaction may or may not have committed"
 		for _, number := range d.finalNumbers(false) {
@@ -188,7 +188,7 @@ func (d *Draws) RolledBack(ctx context.Context) {
 // CommitRejected releases the attempt's numbers. Call it only if the database itself answered COMMIT with a rollback.
 func (d *Draws) CommitRejected(ctx context.Context) {
 	if d.move(attemptRolledBack, attemptOpen, attemptCommitting) {
-		d.release(ctx, d.finalNumbers(true)...)
+		d.giveUp(ctx, d.finalNumbers(true)...)
 	}
 }
 
@@ -222,8 +222,13 @@ func (d *Draws) changes() *numberChanges {
 	return &numberChanges{transactions: d.transactions, report: d.transactions.report}
 }
 
-func (d *Draws) release(ctx context.Context, numbers ...IssuedNumber) {
-	d.changes().release(uncancelled{ctx}, numbers)
+// giveUp releases numbers that the attempt didn't save. A row may have one anyway, for example after a write outside
+// the transaction. If that one were reused, every later attempt would draw it and fail on the unique index.
+func (d *Draws) giveUp(ctx context.Context, numbers ...IssuedNumber) {
+	saved, unsaved := d.transactions.askDatabase(numbers)
+	changes := d.changes()
+	changes.confirm(uncancelled{ctx}, saved)
+	changes.release(uncancelled{ctx}, unsaved)
 }
 
 func issuedNumberOf(number DrawnNumber) IssuedNumber {

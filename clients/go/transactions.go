@@ -18,8 +18,12 @@ type TransactionsOptions struct {
 	// OnProblem gets each number that couldn't be confirmed or released. By default it is logged. Several goroutines
 	// may call it at once.
 	OnProblem func(NumberProblem)
-	// Deadline shortens the client's deadline for each call to Folio.
+	// Deadline shortens the client's deadline for each call to Folio or to IsSaved.
 	Deadline time.Duration
+	// IsSaved says whether a committed row has a rolled-back number, which is then confirmed instead of released. It
+	// needs its own connection, outside the application's transaction and pool. Its context has none of the request's
+	// values. Several goroutines may call it at once.
+	IsSaved func(context.Context, IssuedNumber) (bool, error)
 }
 
 // ProblemKind says who has to act on a NumberProblem.

@@ -8,6 +8,8 @@ import type { Driver, Fields } from "./language.js";
 
 // The cases that every client's FolioTransactions must get right. A driver has these calls, after "transactions.":
 //   open       creates it for the current client. With `on_problem_fails`, the handler of problems throws.
+//              `rows` scripts `isSaved` for N1, N2 and so on: "saved", "none", "fails", "hangs", or "bug", for which
+//              it returns nothing or panics.
 //   problems   returns the problems since the last such call, each with the request id of its cause
 //   begin, next, discard, hook   the methods of the Draws named `attempt`
 //   run        makes the `draws` in a scripted transaction. `fails` lists any of "body", "commit" and "rollback".
@@ -301,6 +303,43 @@ const FAILURES: Readonly<Record<string, Case>> = {
   },
 };
 
+const IS_SAVED: Readonly<Record<string, Case>> = {
+  "a rolled-back number that a row has is confirmed, so the series goes on": async (t, app) => {
+    await app.reconnect(app.node, {}, { rows: ["saved", "none", "saved"] });
+    t.match(await app.run([{}, {}, { document_ref: "a" }], "body"), { error: "body" });
+    await app.expect("confirmed released issued", ["conflict N1"]);
+    t.match(await app.run([{}]), { numbers: ["N2"] });
+    await app.expect("confirmed confirmed issued");
+  },
+  "a discard and both rollback hooks ask the database too": async (_, app) => {
+    await app.reconnect(app.node, {}, { rows: ["saved", "saved", "saved", "none"] });
+    await app.next();
+    await app.hooks("rolled_back");
+    await app.call("begin");
+    for (let count = 0; count < 3; count++) await app.next();
+    for (const full_number of ["N3", "N4"]) await app.call("discard", { full_number });
+    await app.hooks("committing", "commit_rejected");
+    await app.expect("confirmed confirmed confirmed released", ["conflict N1", "conflict N2", "conflict N3"]);
+  },
+  "a failed COMMIT releases nothing, even if no row is visible yet": async (_, app) => {
+    await app.reconnect(app.node, {}, { rows: ["none"] });
+    await app.run([{}], "commit");
+    await app.expect("issued", ["unsettled N1"]);
+  },
+  "if the database can't be asked, the remaining numbers are left for the job": async (t, app) => {
+    await app.reconnect(app.node, {}, { rows: ["bug", "none", "fails", "none"] });
+    t.match(await app.run([{}], "body"), { error: "body" });
+    t.match(await app.run([{}, {}, {}], "body"), { error: "body" });
+    await app.expect("issued released issued issued", ["unsettled N1", "unsettled N3", "unsettled N4"]);
+  },
+  "a database that doesn't answer within the client's deadline leaves the number for the job": async (t, app) => {
+    await app.reconnect(app.node, { deadline_ms: 2000 }, { rows: ["hangs"] });
+    t.match(await app.run([{}], "body"), { error: "body" });
+    t.match(await app.problems(), [{ kind: "unsettled", message: /no answer within 2000 ms/ }]);
+    await app.expect("issued");
+  },
+};
+
 const SETTLING: Readonly<Record<string, Case>> = {
   "the job confirms, voids or leaves its own numbers, and ignores all others": async (t, app) => {
     for (const fields of [{}, {}, { document_ref: "a", document_date: DATE }]) await app.next(fields);
@@ -352,7 +391,7 @@ const SETTLING: Readonly<Record<string, Case>> = {
 
 /** @param node the gRPC address of a node that needs no key for draws */
 export async function testTransactions(t: Test, driver: Driver, node: string): Promise<void> {
-  for (const [name, check] of Object.entries({ ...TRANSACTIONS, ...REPLAYS, ...FAILURES, ...SETTLING })) {
+  for (const [name, check] of Object.entries({ ...TRANSACTIONS, ...REPLAYS, ...FAILURES, ...IS_SAVED, ...SETTLING })) {
     await t.test(name, async (t) => {
       const application = new Application(t, driver, node);
       await application.start();

@@ -24,6 +24,15 @@ function plainProblem({ cause, ...problem }: NumberProblem): Fields {
   return { ...problem, requestId: propertiesOf(cause)["requestId"] };
 }
 
+function scriptedIsSaved(rows: readonly string[]) {
+  return ({ fullNumber }: { readonly fullNumber: string }) => {
+    const row = rows[Number(fullNumber.slice(1)) - 1];
+    if (row === "fails") throw new Planted("the database is down");
+    if (row === "hangs") return new Promise<never>(() => undefined);
+    return row === "bug" ? (undefined as never) : Promise.resolve(row === "saved");
+  };
+}
+
 /** The TypeScript driver's calls for transactions.ts, which describes them. Its fields are in camelCase. */
 export class TransactionCalls {
   readonly #transactions: FolioTransactions;
@@ -31,12 +40,13 @@ export class TransactionCalls {
   readonly #drawn = new Map<unknown, DrawnNumber>();
   #draws: Draws;
 
-  constructor(client: FolioClient, { clientId, onProblemFails }: Fields) {
+  constructor(client: FolioClient, { clientId, onProblemFails, rows, ...options }: Fields) {
     const onProblem = (problem: NumberProblem) => {
       this.#problems.push(problem);
       if (onProblemFails) throw new Planted("onProblem");
     };
-    this.#transactions = new FolioTransactions(client, { clientId: String(clientId), onProblem });
+    const isSaved = Array.isArray(rows) ? scriptedIsSaved(rows) : undefined;
+    this.#transactions = new FolioTransactions(client, { ...options, clientId: String(clientId), isSaved, onProblem });
     this.#draws = this.#transactions.begin();
   }
 

@@ -6,7 +6,7 @@ import sqlite3
 import unittest
 from contextlib import asynccontextmanager, closing, contextmanager, nullcontext, suppress
 
-from folio_numbers import AsyncFolioClient, AsyncFolioTransactions, DrawnNumber, FolioClient, FolioTransactions, ReplayError
+from folio_numbers import AsyncFolioClient, AsyncFolioTransactions, DrawnNumber, FolioClient, FolioError, FolioTransactions, ReplayError
 
 NUMBER = DrawnNumber("INV1", "INV", 1, "", "2026-11-20T08:30:00.000Z", "1-0", False, None)
 
@@ -90,6 +90,15 @@ class Run(unittest.TestCase):
     def test_each_kind_of_client_needs_its_own_kind_of_transactions(self):
         self.assertRaises(TypeError, FolioTransactions, AsyncFolioClient(["127.0.0.1:1"]), "billing")
         self.assertRaises(TypeError, AsyncFolioTransactions, FolioClient(["127.0.0.1:1"]), "billing")
+
+    def test_is_saved_must_be_a_function_that_a_thread_can_call(self):
+        for wrong in (True, asyncio.sleep):
+            self.assertRaisesRegex(FolioError, "is_saved", FolioTransactions, self.folio, "billing", is_saved=wrong)
+
+    def test_is_saved_works_without_a_deadline(self):
+        self.transactions = FolioTransactions(self.folio, "billing", deadline_ms=float("inf"), is_saved=lambda _: False)
+        self.assertRaises(ValueError, self.fail_in, nullcontext())
+        self.assertEqual(self.folio.calls, ["release"])
 
     def test_a_replay_error_survives_pickling(self):
         error = pickle.loads(pickle.dumps(ReplayError("confirmed", NUMBER, "a")))

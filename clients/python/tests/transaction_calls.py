@@ -1,6 +1,7 @@
 """The driver's calls for test/clients/transactions.ts, which describes them."""
 
 import asyncio
+import threading
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import asdict
 
@@ -16,6 +17,23 @@ def plain_problem(problem):
     return {**names, "message": problem.message, "request_id": getattr(problem.cause, "request_id", "")}
 
 
+def scripted_is_saved(rows, is_async):
+    def is_saved(number):
+        row = rows[number.counter - 1]
+        if row == "fails":
+            raise Planted("the database is down")
+        if row == "hangs":
+            threading.Event().wait()
+        return None if row == "bug" else row == "saved"
+
+    async def is_saved_async(number):
+        if rows[number.counter - 1] == "hangs":
+            await asyncio.Event().wait()
+        return is_saved(number)
+
+    return is_saved_async if is_async else is_saved
+
+
 class TransactionCalls:
     def __init__(self):
         self._problems, self._attempts, self._drawn = [], {}, {}
@@ -25,7 +43,7 @@ class TransactionCalls:
             return await method(*arguments, **options)
         return await asyncio.to_thread(method, *arguments, **options)
 
-    async def open(self, client, on_problem_fails=False, **options):
+    async def open(self, client, on_problem_fails=False, rows=None, **options):
         def on_problem(problem):
             self._problems.append(plain_problem(problem))
             if on_problem_fails:
@@ -33,6 +51,8 @@ class TransactionCalls:
 
         self._is_async = isinstance(client, AsyncFolioClient)
         kind = AsyncFolioTransactions if self._is_async else FolioTransactions
+        if rows is not None:
+            options["is_saved"] = scripted_is_saved(rows, self._is_async)
         self._transactions = kind(client, on_problem=on_problem, **options)
 
     async def problems(self):

@@ -53,6 +53,10 @@ export class RestTransport {
     this.#addressesAndKey = `${origins}\n${this.#apiKey}\n`;
   }
 
+  get deadlineMs(): number {
+    return this.#limits.deadlineMs;
+  }
+
   close(): void {
     this.#balancer.close();
   }

@@ -1,5 +1,5 @@
 import type { PlainCalls } from "../generated/calls.js";
-import type { UnconfirmedOptions } from "../generated/options.js";
+import type { IssuedNumber, UnconfirmedOptions } from "../generated/options.js";
 import type { UnconfirmedPage } from "../generated/records.js";
 import type { CallOptions } from "../transport.js";
 
@@ -11,6 +11,7 @@ export interface TransactionCalls
 export interface Caller {
   readonly folio: TransactionCalls;
   readonly clientId: string;
+  readonly isSaved: ((number: Required<IssuedNumber>) => unknown) | undefined;
   /** The options of every call. */
   readonly limits: Pick<CallOptions, "deadlineMs">;
 }

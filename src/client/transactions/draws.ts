@@ -7,6 +7,7 @@ import { shapes } from "../generated/shapes.js";
 import { randomUuid } from "../idempotency-lanes.js";
 import { ATTEMPT, type Caller } from "./calls.js";
 import { NumberChanges, type NumberProblem, type OwnNumber, problemOf } from "./changes.js";
+import { askDatabase } from "./is-saved.js";
 import { isInUse, REPLAY_REASONS, ReplayError, type ReplayReason } from "./replays.js";
 
 export interface TransactionDrawOptions extends Omit<DrawOptions, "idempotencyKey" | "clientId"> {
@@ -95,7 +96,7 @@ export class Attempt implements Draws {
     const held = this.#held.get(keyOf(Object(number)))?.pop();
     if (held === undefined)
       throw invalid("number", "must be a result of this transaction's next, and not discarded yet");
-    if (!held.isStored) await this.#changes().release([held.number]);
+    if (!held.isStored) await this.#giveUp([held.number]);
   }
 
   committing(): void {
@@ -117,7 +118,18 @@ export class Attempt implements Draws {
   async commitRejected(): Promise<void> {
     if (this.#hasEnded) return;
     const held = await this.#end("failed");
-    await this.#changes().release(held.filter(({ isStored }) => !isStored).map(({ number }) => number));
+    await this.#giveUp(held.filter(({ isStored }) => !isStored).map(({ number }) => number));
+  }
+
+  /**
+   * Releases numbers that the attempt didn't save. A row may have one anyway, for example after a write outside the
+   * transaction. If that one were reused, every later attempt would draw it and fail on the unique index.
+   */
+  async #giveUp(numbers: readonly OwnNumber[]): Promise<void> {
+    const { saved, unsaved } = await askDatabase(this.#caller, numbers, this.#report);
+    const changes = this.#changes();
+    await changes.confirm(saved);
+    await changes.release(unsaved);
   }
 
   /** Ends an attempt whose outcome is unknown. Only the database can tell, so its numbers are left to `settle`. */

@@ -1,6 +1,7 @@
 import { propertiesOf } from "../../lib/properties.js";
 import { checkObject, invalid } from "../arguments.js";
 import { requireDeadline } from "../failover.js";
+import type { IssuedNumber } from "../generated/options.js";
 import type { Caller, TransactionCalls } from "./calls.js";
 import type { NumberProblem } from "./changes.js";
 import { Attempt, type Draws } from "./draws.js";
@@ -10,13 +11,18 @@ import { type LookUp, type Settlement, type SettleOptions, settle } from "./sett
 export interface FolioTransactionsOptions {
   /** Names the database that stores the numbers. Every database that draws from a sequence needs its own name. */
   readonly clientId: string;
+  /**
+   * Says whether a committed row has a rolled-back number, which is then confirmed instead of released. It needs its
+   * own connection, outside the application's transaction and pool.
+   */
+  readonly isSaved?: ((number: Required<IssuedNumber>) => boolean | PromiseLike<boolean>) | undefined;
   /** Gets each number that couldn't be confirmed or released. By default, problems are written to the console. */
   readonly onProblem?: ((problem: NumberProblem) => void) | undefined;
-  /** The timeout for each call to Folio. Defaults to the client's deadline. */
+  /** The timeout for each call to Folio or to `isSaved`. Defaults to the client's deadline. */
   readonly deadlineMs?: number;
 }
 
-const OPTIONS = { clientId: "text!", onProblem: "ignored", deadlineMs: "number" };
+const OPTIONS = { clientId: "text!", isSaved: "ignored", onProblem: "ignored", deadlineMs: "number" };
 
 /** Ties draws to the transactions of one database, with any driver. Create one, and keep it. */
 export class FolioTransactions {
@@ -34,7 +40,9 @@ export class FolioTransactions {
     if (deadlineMs !== undefined) requireDeadline(deadlineMs);
     this.#onProblem = options.onProblem ?? logProblem;
     if (typeof this.#onProblem !== "function") throw invalid("onProblem", "must be a function");
-    this.#caller = { folio, clientId, limits: deadlineMs === undefined ? {} : { deadlineMs } };
+    const isSaved = options.isSaved ?? undefined;
+    if (isSaved !== undefined && typeof isSaved !== "function") throw invalid("isSaved", "must be a function");
+    this.#caller = { folio, clientId, isSaved, limits: deadlineMs === undefined ? {} : { deadlineMs } };
   }
 
   /**

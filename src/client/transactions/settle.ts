@@ -80,7 +80,8 @@ export async function settle(
   return { confirmed, voided: found.abandoned, pending: found.pending, problems };
 }
 
-const NOT_OURS = "has this client id, but was drawn in a batch or without a document: confirm or void it yourself";
+const NOT_OURS =
+  "has this client id, but was drawn in a batch or without a document: look the number up in every system, then confirm or void it";
 
 /**
  * A void also succeeds on a confirmed number. So if `lookUp` was wrong, and a slow transaction commits and confirms just

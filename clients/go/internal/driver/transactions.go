@@ -77,8 +77,27 @@ func (c *transactionCalls) open(client *folio.Client, given arguments) (err erro
 			}
 		},
 		Deadline: time.Duration(take[float64](given, "deadline_ms")) * time.Millisecond,
+		IsSaved:  scriptedIsSaved(take[[]string](given, "rows")),
 	})
 	return err
+}
+
+func scriptedIsSaved(rows []string) func(context.Context, folio.IssuedNumber) (bool, error) {
+	if rows == nil {
+		return nil
+	}
+	return func(ctx context.Context, number folio.IssuedNumber) (bool, error) {
+		row := rows[number.FullNumber[1]-'1']
+		switch row {
+		case "fails":
+			return true, errors.New("the database is down")
+		case "hangs":
+			select {}
+		case "bug":
+			panic("a bug")
+		}
+		return row == "saved", ctx.Err()
+	}
 }
 
 func drawIn(ctx context.Context, attempt *folio.Draws, given arguments) (folio.DrawnNumber, error) {

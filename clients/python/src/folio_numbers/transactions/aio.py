@@ -49,7 +49,7 @@ class AsyncDraws:
 
 
 class AsyncFolioTransactions:
-    """`FolioTransactions` for asyncio. `on_problem` and `look_up` may be `async`."""
+    """`FolioTransactions` for asyncio. `is_saved` is `async`, and `on_problem` and `look_up` may be."""
 
     def __init__(
         self,
@@ -58,8 +58,9 @@ class AsyncFolioTransactions:
         *,
         on_problem: Optional[Callable[[NumberProblem], object]] = None,
         deadline_ms: Optional[float] = None,
+        is_saved: Optional[Callable[[DrawnNumber], Awaitable[bool]]] = None,
     ) -> None:
-        self._caller = Caller(folio, client_id, on_problem, deadline_ms, is_async=True)
+        self._caller = Caller(folio, client_id, on_problem, deadline_ms, is_saved=is_saved, is_async=True)
 
     @asynccontextmanager
     async def run(self, transaction: AsyncContextManager[Any]) -> AsyncIterator[AsyncDraws]:

@@ -11,6 +11,7 @@ from ..errors import FolioError
 from ..records import DrawnNumber
 from .caller import ATTEMPT, Caller, invalid, problem_of
 from .changes import NumberChanges
+from .is_saved import ask_database
 from .replays import is_confirmed, require_reasons, require_usable
 
 _State = Literal["open", "committing", "committed", "rolled back"]
@@ -73,7 +74,7 @@ class Attempt:
             if held.count == 0:
                 del self._held[_key_of(number)]
         if held.is_releasable:
-            await self._changes().release([number])
+            await self._give_up([number])
 
     def committing(self) -> None:
         with self._lock:
@@ -96,7 +97,7 @@ class Attempt:
             self._state = "rolled back"
         numbers = await self._final_numbers()
         if is_certain:
-            return await self._changes().release([held.number for held in numbers if held.is_releasable])
+            return await self._give_up([held.number for held in numbers if held.is_releasable])
         for held in numbers:
             text = "is left for the settling job, because its transaction may or may not have committed"
             await self._caller.report(problem_of("unsettled", held.number, text))
@@ -108,6 +109,15 @@ class Attempt:
     async def failed(self, error: BaseException, body_error: Optional[BaseException]) -> None:
         """Ends an attempt whose transaction raised `error`. Only the body's own error shows that it was rolled back."""
         await self.rolled_back(is_certain=body_error is not None and _is_caused_by(error, body_error))
+
+    async def _give_up(self, numbers: list[DrawnNumber]) -> None:
+        """Releases numbers that the attempt didn't save. A row may have one anyway, for example after a write outside
+        the transaction. If that one were reused, every later attempt would draw it and fail on the unique index.
+        """
+        saved, unsaved = await ask_database(self._caller, numbers)
+        changes = self._changes()
+        await changes.confirm(saved)
+        await changes.release(unsaved)
 
     def _options_of(self, given: Mapping[str, Any]) -> dict[str, Any]:
         if given.get("idempotency_key") is not None:

@@ -73,14 +73,17 @@ class FolioTransactions:
         *,
         on_problem: Optional[Callable[[NumberProblem], object]] = None,
         deadline_ms: Optional[float] = None,
+        is_saved: Optional[Callable[[DrawnNumber], bool]] = None,
     ) -> None:
         """
         Args:
             client_id: names the database. No other database may use it, because `settle` would void its numbers.
             on_problem: gets each number that couldn't be confirmed or released. By default it is logged.
-            deadline_ms: for each call to Folio. Default: the client's.
+            deadline_ms: for each call to Folio or to `is_saved`. Default: the client's.
+            is_saved: says whether a committed row has a rolled-back number, which is then confirmed instead of
+                released. It runs in a new thread, and needs its own connection, outside the application's pool.
         """
-        self._caller = Caller(folio, client_id, on_problem, deadline_ms, is_async=False)
+        self._caller = Caller(folio, client_id, on_problem, deadline_ms, is_saved=is_saved, is_async=False)
 
     @contextmanager
     def run(self, transaction: ContextManager[Any]) -> Iterator[Draws]:

@@ -16,7 +16,7 @@ from typing import Any, Callable, Coroutine, Literal, Optional, Protocol, TypeVa
 
 from ..errors import FolioError
 from ..failover import require_deadline
-from ..records import UnconfirmedNumbers
+from ..records import DrawnNumber, UnconfirmedNumbers
 
 Result = TypeVar("Result")
 
@@ -61,6 +61,7 @@ class Caller:
         on_problem: Optional[Callable[[NumberProblem], object]],
         deadline_ms: Optional[float],
         *,
+        is_saved: Optional[Callable[[DrawnNumber], object]],
         is_async: bool,
     ) -> None:
         # Nodes trim the id, so the job wouldn't recognize its own numbers.
@@ -70,18 +71,23 @@ class Caller:
             require_deadline(deadline_ms)
         if inspect.iscoroutinefunction(folio.next) != is_async:
             raise TypeError("use FolioTransactions with a FolioClient, and AsyncFolioTransactions with an AsyncFolioClient")
+        if is_saved is not None and not callable(is_saved):
+            raise invalid("is_saved", f"must be a function, not {is_saved!r}")
+        if inspect.iscoroutinefunction(is_saved) and not is_async:
+            raise invalid("is_saved", "can only be async with AsyncFolioTransactions")
         self.folio = folio
+        self.is_saved = is_saved
         self.client_id = client_id
         self.deadline_ms = deadline_ms
         self._on_problem = on_problem or _log_problem
-        self._is_async = is_async
+        self.is_async = is_async
 
     async def result(self, returned: Any) -> Any:
         """The result of a call to the client or to one of the application's functions."""
-        return await returned if self._is_async and inspect.isawaitable(returned) else returned
+        return await returned if self.is_async and inspect.isawaitable(returned) else returned
 
     def new_event(self) -> Union[asyncio.Event, threading.Event]:
-        return asyncio.Event() if self._is_async else threading.Event()
+        return asyncio.Event() if self.is_async else threading.Event()
 
     async def unconfirmed(
         self,

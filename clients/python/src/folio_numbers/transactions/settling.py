@@ -14,7 +14,7 @@ from .changes import NumberChanges
 NumberFate = Literal["saved", "abandoned", "pending"]
 
 _DEFAULT_AGE = timedelta(hours=1)
-_NOT_OURS = "has this client id, but was drawn in a batch or without a document: confirm or void it yourself"
+_NOT_OURS = "has this client id, but was drawn in a batch or without a document: look the number up in every system, then confirm or void it"
 
 
 @dataclass(frozen=True)
