@@ -15,7 +15,7 @@ import psycopg2
 from databases import copy_database
 from erp import YEAR, Erp, create_template
 from folio_numbers import FolioError
-from folio_setup import new_sequence, unsettled
+from folio_setup import new_sequence, operator, unsettled
 from trytond.exceptions import UserError
 from trytond.model.exceptions import AccessError
 
@@ -102,23 +102,48 @@ class Postings(unittest.TestCase):
         self.erp.post(self.erp.draft(11, 30))
         self.assert_books([FIRST, SECOND, f"{YEAR + 1}-1"])
 
-    def test_two_workers_cannot_post_dates_out_of_order(self):
-        earlier, later = self.erp.draft(3, 1), self.erp.draft(3, 2)
-        with self.erp.transaction() as transaction:
-            self.erp.post_uncommitted(later)
+    def test_a_later_invoice_cannot_interrupt_a_batch(self):
+        first, second, later = self.erp.draft(10, 9), self.erp.draft(10, 9), self.erp.draft(10, 12)
+        with self.erp.transaction():
+            self.erp.Invoice.set_number([self.erp.Invoice(first)])
+            self.assertRaises(psycopg2.errors.LockNotAvailable, self.erp.post, later)
+            self.erp.post_uncommitted(first, second)
+        self.erp.post(later)
+        self.assert_books([FIRST, SECOND, THIRD])
+
+    def test_the_series_goes_on_after_a_saved_number_was_released(self):
+        with mock.patch("trytond.modules.sequence_folio.transaction.FolioDataManager.tpc_finish"):
+            self.erp.post(self.erp.draft(3, 1))
+        operator.release(prefix=self.prefix, full_number=FIRST, reason="a mistake")
+        invoice = self.erp.draft(3, 1)
+        with self.assertLogs("folio_numbers", "ERROR"):
+            self.assertRaises(psycopg2.IntegrityError, self.erp.post, invoice)
+        self.erp.post(invoice)
+        self.assert_books([FIRST, SECOND])
+
+    def test_a_version_of_tryton_that_would_bypass_folio_is_refused(self):
+        with mock.patch("trytond.ir.sequence.Sequence.get_many", create=True):
+            self.assertRaisesRegex(RuntimeError, "get_many", sys.modules["trytond.modules.sequence_folio"].register)
+
+    def test_two_systems_cannot_post_dates_out_of_order(self):
+        other = Erp.create("second", self.prefix)
+        earlier, later = self.erp.draft(3, 1), other.draft(3, 2)
+        with other.transaction() as transaction:
+            other.post_uncommitted(later)
             with self.assertRaises(UserError) as raised:
                 self.erp.post(earlier)
             self.assertIsInstance(raised.exception.__cause__, FolioError)
             transaction.rollback()
         self.erp.post(earlier)
-        self.erp.post(later)
-        self.assert_books([FIRST, SECOND])
+        other.post(later)
+        self.assert_books([FIRST])
+        self.assertEqual(other.numbers(), [SECOND])
 
     def test_a_crash_before_the_commit_leaves_an_explained_gap(self):
         invoice = self.erp.draft(3, 1)
         self.post_and_die(invoice, "before the commit")
         self.erp.post(invoice)
-        with self.assertLogs("trytond.modules.sequence_folio", "WARNING") as logs:
+        with self.assertLogs("trytond.modules.sequence_folio", "ERROR") as logs:
             self.erp.settle(dry_run=True)
             self.assert_books([SECOND], {FIRST: "issued"})
             self.erp.settle()

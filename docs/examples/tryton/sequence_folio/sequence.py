@@ -17,11 +17,17 @@ class FolioSequenceMixin:
     __slots__ = ()
     folio_prefix = fields.Char("Folio Sequence", help="Takes the whole number from this sequence in Folio.")
 
-    def get(self, *args, **kwargs):
+    def get(self, _lock=False):
         # As in Tryton's own `get`, a user needs no access to the sequence.
         with Transaction().set_context(_check_access=False):
             prefix = self.__class__(self.id).folio_prefix
-        return Pool().get("sequence_folio.number").draw(prefix) if prefix else super().get(*args, **kwargs)
+        if not prefix:
+            return super().get(_lock=_lock)
+        # Keep Tryton's lock. Otherwise an invoice of 12 October could be numbered in the middle of a batch of 9 October.
+        # That batch would fail, and its numbers would be gaps.
+        if _lock or self._strict:
+            self.lock([self])
+        return Pool().get("sequence_folio.number").draw(prefix)
 
 
 class Sequence(FolioSequenceMixin, metaclass=PoolMeta):
@@ -76,7 +82,8 @@ class SavedNumber(ModelSQL):
                 continue
             for number in settled.voided:
                 verb = "would be" if options.get("dry_run") else "was"
-                logger.warning("%s of %s %s voided, because no document has it", number.full_number, prefix, verb)
+                # By default, Tryton only logs errors.
+                logger.error("%s of %s %s voided, because no document has it", number.full_number, prefix, verb)
             for problem in settled.problems:
                 logger.error("%s", problem.message)
 

@@ -1,8 +1,10 @@
 """Connects Folio's draws to Tryton's transactions."""
 
 import functools
+from contextlib import closing
 
 from folio_numbers import FolioClient, FolioTransactions
+from trytond import backend
 from trytond.config import config
 from trytond.exceptions import UserError
 
@@ -23,7 +25,20 @@ def _client():
 
 def transactions_of(transaction):
     """A server can have several databases, and each must only settle its own numbers."""
-    return FolioTransactions(_client(), f"{_setting('client_id')}/{transaction.database.name}")
+    database = transaction.database.name
+    is_saved = functools.partial(_is_saved, database) if backend.name == "postgresql" else None
+    return FolioTransactions(_client(), f"{_setting('client_id')}/{database}", is_saved=is_saved)
+
+
+def _is_saved(database, number):
+    # An installation on SQLite doesn't have this driver.
+    import psycopg2
+
+    # Tryton calls `tpc_abort` before it rolls back. Its connection still sees the row then, and its pool may be empty.
+    with closing(psycopg2.connect(config.get("database", "uri"), dbname=database)) as connection:
+        cursor = connection.cursor()
+        cursor.execute("SELECT 1 FROM sequence_folio_number WHERE prefix = %s AND number = %s", [number.prefix, number.full_number])
+        return cursor.fetchone() is not None
 
 
 class FolioDataManager:
