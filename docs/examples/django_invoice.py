@@ -2,15 +2,23 @@
 
 import datetime
 import uuid
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 
 from django.db import connection, models, transaction
 from folio_numbers import FolioClient, FolioTransactions
 
+
+def is_saved(number):
+    # This runs in a new thread, for which Django opens another connection. If you use Django's connection pool, query
+    # a second alias of the database that has none.
+    with closing(connection):
+        return Invoice.objects.filter(number=number.full_number).exists()
+
+
 # It connects on first use, so it is safe in servers that fork.
 folio = FolioClient(["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"])
 # The name belongs to this database. No other one may use it.
-transactions = FolioTransactions(folio, "shop", deadline_ms=5000)
+transactions = FolioTransactions(folio, "shop", deadline_ms=5000, is_saved=is_saved)
 
 
 class Invoice(models.Model):

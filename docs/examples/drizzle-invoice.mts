@@ -5,8 +5,13 @@ import { date, numeric, pgTable, text } from "drizzle-orm/pg-core";
 import { FolioClient, FolioTransactions, type UnsettledNumber } from "folio-numbers";
 
 export const folio = new FolioClient({ addresses: ["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"] });
-const transactions = new FolioTransactions(folio, { clientId: "billing" });
 export const db = drizzle({ connection: {} });
+// isSaved has its own pool, so that it never waits for a transaction's connection.
+export const checks = drizzle({ connection: { max: 1, allowExitOnIdle: true } });
+const transactions = new FolioTransactions(folio, {
+  clientId: "billing",
+  isSaved: async ({ fullNumber }) => (await checks.$count(invoices, eq(invoices.number, fullNumber))) > 0,
+});
 
 export const invoices = pgTable("invoices", {
   number: text().notNull().unique(),

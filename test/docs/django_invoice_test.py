@@ -113,6 +113,22 @@ class Recipe(unittest.TestCase):
         sell(1, self.day)
         self.assert_books([1], "confirmed")
 
+    def test_a_rollback_after_the_insert_releases_the_number(self):
+        with suppress(Refused), atomic_with_numbers() as draw:
+            self.save(draw)
+            raise Refused
+        self.assert_books([], "released")
+
+    def test_the_series_goes_on_after_a_rolled_back_invoice_is_saved_again(self):
+        with suppress(Refused), atomic_with_numbers() as draw:
+            stale = Invoice.objects.create(amount=1, number=draw("INV", document_date=self.day))
+            raise Refused
+        stale.save()
+        with self.assertLogs("folio_numbers", "ERROR"):
+            self.assertRaises(IntegrityError, sell, 1, self.day)
+        sell(1, self.day)
+        self.assert_books([1, 2], "confirmed confirmed")
+
     def test_under_atomic_requests_the_number_is_confirmed_after_the_request(self):
         def work():
             sell(1, self.day)
