@@ -1,5 +1,7 @@
+import { parse } from "csv-parse/sync";
+import fc from "fast-check";
 import t from "tap";
-import { csvField } from "../../src/lib/csv-writer.js";
+import { csvField, unescapeFormulas } from "../../src/lib/csv-writer.js";
 
 t.test("values are quoted according to RFC 4180", (t) => {
   t.equal(csvField("plain text"), "plain text");
@@ -30,5 +32,12 @@ t.test("CSV output prevents formula injection even in spreadsheets that use semi
 
 t.test("CSV output replaces control characters", (t) => {
   t.equal(csvField("\u001b[31mred"), "?[31mred");
+  t.end();
+});
+
+t.test("unescaping restores any text that had no apostrophe before a formula", (t) => {
+  const texts = fc.string({ unit: fc.constantFrom(...'a=+-@＝;,"\t\r\n ', "'a"), minLength: 1 });
+  const isChanged = (text: string) => unescapeFormulas(parse(csvField(text))[0]?.[0] ?? "") !== text;
+  t.same(fc.sample(texts, { seed: 1, numRuns: 1000 }).filter(isChanged), []);
   t.end();
 });

@@ -21,6 +21,7 @@ import { columnOption, fieldWord } from "../lists/product-columns.js";
 import {
   countResults,
   describeRejected,
+  missingNameAdvice,
   missingValueWarnings,
   type ProductResult,
   planImport,
@@ -289,7 +290,7 @@ async function importProducts(path: string | undefined, options: ImportOptions):
     return data;
   };
   const results = isPreview ? expected : await sendProducts(products, put);
-  warn([...notes, ...missingValueWarnings(products, results)]);
+  warn([...notes, ...missingValueWarnings(products, results), ...missingNameAdvice(products, results)]);
   writeLine(countResults(results, mode));
   if (skipped.length > 0) writeLine(`${countBadRows(skipped)} ${isPreview ? "would be " : ""}left out`);
   printLeftOut(products, results, update);

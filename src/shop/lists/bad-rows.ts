@@ -2,6 +2,7 @@
 
 import { ListError } from "../../imports/spreadsheet/errors.js";
 import type { Line } from "../../imports/spreadsheet/rows.js";
+import { columnOption } from "./product-columns.js";
 
 /** One thing that is wrong with a row. A row can have several. */
 export interface RowFault {
@@ -10,6 +11,13 @@ export interface RowFault {
   readonly cause: string;
   /** Names the product and the value. */
   readonly detail: string;
+}
+
+export const REPEATED_ID = "Repeated id";
+
+interface CheckedRows {
+  readonly rows: readonly unknown[];
+  readonly faults: readonly RowFault[];
 }
 
 /** Counts the rows, such as "3 bad rows". */
@@ -29,17 +37,29 @@ export function groupFaults(faults: readonly RowFault[]) {
   return [...groups].map(([cause, rows]) => ({ title: `${cause} (${rows.length})`, rows }));
 }
 
+/** Ids that repeat may come from the wrong column, and leaving their rows out would then lose products. */
+export function repeatedIdAdvice({ rows, faults }: CheckedRows, optionOf = columnOption): readonly string[] {
+  const repeated = faults.filter(({ cause }) => cause === REPEATED_ID).length;
+  if (repeated === 0) return [];
+  const total = rows.length + new Set(faults.map(({ line }) => line)).size;
+  const found = `${repeated} of ${total} rows ${repeated === 1 ? "repeats" : "repeat"} an id`;
+  return [`${found}: if another column identifies the products, choose it with ${optionOf("product_id")}`];
+}
+
 /**
  * Why nothing can be imported; undefined if the list's good rows can.
  * @param howToSkip completes "or ... to import the rest"
  */
 export function badRowsError(
-  { rows, faults }: { readonly rows: readonly unknown[]; readonly faults: readonly RowFault[] },
+  list: CheckedRows,
   skipBadRows: boolean,
   howToSkip: string,
+  optionOf = columnOption,
 ): ListError | undefined {
+  const { rows, faults } = list;
   const [first] = faults;
   if (first === undefined || (skipBadRows && rows.length > 0)) return undefined;
   const rest = rows.length > 0 ? `, or ${howToSkip} to import the rest` : "";
-  return new ListError(`${first.detail}. Nothing was imported: correct ${countBadRows(faults)}${rest}`, first.line);
+  const outcome = `Nothing was imported: correct ${countBadRows(faults)}${rest}`;
+  return new ListError([first.detail, ...repeatedIdAdvice(list, optionOf), outcome].join(". "), first.line);
 }

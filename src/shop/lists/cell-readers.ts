@@ -1,4 +1,5 @@
 import { numberRepairer } from "../../imports/number-lists/number-text.js";
+import { unescapeFormulas } from "../../lib/csv-writer.js";
 import { EXPECTED, TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import {
   AMBIGUOUS,
@@ -10,12 +11,6 @@ import {
   sharedMark,
 } from "./decimal-mark.js";
 import type { ListField } from "./product-columns.js";
-
-/**
- * Matches the apostrophe that Folio's exports put before =, +, - and @, so that spreadsheets don't run the text as a
- * formula. An import removes it again.
- */
-const MARKED = /(?<=(?:^|[;\t\r\n])"*)'(?=[=+\-@\t\r\uff1d\uff0b\uff0d\uff20])/g;
 
 /** @param isDecimal the cell is a number in a workbook or in JSON, and has a decimal point */
 export type Reader = (text: string, isDecimal?: boolean) => string | number | { readonly expected: string };
@@ -85,7 +80,7 @@ function textReader({ name, lengthMax = TEXT_LENGTH_MAX }: ListField): Reader {
     if (name === "product_id" && SHORTENED.test(text)) {
       return { expected: "the full id, not a spreadsheet's scientific notation (format the column as text)" };
     }
-    const value = text.replace(MARKED, "");
+    const value = unescapeFormulas(text);
     const isTooLong = value.length > lengthMax && [...value.replace(/\p{M}/gu, "")].length > lengthMax;
     return isTooLong ? { expected: `at most ${lengthMax} characters` } : value;
   };

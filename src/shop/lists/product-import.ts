@@ -168,6 +168,19 @@ export function describeRejected(results: readonly ProductResult[], isPreview: b
   return `${rejected.length} ${isPreview ? "would be" : "were"} rejected: ${why}`;
 }
 
+/** Says how to go on if products were rejected from a list that has no names at all. */
+export function missingNameAdvice(
+  products: readonly ListedProduct[],
+  results: readonly ProductResult[],
+  optionOf = columnOption,
+): readonly string[] {
+  if (products.some(({ name }) => name !== undefined) || results.every(({ result }) => result !== "refused")) return [];
+  const [id, name] = [optionOf("product_id"), optionOf("name")];
+  return [
+    `The list has no names, so it can't create products. Choose the names with ${name}. To use the ids as names, set both ${id} and ${name} to their column.`,
+  ];
+}
+
 /** Warns of new products that would be invoiced for nothing, or can't be sold. */
 export function missingValueWarnings(products: readonly ListedProduct[], results: readonly ProductResult[]): string[] {
   const created = products.filter((_, index) => results[index]?.result === "created");

@@ -5,7 +5,7 @@ import { ListError, lineInSheet } from "../../imports/spreadsheet/errors.js";
 import { type FileOptions, openSheets } from "../../imports/spreadsheet/open-sheets.js";
 import { abridge, type Line, type Row, type Sheet, textsIn } from "../../imports/spreadsheet/rows.js";
 import { TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
-import type { RowFault } from "./bad-rows.js";
+import { REPEATED_ID, type RowFault } from "./bad-rows.js";
 import { type NumberStyle, type Reader, readerOf } from "./cell-readers.js";
 import { type AdviceOptions, columnAdvice } from "./column-advice.js";
 import { AMBIGUOUS, type DecimalMark } from "./decimal-mark.js";
@@ -100,7 +100,7 @@ export async function readProductList(file: Buffer, options: ListOptions = {}): 
       const line = listCount > 1 ? lineInSheet(sheet.name, row.line) : row.line;
       const { product_id: id } = row.product;
       const first = lines.get(id);
-      if (first !== undefined) problems.push({ cause: "Repeated id", detail: `${id} also appears on line ${first}` });
+      if (first !== undefined) problems.push({ cause: REPEATED_ID, detail: `${id} also appears on line ${first}` });
       // A row whose id is invalid has none here.
       else if (id !== undefined) lines.set(id, line);
       faults.push(...problems.map((problem) => ({ ...problem, line })));

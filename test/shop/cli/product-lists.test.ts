@@ -308,3 +308,14 @@ t.test("advice on a missing column names only those that could be it, and what w
   await t.rejects(advice("Handle,Title,Variant SKU\na,Lamp,\na,,"), /--id-column.*"Handle" \(a, but line 3 repeats/);
   await t.rejects(advice("sku,name\n"), /no row has an id$/);
 });
+
+t.test("a list without names, or with repeated ids, is imported by following the advice", async (t) => {
+  const { load, stock } = await start(t);
+  const nameless = "SKU,Qty\nA,3\n";
+  t.match(await load(nameless), { code: 4, stderr: /set both --id-column and --name-column/ });
+  t.match(await load(nameless, "--id-column", "SKU", "--name-column", "SKU"), { code: 0 });
+  const repeating = "SKU,Name,Variant\nT,Green,T-1\nT,Black,T-2\nT,White,T-3\n";
+  t.match(await load(repeating), { code: 2, stderr: /2 of 3 rows repeat an id.*--id-column.*--skip-bad-rows/ });
+  t.match(await load(repeating, "--id-column", "Variant"), { code: 0 });
+  t.same(await stock(), ["A: 3 A at 0", "T-1: 0 Green at 0", "T-2: 0 Black at 0", "T-3: 0 White at 0"]);
+});

@@ -1,12 +1,13 @@
 import type { Connection } from "../../../console/api/connection.js";
 import { capitalised } from "../../../console/format.js";
 import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
-import { badRowsError, countBadRows, groupFaults } from "../../lists/bad-rows.js";
+import { badRowsError, countBadRows, groupFaults, repeatedIdAdvice } from "../../lists/bad-rows.js";
 import type { DecimalMark } from "../../lists/decimal-mark.js";
 import { type FieldName, fieldWord } from "../../lists/product-columns.js";
 import {
   countResults,
   describeRejected,
+  missingNameAdvice,
   missingValueWarnings,
   type ProductResult,
   planImport,
@@ -61,7 +62,7 @@ export async function prepareProducts(connection: Connection, file: File, choice
   const plan = await planImport(list.rows, eachProduct(connection), preview);
   const { products, expected, notes } = plan;
   const faults = [...list.faults, ...plan.faults];
-  const error = badRowsError(list, skipBadRows, "tick “Leave out bad rows”");
+  const error = badRowsError(list, skipBadRows, "tick “Leave out bad rows”", optionOf);
   const summarise = (results: readonly ProductResult[], isPreview: boolean): string => {
     const kept = results.filter(({ result }) => result === "kept").length;
     const others = [kept > 0 && `${kept} left unchanged`, faults.length > 0 && `${countBadRows(faults)} left out`];
@@ -85,6 +86,8 @@ export async function prepareProducts(connection: Connection, file: File, choice
     examples: products.filter((_, index) => expected[index]?.result !== "kept").slice(0, EXAMPLES_MAX),
     warnings: [...list.warnings, ...missingValueWarnings(products, expected), ...notes].concat(
       describeRejected(expected, true) ?? [],
+      missingNameAdvice(products, expected, optionOf),
+      repeatedIdAdvice(list, optionOf),
     ),
     notes: list.notes,
     write,
