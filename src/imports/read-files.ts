@@ -13,7 +13,7 @@ import {
 } from "./number-lists/number-list.js";
 import { type Answer, ListQuestion } from "./number-lists/question.js";
 import type { RowOptions } from "./number-lists/row-filter.js";
-import { EmptyList } from "./number-lists/table.js";
+import { EmptyList, NoRows } from "./number-lists/table.js";
 import { ListError } from "./spreadsheet/errors.js";
 import type { FileOptions } from "./spreadsheet/open-sheets.js";
 import type { Lacking } from "./tally.js";
@@ -50,7 +50,7 @@ export interface ListedSequence
     DocumentUse,
     Pick<ListOptions, "isComparison" | "tenantZones" | "dashTwins"> {}
 
-/** @throws ListError that names the file */
+/** @throws ListError that names the file; NoRows if no file has a row */
 export async function readListFiles(
   given: readonly ListFile[],
   sequence: ListedSequence,
@@ -96,12 +96,18 @@ async function readFiles(
     } catch (error) {
       const mayOthersHaveRows = emptyNotes.length < given.length - 1;
       if (error instanceof EmptyList && mayOthersHaveRows) emptyNotes.push(`${name}: its list is empty`);
-      else throw error instanceof ListError ? error.reworded(`${name}: ${error.message}`) : error;
+      else throw inFile(name, error);
     }
   }
   const list = joinFiles(files);
   if ((only ?? options.skip) !== undefined) requireRows(list);
   return { ...list, notes: [...list.notes, ...emptyNotes] };
+}
+
+function inFile(name: string, error: unknown): unknown {
+  if (!(error instanceof ListError)) return error;
+  const message = `${name}: ${error.message}`;
+  return error instanceof NoRows ? new NoRows(message) : error.reworded(message);
 }
 
 function searchCriteria(formats: ListedSequence["formats"]) {

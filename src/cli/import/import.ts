@@ -34,7 +34,7 @@ import { creationLines, readSingleTarget, readTarget, type Target } from "../../
 import { type UnfinishedImport, unfinishedLines } from "../../imports/unfinished.js";
 import { CLOSING_MODES, type Definition, daysOfPeriod, dayText } from "../../sequence/public/definitions.js";
 import { localName, tenantOf } from "../../sequence/public/names.js";
-import { addServerOptions, connect } from "../base/connection.js";
+import { addServerOptions } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { forEach, type Note } from "../base/many-sequences.js";
 import { isOutage } from "../base/sequence-outcomes.js";
@@ -43,7 +43,7 @@ import { NOT_SHARED, PARTLY_DONE, TOO_NEW, WRITE_CODES } from "../exit-codes.js"
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { explainInterruption } from "./interruption.js";
-import { addListOptions, columnsJson, readList, warn, withFileName } from "./list-options.js";
+import { addListOptions, columnsJson, connectForList, readList, warn, withFileName } from "./list-options.js";
 import { isForTenants, missingSequenceLines, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
 /** Generous, because one call can take seconds over a slow link, and the client divides this time among its retries. */
@@ -93,7 +93,7 @@ async function importNumbers(prefix: string, path: string, more: readonly string
     throw new CommandFailure(exitCode.usage, "--write requires --reason for the audit trail");
   }
   if (isForTenants(prefix, given)) return importTenants(prefix, [path, ...more], given);
-  const client = connect(given, IMPORT_DEADLINE_MS);
+  const client = connectForList(given, IMPORT_DEADLINE_MS);
   const { notes: creation, warnings, ...target } = await readSingleTarget(client, prefix);
   const show = (lines: readonly string[]) => {
     if (output === "table") for (const line of lines) writeLine(line);
@@ -152,7 +152,7 @@ async function adviseOtherSequences(client: Api, pattern: string, tenants: reado
 
 /** Imports each tenant's rows into its own sequence. Every tenant is dry-run before any is written. */
 async function importTenants(pattern: string, paths: readonly string[], given: ImportOptions): Promise<void> {
-  const client = connect(given, IMPORT_DEADLINE_MS);
+  const client = connectForList(given, IMPORT_DEADLINE_MS);
   const purpose = await readDocumentUse(client, pattern);
   const { list, options, tenants, sumUp } = await readTenantLists(client, pattern, paths, purpose, given);
   const show = (line: string) => options.output === "table" && writeLine(line);

@@ -1,6 +1,8 @@
 import { type Command, Option } from "@commander-js/extra-typings";
+import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
+import { waitingForRateLimit } from "../../api-calls/rate-limit.js";
 import { COLUMN_ROLES, type ColumnRole } from "../../imports/number-lists/column-names.js";
 import { DATE_ORDERS } from "../../imports/number-lists/parse-date.js";
 import {
@@ -10,6 +12,7 @@ import {
   type Question,
   withAnswer,
 } from "../../imports/number-lists/question.js";
+import { NoRows } from "../../imports/number-lists/table.js";
 import {
   type JoinedList,
   type ListedSequence,
@@ -20,6 +23,7 @@ import {
 import { ListError } from "../../imports/spreadsheet/errors.js";
 import { LIST_BYTES_MAX, readListFile } from "../../imports/spreadsheet/read-file.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { type ConnectionOptions, connect } from "../base/connection.js";
 import { optionGroup } from "../base/define-command.js";
 import { ask, isInteractive } from "../base/prompt.js";
 import { formatCell } from "../output/tables.js";
@@ -33,7 +37,7 @@ const MEANINGS = {
   site: "the column with each counter's site",
   partition: "the column with each counter's partition",
   type: "the column with each counter's document type",
-  tenant: "the column with each row's tenant, for a pattern such as '*:INV'",
+  tenant: "the column with each row's tenant",
 } as const;
 
 export function collect(value: string, before: readonly string[] = []): readonly string[] {
@@ -42,7 +46,7 @@ export function collect(value: string, before: readonly string[] = []): readonly
 
 /** Adds the files of a list, and the options that say how to read them. */
 export const addListOptions = optionGroup((command: Command) =>
-  addReadOptions(command)
+  addReadOptions(command, { takesPattern: true })
     .argument("<file>", "CSV, xlsx or NDJSON; - for standard input")
     .argument("[files...]", "additional files, combined into one list")
     .option("--no-near-miss-check", "with --skip-others, also ignore rows such as n-004 that only look like N-0004")
@@ -54,9 +58,13 @@ export const addListOptions = optionGroup((command: Command) =>
 );
 
 /** Adds the options that choose a list's columns and rows. */
-export const addReadOptions = optionGroup((command: Command) => {
+export const addReadOptions = optionGroup((command: Command, { takesPattern }: { readonly takesPattern: boolean }) => {
   for (const role of COLUMN_ROLES) {
-    const option = new Option(`--${role}-column <column>`, `${MEANINGS[role]}, by name or position (such as 3 or C)`);
+    const use = role === "tenant" && takesPattern ? ", for a pattern such as '*:INV'" : "";
+    const option = new Option(
+      `--${role}-column <column>`,
+      `${MEANINGS[role]}${use}, by name or position (such as 3 or C)`,
+    );
     command.addOption(role === "number" ? option.argParser(collect) : option);
   }
   // The compiler can't follow the loop.
@@ -78,6 +86,21 @@ export const addReadOptions = optionGroup((command: Command) => {
       collect,
     );
 });
+
+/** Connects for a job that may make a call for each number of a list, and so has to wait for a rate limit. */
+export function connectForList(options: ConnectionOptions, presetMs?: number): Api {
+  // On a terminal, the progress may have left its line open.
+  const clearLine = process.stderr.isTTY ? "\r\u001b[K" : "";
+  const onWait = (line: string) => process.stderr.write(`${clearLine}${line}\n`);
+  return waitingForRateLimit(connect(options, presetMs), { deadlineMs: options.deadline, onWait });
+}
+
+/** The files are well-formed lists, but none has a row. */
+export class EmptyFiles extends CommandFailure {}
+
+function toFailure(error: ListError): CommandFailure {
+  return new (error instanceof NoRows ? EmptyFiles : CommandFailure)(exitCode.usage, error.message);
+}
 
 /**
  * Reads the files. At a terminal it asks about each ambiguity; a script gets an error that names the option.
@@ -104,7 +127,7 @@ export async function readList<Options extends ReadOptions>(
     } catch (error) {
       if (!(error instanceof ListError)) throw error;
       const answer = error instanceof ListQuestion && isInteractive() ? await askUser(error.question) : undefined;
-      if (answer === undefined) throw new CommandFailure(exitCode.usage, error.message);
+      if (answer === undefined) throw toFailure(error);
       options = withAnswer(options, answer);
     }
   }

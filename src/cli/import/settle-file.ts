@@ -9,24 +9,35 @@ import { list as listIn, property } from "../../api-calls/json.js";
 import { FolioError } from "../../client/error.js";
 import { sourceLines } from "../../imports/importing/preview.js";
 import { readDashTwins } from "../../imports/other-formats.js";
-import { fileNames, type ListedSequence } from "../../imports/read-files.js";
+import { documentColumns, fileNames, type JoinedList, type ListedSequence } from "../../imports/read-files.js";
 import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
 import {
   type Action,
+  type Cause,
   collectNumbers,
   type NumberRows,
   type PlannedNumber,
   planNumber,
 } from "../../imports/settling/plan.js";
+import { changedRanges, rangeLines, rangesJson } from "../../imports/settling/ranges.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
-import { withLeftOut } from "../../imports/tally.js";
-import { type ConnectionOptions, connect } from "../base/connection.js";
+import { type Tally, withLeftOut } from "../../imports/tally.js";
+import type { ConnectionOptions } from "../base/connection.js";
 import { type OptionsOf, optionGroup } from "../base/define-command.js";
 import { type AuthorOptions, authorFields } from "../base/scope-options.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { writeRows } from "../output/tables.js";
-import { addReadOptions, collect, columnsJson, readList, warn, withFileName } from "./list-options.js";
+import {
+  addReadOptions,
+  collect,
+  columnsJson,
+  connectForList,
+  EmptyFiles,
+  readList,
+  warn,
+  withFileName,
+} from "./list-options.js";
 
 const DONE = { confirm: "confirmed", release: "released", void: "voided" } as const;
 const LOOKUPS_AT_ONCE = 16;
@@ -49,7 +60,7 @@ export const addFileOptions = optionGroup((command: Command, action: Action) => 
     .option("--write", `with --file: ${action} the numbers, instead of only showing what would happen`)
     .option("--no-documents", "with --file: don't compare its document references with Folio's")
     .option("--skip-others", "with --file: ignore numbers that don't match the sequence's format");
-  const withAll = addReadOptions(withFile);
+  const withAll = addReadOptions(withFile, { takesPattern: false });
   const added = withAll.options.slice(before);
   return withAll.hook("preAction", () => {
     const given = added.find((option) => command.getOptionValueSource(option.attributeName()) === "cli");
@@ -65,13 +76,17 @@ export async function settleFile(action: Action, prefix: string, given: FileOpti
   if (isWritten && action !== "confirm" && reason.trim() === "") {
     throw new CommandFailure(exitCode.usage, "--write requires --reason for the audit trail");
   }
-  const client = connect(given);
+  const client = connectForList(given);
   const { usesDocuments = false } = await readDocumentUse(client, prefix);
   const known = await readFormats(client, prefix);
   const sequence = { ...known, usesDocuments, dashTwins: await readDashTwins(client, known.formats) };
   // A full number needs no date, so a file's dates mustn't raise questions.
   const reading = { ...given, dates: given.dateColumn !== undefined, takesVoid: false };
-  const { list } = await readList(paths, sequence, reading);
+  const read = await readList(paths, sequence, reading).catch((error: unknown) =>
+    error instanceof EmptyFiles ? undefined : Promise.reject(error),
+  );
+  if (read === undefined) return writeNothingToDo(prefix, given);
+  const { list } = read;
   if (output === "table") for (const line of sourceLines(list)) writeLine(line);
   const { numbers, misfits, tally } = await withFileName(fileNames(list), () => collectNumbers(sequence, list));
   const [misfit] = given.skipOthers ? [] : misfits;
@@ -82,26 +97,66 @@ export async function settleFile(action: Action, prefix: string, given: FileOpti
       `${fileNames(list)}: line ${misfit.line}: ${misfit.text}: ${misfit.reason}. ${advice}`,
     );
   }
+  // A column that the user chose by its name shows that the only row is a header.
+  const hasHeader = given.numberColumn?.includes(list.columns.number ?? "");
+  if (hasHeader && numbers.length === 0 && tally.describe().length === 0) return writeNothingToDo(prefix, given);
   if (numbers.length === 0)
     throw new CommandFailure(exitCode.usage, `${fileNames(list)}: it has no number of ${prefix}`);
   const planned = await planAll(client, sequence, action, numbers);
   const isBlocked = planned.some(({ verdict }) => verdict === "problem");
   const written = isWritten && !isBlocked ? await write(client, action, prefix, planned, given) : undefined;
   const results = written?.results ?? planned;
+  writeOutcome({ action, prefix, list, tally, results, isWritten: written !== undefined, isBlocked }, given);
+  if (countsOf(results).problems > 0) process.exitCode = written?.failure ?? exitCode.conflict;
+}
+
+interface Outcome {
+  readonly action: Action;
+  readonly prefix: string;
+  readonly list: JoinedList;
+  readonly tally: Tally;
+  readonly results: readonly PlannedNumber[];
+  readonly isWritten: boolean;
+  readonly isBlocked: boolean;
+}
+
+function writeOutcome(outcome: Outcome, { output }: FileOptions): void {
+  const { action, prefix, list, tally, results, isWritten } = outcome;
   const counts = countsOf(results);
-  const summary = summarize(action, counts, { isWritten: written !== undefined, isBlocked });
+  const summary = [summarize(action, counts, outcome), ...adviceOn(outcome)].join(" ");
   const verdict = withLeftOut(summary, "Left out", tally.describe());
-  const rows = results.map((number) => toJson(number, written !== undefined));
+  const rows = results.map((number) => toJson(number, isWritten));
+  const ranges = changedRanges(results);
+  const changes = rangeLines(ranges, isWritten ? DONE[action] : `to be ${DONE[action]}`);
   const source = { ...columnsJson(list), notes: list.notes, ...tally.toJson() };
-  writeListing(output, { prefix, written: written !== undefined, ...counts, numbers: rows, ...source }, NUMBERS, () => {
+  const body = { prefix, written: isWritten, ...counts, numbers: rows, ranges: rangesJson(ranges), ...source };
+  writeListing(output, body, NUMBERS, () => {
+    for (const line of changes) writeLine(line);
     const problems = rows.filter(({ problem }) => problem !== "");
     if (problems.length > 0) writeRows(problems.slice(0, PROBLEMS_SHOWN), NUMBERS.columns);
     if (problems.length > PROBLEMS_SHOWN)
       writeLine(`and ${problems.length - PROBLEMS_SHOWN} more: -o csv lists them all`);
     writeLine(verdict);
   });
-  if (output !== "table") warn([...(output === "csv" ? list.notes : []), verdict]);
-  if (counts.problems > 0) process.exitCode = written?.failure ?? exitCode.conflict;
+  if (output !== "table") warn([...(output === "csv" ? list.notes : []), ...changes, verdict]);
+}
+
+function writeNothingToDo(prefix: string, { output, write }: FileOptions): void {
+  const verdict = "The list has no rows, so there is nothing to do.";
+  const body = { prefix, written: write === true, ...countsOf([]), numbers: [], ranges: [] };
+  writeListing(output, body, NUMBERS, () => writeLine(verdict));
+  if (output !== "table") warn([verdict]);
+}
+
+/** Says how to go on, once for each kind of problem. */
+function adviceOn({ results, prefix, list }: Outcome): readonly string[] {
+  const advice: Record<Cause, string> = {
+    hidden:
+      "To leave hidden rows out, select the others with --only, --skip or --sheet, or copy them to a new file. To include them, unhide them. Saving as CSV includes them too.",
+    otherDocument: `If column ${documentColumns(list).join(" or ")} doesn't have the ids that you send to Folio, pass --no-documents, or choose another with --document-column.`,
+    unnamedDraw: `To name a draw, add a column named message_id. Run folio find NUMBER --in ${prefix}, check that the last draw is the one you mean, and copy its message id. Other rows can leave the column empty.`,
+  };
+  return [...new Set(results.flatMap(({ cause }) => cause ?? []))].map((cause) => advice[cause]);
 }
 
 async function planAll(client: Api, sequence: ListedSequence, action: Action, numbers: readonly NumberRows[]) {
@@ -182,7 +237,7 @@ function countsOf(numbers: readonly PlannedNumber[]) {
 function summarize(
   action: Action,
   { changes, confirmed_among_changes: confirmed, already, problems }: ReturnType<typeof countsOf>,
-  { isWritten, isBlocked }: { readonly isWritten: boolean; readonly isBlocked: boolean },
+  { isWritten, isBlocked }: Outcome,
 ): string {
   const done = DONE[action];
   const numbers = (count: number) => (count === 1 ? "1 number" : `${count} numbers`);

@@ -1,5 +1,6 @@
 import { counterLabel, withCounterLabels } from "../../api-calls/counter-labels.js";
 import { parseDefinition } from "../../api-calls/format-history.js";
+import { waitingForRateLimit } from "../../api-calls/rate-limit.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { resolveSettings } from "../../api-calls/typed-counters.js";
@@ -125,7 +126,7 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
   if (problem !== undefined) throw new Error(problem);
   const { runs, voids } = plan;
   const sender = (reason: string): Sender => ({
-    client: connection,
+    client: waitingForRateLimit(connection),
     author: { reason },
     watch: (call) => call.catch(addAdvice),
   });

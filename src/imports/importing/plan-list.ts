@@ -4,10 +4,12 @@ import { findNearMisses } from "../near-misses.js";
 import { hasDocumentIds, type JoinedList, lackingReasons, type ReadOptions } from "../read-files.js";
 import type { Target } from "../target.js";
 import { planImport } from "./plan.js";
+import { withStoredSpellings } from "./stored-spellings.js";
 
 /** Plans an import, and asks the cluster for what the plan depends on. @throws ListError */
-export async function planList(client: Api, target: Target, list: JoinedList, options: ReadOptions) {
+export async function planList(client: Api, target: Target, read: JoinedList, options: ReadOptions) {
   const [definition] = target.formats;
+  const list = await withStoredSpellings(client, target.config.prefix, read);
   const given = { hasDocumentIds: hasDocumentIds(list, options), lacking: lackingReasons(list, options) };
   const plan = planImport(definition, list, given);
   const ends = plan.series.flatMap(({ numbers }) => numbers.slice(-1));

@@ -11,7 +11,7 @@ import {
   plainName,
   roleOfName,
 } from "./column-names.js";
-import { isFolioExport } from "./folio-export.js";
+import { isFolioExport, isMessageId, namesMessageId } from "./folio-export.js";
 import { isDigitsOnly, type NumberTable } from "./number-column.js";
 import { DATE_ORDERS, type DateOrder, readWrittenDate } from "./parse-date.js";
 import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
@@ -172,7 +172,8 @@ export function findDetails(
     for (const profile of profiles) profile.add(withoutNull(cells[profile.index]), counted, tenant);
   });
   const taken = [...table.parts, table.last, ...Object.values(scope)];
-  const free = profiles.filter(({ index }) => !taken.includes(index));
+  const holdsMessageIds = ({ name, sample }: Profile) => namesMessageId(name) && sample.every(isMessageId);
+  const free = profiles.filter((column) => !taken.includes(column.index) && !holdsMessageIds(column));
   const given = (role: "date" | "document", exported: readonly string[]): ColumnChoice | undefined => {
     const name = criteria.named[role];
     if (criteria[`${role}s`] === false) return choose(undefined, []);

@@ -17,7 +17,7 @@ import { rejectJoinedPages, rejectNestedRows } from "./nested-rows.js";
 import { mayLookScientific, numberJoiner, numberRepairer } from "./number-text.js";
 import { readWrittenDate } from "./parse-date.js";
 import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
-import { type ColumnCriteria, describeColumns, EmptyList, findColumn, NoNumbers, type Table } from "./table.js";
+import { type ColumnCriteria, describeColumns, EmptyList, findColumn, NoNumbers, NoRows, type Table } from "./table.js";
 
 /** A table whose numbers have been found. */
 export interface NumberTable extends Table {
@@ -105,6 +105,8 @@ export function findNumbers(table: Table, criteria: ColumnCriteria): NumberTable
 function rejectWithoutNumbers(table: Table, columns: readonly Column[], { fits, example }: ColumnCriteria): never {
   rejectNestedRows(table.sheet, ({ text }) => fits(text));
   const isEmpty = columns.every(({ sample }) => sample.length === 0) && columns.some(({ kind }) => kind);
+  const hasOnlyNames = table.rowsAboveHeader.length === 0 && !/\d/.test(table.names.join());
+  if (isEmpty && hasOnlyNames) throw new NoRows("no rows found below the header");
   const problem = `no column contains numbers like ${example}; ${describeColumns(table.names)}. Choose one with --number-column`;
   throw isEmpty ? new EmptyList(problem) : new NoNumbers(problem);
 }

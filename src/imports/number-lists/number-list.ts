@@ -1,3 +1,4 @@
+import { unescapeFormulas } from "../../lib/csv-writer.js";
 import type { Definition } from "../../sequence/public/definitions.js";
 import { withoutNull } from "../../sequence/public/names.js";
 import { isUnreadable } from "../spreadsheet/cell-check.js";
@@ -15,7 +16,14 @@ import {
   findScopeColumns,
   type ScopeColumns,
 } from "./detail-columns.js";
-import { type ExportedRow, exportedRowReader, findCountColumn } from "./folio-export.js";
+import {
+  type ExportedRow,
+  exportedRowReader,
+  findCountColumn,
+  isMessageId,
+  isOwnCsv,
+  namesMessageId,
+} from "./folio-export.js";
 import { dashRepairer } from "./look-alikes.js";
 import type { NumberTable } from "./number-column.js";
 import { findOtherTexts, type OtherTexts } from "./other-texts.js";
@@ -66,6 +74,12 @@ export interface ListedNumber {
   /** Replaces `date` in a comparison if the file's dates can be read in several ways. Its rows share `readings`. */
   readonly ambiguousDate?: { readonly text: string; readonly readings: readonly DateReading[] };
   readonly documentRef: string;
+  /** The id as Folio's own CSV has it, if an apostrophe was removed. The stored id may really have that apostrophe. */
+  readonly escapedRef?: string;
+  /** The id of the draw, or of a later record about the number. */
+  readonly messageId?: string;
+  /** Whether the row is hidden, or is on a hidden sheet that the user didn't choose. */
+  readonly isHidden?: boolean;
   readonly site: string;
   readonly partition: string;
   readonly documentType: string;
@@ -121,6 +135,8 @@ export interface NumberList extends TableSource, Pick<OtherTexts, "isOtherText">
   readonly tables: readonly TableSource[];
   /** Empty unless the file is a workbook with several sheets. */
   readonly sheets: readonly { readonly name: string; readonly isRead: boolean; readonly isHidden: boolean }[];
+  /** Whether the file is Folio's own CSV, whose rows may have an `escapedRef`. */
+  readonly isEscaped: boolean;
   /** The encoding, if it had to be assumed. */
   readonly assumedEncoding: string | undefined;
   /** Rows that are left out, and anything else that the user should check. */
@@ -149,6 +165,7 @@ export async function readNumberList(file: Buffer, given: ListOptions, earlier?:
   const tables = mapTables(sheets, { ...options, sheets: chosen }, assumedEncoding).map((table) => ({
     ...table,
     source: describeTable(table, options),
+    isHidden: table.sheet.isHidden && !chosen?.length,
   }));
   const { notes: wrapperNotes = [], pages } = wrapped?.accountForRest(tables) ?? {};
   const sources = tables.map(({ source }) => source);
@@ -178,6 +195,7 @@ export async function readNumberList(file: Buffer, given: ListOptions, earlier?:
     isOtherText: options.isOtherText,
     tables: sources,
     sheets: sheets.length === 1 ? [] : sheets.map(({ name, isHidden }) => ({ name, isHidden, isRead: isRead(name) })),
+    isEscaped: tables.some(isOwnCsv),
     assumedEncoding,
     notes: [...wrapperNotes, ...tableNotes, ...dates.notes],
     pages,
@@ -342,8 +360,26 @@ function dateReader({ date: { chosen } }: MappedTable): (cells: readonly string[
   };
 }
 
+interface ReadTable extends MappedTable {
+  readonly source: TableSource;
+  /** Whether its sheet is hidden, and the user didn't choose it. */
+  readonly isHidden: boolean;
+}
+
+/** Reads the details that only matter when a row's number is confirmed, released or voided. */
+function settlingDetailsReader({ names, sheet, isHidden }: ReadTable) {
+  const column = names.findIndex(namesMessageId);
+  return (cells: readonly string[], line: number): Pick<ListedNumber, "messageId" | "isHidden"> => {
+    const messageId = column === -1 ? "" : (cells[column] ?? "");
+    return {
+      ...(isMessageId(messageId) && { messageId }),
+      ...((isHidden || sheet.hiddenLines?.has(line)) && { isHidden: true }),
+    };
+  };
+}
+
 function eachNumber(
-  table: MappedTable & { readonly source: TableSource },
+  table: ReadTable,
   locate: (line: number) => Line,
   datesOf: (tenant: string) => Days,
   visit: (number: ListedNumber) => void,
@@ -352,6 +388,12 @@ function eachNumber(
   const { scope, names, spare, source, series } = table;
   const dateIn = dateReader(table);
   const [exported, count] = [exportedRowReader(names), findCountColumn(names)];
+  const settlingDetails = settlingDetailsReader(table);
+  const unescaped = isOwnCsv(table) ? unescapeFormulas : (text: string) => text;
+  const documentIn = (text: string) => {
+    const documentRef = unescaped(text);
+    return documentRef === text ? { documentRef } : { documentRef, escapedRef: text };
+  };
   const isOtherSeries = (cells: readonly string[]) =>
     series !== undefined && comparable(cells[series.index]) !== comparable(series.value);
   table.each((cells, line, flaws) => {
@@ -369,11 +411,12 @@ function eachNumber(
       last: table.repair(cell(table.last)),
       date: days?.get(dateIn(cells)) ?? "",
       ...(readings.length > 1 && { ambiguousDate: { text: dateIn(cells), readings } }),
-      documentRef: optionalCell(table.document.chosen?.index),
-      site: optionalCell(scope.site),
-      partition: optionalCell(scope.partition),
-      documentType: optionalCell(scope.type),
+      site: unescaped(optionalCell(scope.site)),
+      partition: unescaped(optionalCell(scope.partition)),
+      documentType: unescaped(optionalCell(scope.type)),
       isVoid: table.isVoid(cells),
+      ...documentIn(optionalCell(table.document.chosen?.index)),
+      ...settlingDetails(cells, line),
       ...(tenant !== undefined && { tenant }),
       ...(spare.length > 0 && { spare: { table: source, cells: spare.map(({ index }) => cell(index)) } }),
       ...(count !== undefined && { count: Number(cell(count) || 1) }),

@@ -48,6 +48,9 @@ export class NoNumbers extends ListError {}
 /** A well-formed list without rows, such as an API's last page. A file without any content may be a failed download. */
 export class EmptyList extends NoNumbers {}
 
+/** An empty list without a row that could have been mistaken for its header or title, as CN-3,Invoice could. */
+export class NoRows extends EmptyList {}
+
 /**
  * Finds a sheet's header, and lines up the sections of a list that was pasted together.
  * @param previousNames the header of the previous sheet, for one that continues it without its own
@@ -59,7 +62,7 @@ export function readTable(sheet: Sheet, criteria: ColumnCriteria, previousNames:
   const sample: Row[] = [];
   eachRow((cells, line) => sample.push({ cells, line }), SAMPLE_ROWS);
   const isJsonArray = sheet.columnNames !== undefined && sheet.jsonObject === undefined;
-  if (sample.length === 0) throw new (isJsonArray ? EmptyList : NoNumbers)("no rows found");
+  if (sample.length === 0) throw new (isJsonArray ? NoRows : NoNumbers)("no rows found");
   const respell = rowRespeller(sample, criteria);
   const respelt = sample.map(({ cells, line }) => ({ cells: respell(cells), line }));
   const header = sheet.columnNames === undefined ? findHeader(respelt, criteria) : undefined;

@@ -1,10 +1,11 @@
+import { unescapeFormulas } from "../../lib/csv-writer.js";
 import { isAttemptId } from "../id-spellings.js";
 import { AbsentNumbers } from "./collect-findings.js";
 import type { Issue } from "./findings.js";
 import { deriveStep, IssueReader } from "./issue-reader.js";
 import { endedAt, isLater, type LaterEvents } from "./later-events.js";
 import type { Listed } from "./list-index.js";
-import { comparedForm } from "./listed-documents.js";
+import { addDocument, comparedForm } from "./listed-documents.js";
 import type { PreparedList } from "./prepare-list.js";
 
 /** Everything that a sequence has issued. */
@@ -25,6 +26,8 @@ export interface MatchedList extends PreparedList {
 interface Matching extends MatchedList {
   readonly reader: IssueReader;
   readonly events: LaterEvents;
+  /** The `escapedRef` of all rows. They are only read if Folio has an id of that form, which is rare. */
+  escapedRefs?: ReadonlySet<string | undefined>;
 }
 
 /** Looks up each issued number in the list. The numbers are streamed in, and kept only if the list lacks them. */
@@ -97,10 +100,23 @@ function noteListed(matching: Matching, listed: Listed, issue: Issue, counter: n
   listed.isIssued = true;
   listed.origin = isImported ? "imported" : "drawn";
   listed.isForDocument ||= documentRef !== "";
+  keepStoredSpelling(matching, listed, documentRef);
   const isCompared = documentRef !== "" && listed.documents.size > 0;
   const isSame = !isCompared || listed.documents.has(comparedForm(documentRef));
   matching.isImportable &&= isSame && (isCompared || isImported === true);
   if (matching.index.mayHaveDocuments) listed.issuedFor = listed.issuedFor.concat({ documentRef, time });
+}
+
+/** Folio's own CSV has '-a1 both for the id -a1 and for the id '-a1. It is read as the first, unless the second is stored. */
+function keepStoredSpelling(matching: Matching, listed: Listed, stored: string): void {
+  const unescaped = unescapeFormulas(stored);
+  if (unescaped === stored) return;
+  if (matching.escapedRefs === undefined) {
+    const found = new Set<string | undefined>();
+    matching.index.eachRow(({ escapedRef }) => found.add(escapedRef));
+    matching.escapedRefs = found;
+  }
+  if (matching.escapedRefs.has(stored) && listed.documents.delete(comparedForm(unescaped))) addDocument(listed, stored);
 }
 
 function isExpected(matching: Matching, issue: Issue, fullNumber: string): boolean {

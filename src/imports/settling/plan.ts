@@ -6,8 +6,10 @@ import type { Body } from "../../api-calls/responses.js";
 import { propertiesOf } from "../../lib/properties.js";
 import { declaresUnused } from "../../sequence/public/definitions.js";
 import { mayBecome, type SlotState } from "../../sequence/public/requests.js";
+import { isAttemptId } from "../id-spellings.js";
 import { createPlacer, hasNumber, isMismatch, type Misfit, type Mismatch } from "../match-numbers.js";
 import { isEnding } from "../number-lists/folio-export.js";
+import type { ListedNumber } from "../number-lists/number-list.js";
 import type { JoinedList, ListedSequence } from "../read-files.js";
 import { comparedForm } from "../reconciling/listed-documents.js";
 import { ListError } from "../spreadsheet/errors.js";
@@ -20,9 +22,20 @@ export type Action = keyof typeof TARGET_STATES;
 /** A number of the list, which may be in several rows. */
 export interface NumberRows {
   readonly fullNumber: string;
+  /** Identifies the format, the period and the scope. */
+  readonly series: string;
+  readonly counter: number;
+  readonly step: number;
   readonly lines: Line[];
-  readonly documents: Set<string>;
+  /** Maps each listed id to its text in the file, which differs if Folio's own CSV has escaped it. */
+  readonly documents: Map<string, string>;
+  readonly messageIds: string[];
+  /** Whether all of the number's rows are hidden. */
+  isHidden: boolean;
 }
+
+/** The kinds of problem that have their own advice. */
+export type Cause = "hidden" | "otherDocument" | "unnamedDraw";
 
 export interface PlannedNumber extends NumberRows {
   /** "" if it was never drawn. */
@@ -32,6 +45,7 @@ export interface PlannedNumber extends NumberRows {
   readonly documentRef: string;
   readonly verdict: "change" | "already" | "problem";
   readonly problem: string;
+  readonly cause?: Cause | undefined;
 }
 
 /** Collects the list's numbers, each once. Rows that fit none of the sequence's formats are `misfits`. @throws ListError */
@@ -41,7 +55,7 @@ export function collectNumbers({ formats }: ListedSequence, list: JoinedList) {
   const misfits: Misfit[] = [];
   const tally = new Tally("accepted");
   tally.read(list, (row) => {
-    const { line, text, documentRef } = row;
+    const { line, text } = row;
     if (isEnding(row.exported)) return tally.leaveOut("rows", "ending", line);
     if (!hasNumber(row, list.mayBeNumber)) return tally.leaveOut("rows", "no_number", line);
     const readings = placers.map((place) => place(row));
@@ -54,10 +68,19 @@ export function collectNumbers({ formats }: ListedSequence, list: JoinedList) {
     const [one, other] = new Set([found, ...others].map(([first]) => first?.fullNumber));
     if (other !== undefined) throw new ListError(`${text} could be ${one} or ${other}: list the full numbers`, line);
     tally.count("accepted");
-    for (const { fullNumber } of found) {
-      const rows = numbers.get(fullNumber) ?? { fullNumber, lines: [], documents: new Set() };
-      rows.lines.push(line);
-      if (documentRef !== "") rows.documents.add(documentRef);
+    const format = readings.indexOf(found);
+    for (const { fullNumber, counter, place } of found) {
+      const rows: NumberRows = numbers.get(fullNumber) ?? {
+        fullNumber,
+        series: `${format}/${place.period}/${place.scopeKey}`,
+        counter,
+        step: formats[format]?.step ?? 1,
+        lines: [],
+        documents: new Map(),
+        messageIds: [],
+        isHidden: true,
+      };
+      addRow(rows, row);
       numbers.set(fullNumber, rows);
     }
     if (numbers.size > ROWS_MAX) throw new ListError(`it has more than ${ROWS_MAX} numbers: split it`, line);
@@ -65,10 +88,31 @@ export function collectNumbers({ formats }: ListedSequence, list: JoinedList) {
   return { numbers: [...numbers.values()], misfits, tally };
 }
 
+function addRow(rows: NumberRows, { line, documentRef, escapedRef, messageId, isHidden = false }: ListedNumber): void {
+  rows.lines.push(line);
+  rows.isHidden &&= isHidden;
+  if (documentRef !== "") rows.documents.set(documentRef, escapedRef ?? documentRef);
+  // A hidden row must not vouch for a visible one that names an earlier draw.
+  if (messageId !== undefined && !isHidden) rows.messageIds.push(messageId);
+}
+
 type Use = Extract<Body<"findNumbers">, { readonly numbers: unknown }>["numbers"][number];
 
 /** Looks a number up, and decides what to do with it. */
 export async function planNumber(
+  client: Api,
+  sequence: ListedSequence,
+  action: Action,
+  rows: NumberRows,
+): Promise<PlannedNumber> {
+  const planned = await lookUp(client, sequence, action, rows);
+  // Neither changing nor skipping a hidden row is safe: its filter may be the author's choice, or a forgotten one.
+  return rows.isHidden && planned.verdict !== "already"
+    ? { ...planned, ...reject("is in a hidden row", "hidden") }
+    : planned;
+}
+
+async function lookUp(
   client: Api,
   { formats: [definition] }: ListedSequence,
   action: Action,
@@ -95,23 +139,53 @@ export async function planNumber(
 const CHANGE = { verdict: "change", problem: "" } as const;
 const ALREADY = { verdict: "already", problem: "" } as const;
 
+function reject(problem: string, cause?: Cause) {
+  return { verdict: "problem", problem, cause } as const;
+}
+
 /** @param earlier the number's draws before the current one, if it was reused */
-function judge(action: Action, { documents }: NumberRows, current: Use, earlier: readonly Use[]) {
-  const reject = (problem: string) => ({ verdict: "problem", problem }) as const;
-  const otherThan = (use: Use) => [...documents].find((id) => comparedForm(id) !== comparedForm(use.document_ref));
-  const other = otherThan(current);
-  if (other !== undefined) {
-    // An earlier run may have released the number, which is why another document has it now.
-    const wasReleased = earlier.some((use) => use.state === "released" && otherThan(use) === undefined);
-    if (action === "release" && wasReleased) return ALREADY;
-    const holder = current.document_ref === "" ? "has no document" : `belongs to the document ${current.document_ref}`;
-    return reject(`${holder}, but the list names ${other}`);
-  }
+function judge(action: Action, rows: NumberRows, current: Use, earlier: readonly Use[]) {
   const target = TARGET_STATES[action];
+  const released = earlier.filter(({ state }) => state === "released");
+  const namesCurrent = namesDraw(rows, current);
+  const namesReleasedDocument = released.some((use) => namesDocument(rows, use));
+  const mismatch = checkDocuments(rows, current, namesReleasedDocument);
+  // An earlier run may have released the number, which is why another document has it now.
+  if (mismatch !== undefined) return action === "release" && namesReleasedDocument ? ALREADY : mismatch;
   if (current.state === target) return ALREADY;
-  if (!mayBecome(current.state as SlotState, target)) return reject(`is ${current.state}`);
-  if (action !== "confirm" && earlier.length > 0 && documents.size === 0) {
-    return reject(`was drawn more than once, so list its document too, or ${action} it without --file`);
+  // The list of an imported number may be another cluster's export, with that cluster's message ids.
+  if (rows.messageIds.length > 0 && !namesCurrent && !current.imported) {
+    if (action === "release" && released.some((use) => namesDraw(rows, use))) return ALREADY;
+    return reject(`belongs to the draw ${current.message_id}, but the list names ${rows.messageIds[0]}`);
   }
-  return CHANGE;
+  if (!mayBecome(current.state as SlotState, target)) return reject(`is ${current.state}`);
+  // If a document released the number and drew it again, its id fits both draws.
+  const isCertain = earlier.length === 0 || namesCurrent || (namesDocument(rows, current) && !namesReleasedDocument);
+  if (isCertain || action === "confirm") return CHANGE;
+  return reject("was drawn more than once, and the list doesn't say which draw it means", "unnamedDraw");
+}
+
+/** @param isOutdated the list names a document that has released the number, so its column does have Folio's ids */
+function checkDocuments(rows: NumberRows, current: Use, isOutdated: boolean) {
+  // An application doesn't store the id of a transaction's attempt, so the ids in its list can't be compared with one.
+  const isUnstored = isAttemptId(current.document_ref) && ![...rows.documents.keys()].some(isAttemptId);
+  const other = otherDocument(rows, current);
+  if (other === undefined || (isUnstored && !isOutdated)) return undefined;
+  const holder = current.document_ref === "" ? "has no document" : `belongs to the document ${current.document_ref}`;
+  return reject(`${holder}, but the list names ${other}`, isOutdated ? undefined : "otherDocument");
+}
+
+/** A list of gaps or of audit records has the id of a later change, which identifies the draw just as well. */
+function namesDraw({ messageIds }: NumberRows, use: Use): boolean {
+  return [use, ...use.changes].some(({ message_id: id }) => messageIds.includes(id));
+}
+
+function namesDocument(rows: NumberRows, use: Use): boolean {
+  return rows.documents.size > 0 && otherDocument(rows, use) === undefined;
+}
+
+/** The first listed document that isn't the draw's. */
+function otherDocument({ documents }: NumberRows, use: Use): string | undefined {
+  const stored = comparedForm(use.document_ref);
+  return [...documents].find((spellings) => !spellings.map(comparedForm).includes(stored))?.[0];
 }

@@ -19,6 +19,7 @@ export function csvRows(text: Buffer, given?: string): Rows {
   const declared = NAMED_SEPARATOR.exec(sample)?.[1];
   const delimiter = given ?? declared ?? detectSeparator(sample);
   return {
+    isCsv: true,
     each: (visit, limit = ROWS_MAX) => {
       let rows = 0;
       const options = {

@@ -21,6 +21,7 @@ export interface Rows {
   readonly columnNames?: readonly string[];
   /** Set if the file is a single JSON object. One of its arrays may be the list. */
   readonly jsonObject?: object;
+  readonly isCsv?: boolean;
 }
 
 /** A part of a file with its own columns. */
@@ -28,6 +29,8 @@ export interface Sheet extends Rows {
   /** "" for a text file. */
   readonly name: string;
   readonly isHidden: boolean;
+  /** The rows of a workbook that a filter or the user has hidden. `each` adds a row before it visits it. */
+  readonly hiddenLines?: ReadonlySet<number>;
 }
 
 export interface Row {

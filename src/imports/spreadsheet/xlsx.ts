@@ -8,11 +8,15 @@ import { type CellFormat, CellText, openWorkbook, readXml, type Workbook } from 
 /** The sheets of an Excel workbook. @throws ListError */
 export function sheetRows(file: Buffer): readonly Sheet[] {
   const workbook = withListErrors(() => openWorkbook(file));
-  return workbook.sheets.map(({ name, isHidden, xml }) => ({
-    name,
-    isHidden,
-    each: (visit, limit = ROWS_MAX) => withListErrors(() => eachRow(xml(), workbook, visit, limit)),
-  }));
+  return workbook.sheets.map(({ name, isHidden, xml }) => {
+    const hiddenLines = new Set<number>();
+    return {
+      name,
+      isHidden,
+      hiddenLines,
+      each: (visit, limit = ROWS_MAX) => withListErrors(() => eachRow(xml(), workbook, hiddenLines, visit, limit)),
+    };
+  });
 }
 
 interface OpenCell {
@@ -23,9 +27,16 @@ interface OpenCell {
   readonly parts: { v?: string; f?: string };
 }
 
-function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow, limit: number): void {
+function eachRow(
+  xml: Uint8Array,
+  { texts, formats }: Workbook,
+  hiddenLines: Set<number>,
+  visit: VisitRow,
+  limit: number,
+): void {
   const text = new CellText();
   let line = 0;
+  let isHidden = false;
   let rows = 0;
   let cells: string[] = [];
   let flaws: Flaw[] | undefined;
@@ -33,11 +44,18 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
   let column = 0;
   let cell: OpenCell | undefined;
   let inside: "v" | "f" | undefined;
+  const finishRow = () => {
+    if (isHidden) hiddenLines.add(line);
+    visit(cells, line, flaws, decimals);
+    rows += 1;
+  };
   readXml(xml, {
     open: (name, attributes) => {
       text.open(name);
       if (name === "row") {
-        line = Number(attributes()["r"] ?? line + 1);
+        const { r, hidden } = attributes();
+        line = Number(r ?? line + 1);
+        isHidden = hidden === "1" || hidden === "true";
         cells = [];
         flaws = undefined;
         decimals = [];
@@ -67,8 +85,7 @@ function eachRow(xml: Uint8Array, { texts, formats }: Workbook, visit: VisitRow,
         decimals[cell.column] = isDecimal(cell, shown);
         cell = undefined;
       } else if (name === "row" && cells.length > 0 && rows < limit) {
-        visit(cells, line, flaws, decimals);
-        rows += 1;
+        finishRow();
       }
     },
     isDone: () => rows >= limit,

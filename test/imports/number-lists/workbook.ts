@@ -14,6 +14,8 @@ export type Value =
 
 export interface WorkbookOptions {
   readonly hidden?: readonly string[];
+  /** The rows that a filter hides in every sheet, counted from 1. */
+  readonly hiddenRows?: readonly number[];
   /** Days are counted from 1904 on, as old Macs did. */
   readonly date1904?: boolean;
   /** The program whose output to imitate. Defaults to Excel. */
@@ -67,8 +69,10 @@ class SheetWriter {
 
   sheet(rows: readonly (readonly Value[])[]): string {
     const isLibreOffice = this.#options.program === "LibreOffice";
-    const more = isLibreOffice ? ' customFormat="false" ht="12.8" hidden="false" collapsed="false"' : "";
     const written = rows.map((row, index) => {
+      const isHidden = this.#options.hiddenRows?.includes(index + 1) ?? false;
+      const inExcel = isHidden ? ' hidden="1"' : "";
+      const more = isLibreOffice ? ` customFormat="false" ht="12.8" hidden="${isHidden}" collapsed="false"` : inExcel;
       const cells = row.map((value, column) => this.#cell(value, `${String.fromCharCode(65 + column)}${index + 1}`));
       return `<row r="${index + 1}"${more}>${cells.join("")}</row>`;
     });
