@@ -20,7 +20,7 @@ Usage: cluster/compose.sh COMMAND
   drill [SOURCE]                         restore and start a copy beside production, show its newest document, and remove it
                                          It takes the same sources and options as restore
   certs [HOSTS]                          create or renew certificates in ./certs
-                                         HOSTS: extra host names that clients use, comma-separated
+                                         HOSTS: extra host names that clients use, comma-separated. Default: the same as before
 
 Compose's own variables apply, such as COMPOSE_ENV_FILES and COMPOSE_PROJECT_NAME.
 END
@@ -291,7 +291,7 @@ drill() {
 certs() {
   build_if_missing
   docker run --rm --user 0 --network none -v "$PWD/certs:/certs" --entrypoint sh folio:local -ec '
-    folio certs /certs --joiners --hosts "$1" --peers 1=folio-1:7070,2=folio-2:7070,3=folio-3:7070,4=folio-4:7070,5=folio-5:7070
+    folio certs /certs --joiners ${1:+--hosts "$1"} --peers 1=folio-1:7070,2=folio-2:7070,3=folio-3:7070,4=folio-4:7070,5=folio-5:7070
     chown -R 1000 /certs/node-*' sh "${1:-}"
 }
 

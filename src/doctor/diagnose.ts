@@ -166,7 +166,7 @@ const UNREACHABLE_REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/self-signed certificate|unable to (get|verify)/, "pass the CA certificate (ca.crt from folio certs) with --ca"],
   [
     /does not match certificate/,
-    "use a host name from the node's certificate, or add this address to the certificate by running folio certs again",
+    "use a host name from the node's certificate, or add this address to the certificate by running folio certs with all names in --hosts",
   ],
   [/wrong version number|packet length too long/, "use http:// instead of https://"],
   [/./, "start the node, or pass the node addresses with --server"],
