@@ -1,7 +1,13 @@
-import { mkdirSync, statSync } from "node:fs";
+import { fsync, mkdirSync, statSync } from "node:fs";
 import { type FileHandle, link, open, rename, rm } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { promisify } from "node:util";
 import { errorText } from "./thrown.js";
+
+/** Use this instead of a handle's own `sync` and `datasync`, which throw under Yarn's Plug'n'Play. */
+export function syncFile({ fd }: Pick<FileHandle, "fd">): Promise<void> {
+  return promisify(fsync)(fd);
+}
 
 /** Replaces a file durably. A reader, or a process that starts after a crash, finds either the old file or the new one. */
 export async function writeFileAtomic(path: string, text: string, mode = 0o600): Promise<void> {
@@ -22,7 +28,7 @@ export async function createFile(path: string, text: string, mode = 0o600): Prom
     // `open` applies the umask, which could make a certificate unreadable for a node that runs as another user.
     if (mode !== 0o600) await file.chmod(mode);
     await file.writeFile(text);
-    await file.sync();
+    await syncFile(file);
   } finally {
     await file.close();
   }
@@ -121,14 +127,18 @@ export async function makeDirectory(directory: string): Promise<readonly string[
 const NOT_FOR_DIRECTORIES: readonly unknown[] = ["EPERM", "EISDIR", "EINVAL", "ENOTSUP"];
 
 /** The type of `open` from `node:fs/promises`. */
-type OpenDirectory = (path: string, flags: "r") => Promise<Pick<FileHandle, "sync" | "close">>;
+type OpenDirectory = (path: string, flags: "r") => Promise<Pick<FileHandle, "fd" | "close">>;
 
 /** Makes the names in a directory durable; syncing a file does not promise that for its own name. */
-export async function syncDirectory(directory: string, openDirectory: OpenDirectory = open): Promise<void> {
+export async function syncDirectory(
+  directory: string,
+  openDirectory: OpenDirectory = open,
+  sync = syncFile,
+): Promise<void> {
   try {
     const handle = await openDirectory(directory, "r");
     try {
-      await handle.sync();
+      await sync(handle);
     } finally {
       await handle.close();
     }

@@ -23,19 +23,20 @@ t.test(
   "a directory fsync error is ignored if the operation is unsupported, but thrown if the disk failed",
   async (t) => {
     let closed = 0;
-    const folder = (code: string) => () =>
+    const failing = (code: string) => () => Promise.reject(systemError(code));
+    const folder = () =>
       Promise.resolve({
-        sync: () => Promise.reject(systemError(code)),
+        fd: -1,
         close: async () => {
           closed += 1;
         },
       });
     for (const code of ["EPERM", "EISDIR", "EINVAL", "ENOTSUP"]) {
-      await syncDirectory("data", folder(code));
+      await syncDirectory("data", folder, failing(code));
       await syncDirectory("data", () => Promise.reject(systemError(code)));
     }
     t.equal(closed, 4);
-    await t.rejects(syncDirectory("data", folder("EIO")), { code: "EIO" });
+    await t.rejects(syncDirectory("data", folder, failing("EIO")), { code: "EIO" });
     await t.rejects(
       syncDirectory("data", () => Promise.reject(systemError("ENOENT"))),
       { code: "ENOENT" },

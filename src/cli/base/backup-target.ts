@@ -4,7 +4,7 @@ import { type FileHandle, lstat, open, rm, stat } from "node:fs/promises";
 import { dirname, sep } from "node:path";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { publishFile } from "../../lib/atomic-file.js";
+import { publishFile, syncFile } from "../../lib/atomic-file.js";
 import { exitWithSignal, stopSignals } from "./signals.js";
 
 /**
@@ -51,7 +51,7 @@ export class BackupTarget {
    * @throws CommandFailure if a file with that name has appeared meanwhile; that file is kept
    */
   async keep(path = this.#path): Promise<void> {
-    await this.file.sync();
+    await syncFile(this.file);
     await this.file.close();
     await publishFile(this.#partial, path, this.#replaces ? "replace" : "fail").catch(
       (error: NodeJS.ErrnoException) => {

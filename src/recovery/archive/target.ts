@@ -3,7 +3,7 @@ import { type FileHandle, mkdir, open, readdir, rm, rmdir, stat } from "node:fs/
 import { dirname, join, resolve } from "node:path";
 import type { ArchiveLocation } from "../../config/parsers.js";
 import { isUnderCompose } from "../../lib/advice.js";
-import { publishFile, syncDirectory } from "../../lib/atomic-file.js";
+import { publishFile, syncDirectory, syncFile } from "../../lib/atomic-file.js";
 import type { Bytes, Listing } from "./layout.js";
 import type { Store } from "./store.js";
 
@@ -128,10 +128,10 @@ class FolderTarget implements Store {
         await this.#serial(() => file.appendFile(chunk));
         unsynced += chunk.length;
         if (unsynced < SYNC_BYTES) continue;
-        await this.#serial(() => file.datasync());
+        await this.#serial(() => syncFile(file));
         unsynced = 0;
       }
-      await this.#serial(() => file.sync());
+      await this.#serial(() => syncFile(file));
     } finally {
       await this.#serial(() => file.close());
     }
