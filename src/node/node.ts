@@ -12,7 +12,7 @@ import { type Replica, ReplicaHost } from "../raft/host.js";
 import type { StateStore } from "../raft/machine.js";
 import { Archiver } from "../recovery/archive/archiver.js";
 import { openTarget } from "../recovery/archive/target.js";
-import { lostMajorityAdvice } from "../recovery/lost-majority.js";
+import { certificateAdvice, lostMajorityAdvice } from "../recovery/lost-majority.js";
 import { fillPlaceholders } from "../recovery/placeholders.js";
 import { SEQUENCES_KEPT, SequenceMachine, SequenceQueries } from "../sequence/public/host.js";
 import { NodeBackend } from "./backend.js";
@@ -112,7 +112,9 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     // Empty nodes must not create a cluster while the archive holds numbers that it would issue again.
     bootstrapVeto: () => archiver?.bootstrapVeto() ?? "",
     lostMajorityAdvice: (lost) =>
-      archiver?.lostMajorityAdvice(lost) ?? lostMajorityAdvice(lost, config.nodeId, undefined),
+      certificateAdvice(lost, security.problems.list()) ??
+      archiver?.lostMajorityAdvice(lost) ??
+      lostMajorityAdvice(lost, config.nodeId, undefined),
   });
   const tracing = await startTracing(options, { metrics, machine: sequence, replica });
   const inner = new NodeBackend({

@@ -79,6 +79,8 @@ export interface Causes {
   newNodeDisplaced: Finding;
   stillJoining: { readonly seconds: number; readonly addresses: readonly string[]; readonly lastNotice: string };
   removalNeedsMajority: Finding;
+  /** Something listens at a member's address, but doesn't accept this program's calls. */
+  removalNotAdmitted: Finding;
   peerCertificatesUnusable: Finding;
   handshakeFailed: undefined;
 

@@ -1,3 +1,4 @@
+import type { AccessProblem } from "../lib/access-problem.js";
 import { ARCHIVE, ifManual, recoverCommand, restoreCommand } from "../lib/advice.js";
 import { NO_REASON, type Reason } from "../raft/causes.js";
 import type { LostMajority } from "../raft/host.js";
@@ -42,6 +43,19 @@ export function restoreAdvice(
     `${runOn(survivor, restoreCommand({ source: archive, node, cluster, safetyDistance: "auto" }))}. ` +
     `The archive extends to entry ${end}, and node ${survivor} only to entry ${lastIndex}, so a restore saves ${saved} that a recovery would lose.`
   );
+}
+
+/**
+ * The advice if a missing voter fails its TLS handshakes; otherwise undefined. That voter is running, and may be part of
+ * a healthy majority, so a new cluster could issue numbers twice.
+ */
+export function certificateAdvice(lost: LostMajority, problems: readonly AccessProblem[]): Reason | undefined {
+  const running = lost.missing.filter((id) => problems.some(({ peerId }) => peerId === id));
+  if (!lost.canReturn || running.length === 0) return undefined;
+  const text =
+    `Correct the certificates in PEER_TLS_DIR: TLS handshakes with ${nodeNames(running)} fail, and the log says why. ` +
+    "Stop any node that belongs to another cluster.";
+  return { text, kinds: ["handshakeFailed"] };
 }
 
 /**

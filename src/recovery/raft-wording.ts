@@ -136,6 +136,9 @@ export const RAFT_WORDING: Wording = {
   removalNeedsMajority: ({ finding }) =>
     `nothing was changed: ${finding}; if a majority of voters is lost, recover from a surviving node ` +
     "(folio recover --new-cluster) or a backup (folio restore)",
+  removalNotAdmitted: ({ finding }) =>
+    `nothing was changed: ${finding}. If the nodes use TLS, pass --peer-tls-dir with a valid certificate of this ` +
+    "cluster, as in the node's PEER_TLS_DIR. Otherwise leave it out, and check that --join names their peer ports",
   peerCertificatesUnusable: ({ finding }) => `--peer-tls-dir: ${finding}`,
   handshakeFailed: () =>
     "give both nodes PEER_TLS_DIR, with certificates from an authority in each other's ca.crt, or stop a node that belongs to another cluster",

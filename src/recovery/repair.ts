@@ -68,6 +68,7 @@ function describeRole(kind: "voter" | "learner" | undefined): string {
 /** The steps for an initial member, which can't simply add JOIN to its PEERS. */
 function manualRejoinSteps(nodeId: number, address: string): string {
   return `
-If PEERS has to stay in its environment, as in docker-compose.yml, start it unchanged and add it through any member:
+With AUTO_REJOIN=true, just start it with its usual settings.
+If PEERS has to stay in its environment without AUTO_REJOIN, start it unchanged and add it through any member:
   FOLIO_API_KEY=KEY folio members add ${nodeId} ${address} --voter --server HOST:PORT`;
 }

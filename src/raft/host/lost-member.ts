@@ -107,10 +107,11 @@ async function configurationsAt(addresses: readonly string[], calls: PeerCalls):
   const why = found.map((response) =>
     response instanceof PeerCallFailure ? response.message : "the node is not in a cluster",
   );
-  throw new OperatingFailure(
-    "NOT_EXECUTED",
-    explain("removalNeedsMajority", { finding: `no cluster member could be reached (${why.join("; ")})` }),
-  );
+  const finding = `no cluster member could be reached (${why.join("; ")})`;
+  // A node that turns this program away may be part of a healthy cluster, so that is no sign of a lost majority.
+  const isTurnedAway = found.some((response) => response instanceof PeerCallFailure && response.isListening);
+  const cause = isTurnedAway ? "removalNotAdmitted" : "removalNeedsMajority";
+  throw new OperatingFailure("NOT_EXECUTED", explain(cause, { finding }));
 }
 
 async function describe(address: string, calls: PeerCalls): Promise<Description | PeerCallFailure> {

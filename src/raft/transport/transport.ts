@@ -384,10 +384,13 @@ export class PeerCallFailure extends Error {
   override readonly name = "PeerCallFailure";
   /** unreachable: the request never arrived. unanswered: it may have arrived. refused: the node rejected it. */
   readonly kind: "unreachable" | "unanswered" | "refused";
+  /** Something accepted the connection, so the node may be running. For example, only the TLS handshake failed. */
+  readonly isListening: boolean;
 
-  constructor(kind: PeerCallFailure["kind"], message: string) {
+  constructor(kind: PeerCallFailure["kind"], message: string, isListening = kind === "refused") {
     super(message);
     this.kind = kind;
+    this.isListening = isListening;
   }
 }
 

@@ -73,6 +73,20 @@ t.test("a cluster under an intermediate authority", async (t) => {
     t.same(Object(await (await get("/api/v1/cluster")).json()).access_problems, []);
   });
 
+  await t.test("repair without the right certificates names them, and advises no new cluster", async (t) => {
+    const [rejected, distrusting] = [join(folder, "rejected"), join(folder, "distrusting")];
+    await putFiles(rejected, await issue("node-3.folio", staging), root.cert);
+    await putFiles(distrusting, await issue("node-3.folio", staging), staging.cert);
+    // Nothing listens at node 4's address, which alone would suggest a lost majority.
+    const place = ["--data-dir", temporaryFolder(t), "--node-id", "3", "--join", `${peer(4)},${peer(1)}`];
+    for (const options of [[], ["--peer-tls-dir", rejected], ["--peer-tls-dir", distrusting]]) {
+      const { code, stderr } = await folio(["repair", "--rejoin", ...place, ...options]);
+      t.equal(code, 6);
+      t.match(stderr, /nothing was changed.*--peer-tls-dir.*certificate/s);
+      t.notMatch(stderr, /recover|restore/);
+    }
+  });
+
   await t.test("a sibling's certificate can't join, although it trusts the cluster", async (t) => {
     await start(4, await issue("node-4.folio", staging), root.cert);
     const rejected = /certificate of node 4 at 127.0.0.1 was rejected: it isn't from an authority in ca.crt/;
@@ -95,5 +109,12 @@ t.test("a cluster under an intermediate authority", async (t) => {
     t.match(text, /peers would reject the certificate .*clientAuth/);
     t.notMatch(text, /firewall|folio recover/);
     t.match(log(1), /peers would reject the certificate .*clientAuth/);
+  });
+
+  await t.test("a node whose handshakes fail advises new certificates, and no new cluster", async (t) => {
+    const remedy = async (): Promise<string> => Object(await (await get("/api/v1/cluster")).json()).remedy;
+    await until(async () => Boolean(await remedy()), { pollMs: 500 });
+    t.match(await remedy(), /^Correct the certificates/);
+    t.notMatch(await remedy(), /recover|restore/);
   });
 });

@@ -9,7 +9,7 @@ import {
   PeerCallFailure,
   type PeerCalls,
 } from "../transport.js";
-import { describeConnectionError } from "./connection-errors.js";
+import { describeConnectionError, wasAccepted } from "./connection-errors.js";
 import { type PeerSecurity, PLAIN_PEERS } from "./tls.js";
 
 type AdminMethod = (typeof PEER_SERVICE)["changeMembers" | "describe"];
@@ -89,7 +89,8 @@ function toCallFailure(address: string, deadlineMs: number, error: ServiceError 
     return new PeerCallFailure("unanswered", `${address} did not respond within ${deadlineMs} ms`);
   }
   if (isNeverSent(error)) {
-    return new PeerCallFailure("unreachable", `${address} cannot be reached: ${describeConnectionError(details)}`);
+    const message = `${address} cannot be reached: ${describeConnectionError(details)}`;
+    return new PeerCallFailure("unreachable", message, wasAccepted(details));
   }
   if (error?.code === status.UNIMPLEMENTED) {
     const what = "the method is not implemented, so this is not a peer port or the node runs an older version";
@@ -98,5 +99,5 @@ function toCallFailure(address: string, deadlineMs: number, error: ServiceError 
   if (error !== null && REJECTIONS.has(error.code)) {
     return new PeerCallFailure("refused", `${address} rejected the request: ${details}`);
   }
-  return new PeerCallFailure("unanswered", `${address} disconnected before it responded: ${details}`);
+  return new PeerCallFailure("unanswered", `${address} disconnected before it responded: ${details}`, true);
 }

@@ -5,7 +5,13 @@ const KNOWN: readonly (readonly [RegExp, string])[] = [
   [/^Name resolution failed/, "the host name cannot be resolved"],
   // An HTTP/1 server causes this error.
   [/Protocol error/, "this is not a peer port; is it the REST port?"],
+  [/Last error: Failed to connect/, "it closed the connection, as a node does if the TLS settings don't match"],
 ];
+
+/** Whether a connection failed only after the other side had accepted it. */
+export function wasAccepted(details: string): boolean {
+  return !/^Name resolution failed|\bconnect E[A-Z]+/.test(details);
+}
 
 /** Turns a connection error of grpc-js into a few plain words. */
 export function describeConnectionError(details: string): string {
