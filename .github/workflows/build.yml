@@ -48,7 +48,10 @@ jobs:
   all:
     if: github.event_name == 'schedule' || github.ref_type == 'tag'
     runs-on: ubuntu-latest
-    container: node:24-bookworm
+    container:
+      image: node:24-bookworm
+      # The stage `production` creates namespaces and cgroups.
+      options: --privileged
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@v4

@@ -35,7 +35,7 @@ t.test("the workflow's groups cover every CI stage that can run in a container",
 });
 
 t.test(
-  "a plain run of CI tests what users run, and leaves only repeats, benchmarks, Prisma and Tryton to --all",
+  "a plain run of CI tests what users run, and leaves only repeats, benchmarks, systemd and other tools to --all",
   { skip },
   async (t) => {
     const plain = listed();
@@ -50,6 +50,8 @@ t.test(
       "more-workers",
       "benchmarks",
       "prisma",
+      "production",
+      "newest-tools",
       "tryton",
     ]);
   },

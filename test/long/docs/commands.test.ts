@@ -69,6 +69,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
     test: "test/long/deploy/systemd.test.ts",
     word: "systemd-analyze",
   },
+  { page: "docs/operations/production.md", line: /./, test: "test/deploy/machines/page.ts", word: "[...unused]" },
   { page: "docs/operations.md", line: /^folio members remove /, ...STEPS },
   { page: "docs/reference/cluster.md", line: /^folio members add /, ...STEPS },
   {
