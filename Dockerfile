@@ -44,7 +44,8 @@ VOLUME /data /tmp
 EXPOSE 8080 9090 7070
 # A node that is told to stop hands leadership over and drains first.
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=10s --timeout=30s --start-period=30s --retries=3 \
+# The start period ends once the node has verified its files and listens. A node that fails before that exits.
+HEALTHCHECK --interval=10s --timeout=30s --start-period=24h --retries=3 \
   CMD ["node", "-e", "require(process.env.TLS_DIR || process.env.FOLIO_TLS_DIR ? 'https' : 'http').get({ port: process.env.PORT || 8080, path: '/livez', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"]
 ENTRYPOINT ["folio"]
 CMD ["node"]

@@ -32,15 +32,35 @@ x-node: &node
       target: /etc/folio/sequences.yaml
   # Longer than a node takes to hand leadership over, drain and close.
   stop_grace_period: 30s
+  # A node verifies its files before it opens its port, which can take many minutes. The check waits for that, and then
+  # for up to two minutes more. A long start_period would also hide a node that listens, but never gets ready.
   healthcheck:
     test:
       - CMD
       - node
       - -e
-      - "require(process.env.TLS_DIR || process.env.FOLIO_TLS_DIR ? 'https' : 'http').get({ host: '127.0.0.1', port: 8080, path: '/ready', rejectUnauthorized: false }, (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))"
+      - |
+        const web = require(process.env.TLS_DIR || process.env.FOLIO_TLS_DIR ? 'https' : 'http');
+        const request = { host: '127.0.0.1', port: 8080, path: '/ready', rejectUnauthorized: false, agent: false };
+        // The peer port, 7070, is still open if only the worker processes have failed.
+        const hasStarted = () => /:1B9E 0+:0000 0A/.test(require('fs').readFileSync('/proc/net/tcp', 'utf8'));
+        let waitsUntil = 0;
+        function failed(error) {
+          if (error?.code === 'ECONNREFUSED' && !hasStarted()) waitsUntil = Date.now() + 120000;
+          if (Date.now() >= waitsUntil) process.exit(1);
+          setTimeout(ask, 1000);
+        }
+        function ask() {
+          web.get({ ...request, signal: AbortSignal.timeout(30000) }, (answer) => {
+            if (answer.statusCode === 200) process.exit(0);
+            answer.resume();
+            failed();
+          }).on('error', failed);
+        }
+        ask();
     interval: 5s
-    # On a busy machine, Node takes seconds to start, and a node up to a minute to be ready.
-    timeout: 30s
+    timeout: 24h
+    # On a busy machine, a node takes up to a minute to be ready.
     start_period: 120s
     retries: 3
 

@@ -63,6 +63,30 @@ wait_for_voters() {
   done
 }
 
+# A node verifies its files before it listens, which can take many minutes, and the others may need it to get ready.
+# So this waits while one is starting, and for two minutes more. It fails as soon as a node has crashed.
+await_slow_start() {
+  [ "$1" != --no-deps ] || shift
+  deadline=0
+  while true; do
+    states=$(docker inspect --format '{{.State.Status}} {{.State.Health.Status}} {{.RestartCount}}' \
+      $(compose ps --all --quiet "$@") 2>/dev/null) || return 1
+    unready=$(echo "$states" | grep -v '^running healthy ') || return 0
+    if echo "$unready" | grep -qvx 'running [a-z]* 0'; then return 1; fi
+    if echo "$unready" | grep -q starting; then
+      [ "$deadline" -gt 0 ] || echo "A node is still starting. To see its progress, run: docker compose logs"
+      deadline=$(($(date +%s) + 120))
+    fi
+    [ "$(date +%s)" -lt "$deadline" ] || return 1
+    sleep 2
+  done
+}
+
+up_and_wait() { compose up -d --wait --wait-timeout 300 "$@"; }
+
+# start_nodes [--no-deps] SERVICE...
+start_nodes() { up_and_wait "$@" || { await_slow_start "$@" && up_and_wait "$@"; }; }
+
 # With FOLIO_KEEP_BACKUPS, Compose doesn't create this volume, for example on a new machine.
 create_backups_volume() {
   project=$(compose config | sed -n 's/^name: //p')
@@ -84,17 +108,17 @@ upgrade() {
   for voter in $unhealthy; do
     case $voter in folio-[123]) set -- "$@" "$voter" ;; esac
   done
-  [ $# -eq 0 ] || compose up -d --no-deps --wait --wait-timeout 300 "$@"
+  [ $# -eq 0 ] || start_nodes --no-deps "$@"
   for voter in $healthy; do
     wait_for_voters "$voter"
-    compose up -d --no-deps --wait --wait-timeout 300 "$voter"
+    start_nodes --no-deps "$voter"
   done
   for service in $(services 'stock|store-.*|backup'); do compose up -d --no-deps "$service"; done
   learners=$(compose ps --quiet learner | wc -l)
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
   # These only restart if their TLS settings or their key have changed.
   for service in $(compose ps --format '{{.Service}}' proxy prometheus); do
-    compose up -d --no-deps --wait --wait-timeout 300 "$service" || fail "$service didn't start: see docker compose logs $service"
+    up_and_wait --no-deps "$service" || fail "$service didn't start: see docker compose logs $service"
   done
 }
 
@@ -130,7 +154,7 @@ start_new_cluster() {
   # Learners keep the old cluster's data in their containers.
   compose rm --force --volumes $nodes $others
   for group in ${2:-} "$nodes"; do
-    compose up -d --wait --wait-timeout 300 $group || fail "the data is $1, but the nodes aren't ready: see docker compose logs$without_learners"
+    start_nodes $group || fail "the data is $1, but the nodes aren't ready: see docker compose logs$without_learners"
   done
   [ -z "$stores$missing" ] || compose up -d --no-deps $stores $missing
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner

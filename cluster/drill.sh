@@ -14,6 +14,11 @@ alone() {
     DATA_DIR=/data LOG_LEVEL=error folio "$@"
 }
 alone node &
+# The node verifies its files before it listens, which can take longer than the deadline below.
+until node -e 'net.connect(8080, "127.0.0.1", () => process.exit())' 2>/dev/null; do
+  kill -0 $! 2>/dev/null || break
+  sleep 1
+done
 alone audit --limit 1 --deadline 300000 >/dev/null
 
 echo

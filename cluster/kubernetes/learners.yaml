@@ -42,7 +42,8 @@ spec:
             httpGet: { path: /livez, port: http }
             periodSeconds: 2
             timeoutSeconds: 2
-            failureThreshold: 150
+            # A day: a node verifies all of its files before it listens, and a restart would begin again. One that fails exits.
+            failureThreshold: 43200
           livenessProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 10

@@ -15,6 +15,7 @@ Stops the nodes, shows what may be lost, and asks. Then it continues with one no
   --id-distance N       how many user and order ids the shop skips. Default: the safety distance
   -n, --namespace NAME  default: that of kubectl's current context
   --timeout SECONDS     how long to wait for pods to stop or start. Default: 300
+                        A node that is still verifying its files gets as long as it needs
   --yes                 don't ask
 END
 }
@@ -256,6 +257,21 @@ replace_data() {
   done
 }
 
+await_ready() { kube rollout status "$voters" --timeout "${timeout}s"; }
+
+# Whether a voter is running, and has neither passed its startup probe nor crashed.
+is_starting() {
+  node='.status.containerStatuses[?(@.name=="folio")]'
+  list "{.status.phase} {$node.started} {$node.restartCount}" pods --selector "$voter_pods" | grep -x 'Running false 0' >/dev/null
+}
+
+# A node verifies its files before it listens, which can take many minutes. Fails if no node is doing that.
+await_slow_start() {
+  is_starting || return 1
+  echo "A node is still starting. To see its progress, run: $kubectl logs $release-$survivor"
+  while is_starting; do sleep 5; done
+}
+
 start_new_cluster() {
   close_volumes
   scale "$voters" "$replicas"
@@ -263,7 +279,7 @@ start_new_cluster() {
   [ -z "$learners" ] || scale "$learners" $((learners_running > 0 ? learners_running : 1))
   stage=started
   kube annotate "$voters" folio-replicas- >/dev/null
-  kube rollout status "$voters" --timeout "${timeout}s" ||
+  await_ready || { await_slow_start && await_ready; } ||
     fail "the data is recovered, but the nodes aren't ready: see $kubectl logs $release-$survivor"
   echo "The cluster is recovered. To finish, see docs/operations/disasters.md#after-a-restore-or-recovery"
 }

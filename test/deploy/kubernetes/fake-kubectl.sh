@@ -11,6 +11,8 @@ case $* in
   *' get pvc '*) ls | sed -n 's/^survey-\(.\)/data-folio-\1 Bound/p' ;;
   *' get pods '*nodeName*) cat stuck ;;
   *' get pods '*=learner*) cat learners ;;
+  *' get pods '*restartCount*) head -n 1 starts && sed 1d starts >later && mv later starts ;;
+  *' rollout status '*) [ ! -s starts ] ;;
   *' create configmap '*) mkdir lock ;;
   *' delete configmap/'*) rmdir lock ;;
   *' patch statefulset/'*) echo "$*" | sed 's/.*"replicas":\([0-9]\).*/\1/' | tee replicas | sed 's/^/scale /' >>changes ;;

@@ -19,6 +19,8 @@ const DEFAULTS = {
   unmountable: "",
   learners: "",
   warning: "",
+  /** A pod's phase, whether it has started, and its restarts: one line for each look. Then the pods are ready. */
+  starts: "",
 };
 
 /** What `folio recover` of 0.14.0 prints about a volume whose log ends at this term and index. */
@@ -154,4 +156,11 @@ t.test("recover.sh checks --id-distance, and passes it on", async (t) => {
   const { run } = release(t, [log(2, 10)]);
   t.equal((await run(`${RECOVER} --id-distance 500`)).changes[1], "recover, skipping 500 ids");
   t.match(await run(`${RECOVER} --id-distance=many`), { code: 2, changes: [], output: "expected a whole number" });
+});
+
+t.test("recover.sh waits beyond its timeout for a node that verifies its files, and for no other", async (t) => {
+  const run = (...states: string[]) => release(t, [log(2, 10)], { starts: `${states.join("\n")}\n` }).run();
+  t.match(await run("Running false 0", "Running true 0"), { code: 0, output: /still starting.*is recovered/s });
+  for (const state of ["Running false 1", "Running true 0", "Pending false 0"])
+    t.match(await run(state), { code: 1, output: /the nodes aren't ready/ }, state);
 });

@@ -37,6 +37,8 @@ export interface LevelDiskOptions {
    * Always set this for a Raft log.
    */
   readonly flagsDroppedEnd?: boolean;
+  /** Logs the progress of a long verification for the operator. */
+  readonly notice?: (message: string) => void;
 }
 
 /** A large flush is handed to LevelDB in slices, so that it does not hold up the event loop. */
@@ -343,14 +345,14 @@ async function whileLocked<Result>(directory: string, run: (isLocked: boolean) =
  * Verifies the files before LevelDB opens them. Opening deletes the write-ahead log, so this also records a dropped
  * end, and keeps a copy of the log (replay.ts).
  */
-async function prepare({ directory, flagsDroppedEnd }: LevelDiskOptions, isLocked: boolean): Promise<Prepared> {
+async function prepare({ directory, flagsDroppedEnd, notice }: LevelDiskOptions, isLocked: boolean): Promise<Prepared> {
   const names = await namesIn(directory);
   if (await isUnfinished(directory, names)) {
     await removeUnfinished(directory, names);
     return { isNew: true };
   }
   await restoreOrRemoveKeptLogs(directory);
-  const verified = await verifyLevel(directory);
+  const verified = await verifyLevel(directory, notice);
   const { droppedEnd } = verified;
   // Remove the temporary file that a crash may have left while a file was being replaced.
   await removeDraft(directory);

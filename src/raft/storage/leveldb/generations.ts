@@ -54,11 +54,12 @@ export class LevelStateGenerations implements StateGenerations {
 
   /** @throws StorageFailure OPEN_FAILED, FOREIGN or DAMAGED */
   async open(generation: number): Promise<LevelDisk> {
-    const { nodeId, storeId } = this.#options;
+    const { nodeId, storeId, notice } = this.#options;
     const disk = await LevelDisk.open({
       directory: this.directoryOf(generation),
       writeBufferBytes: WRITE_BUFFER_BYTES,
       cacheBytes: CACHE_BYTES,
+      notice,
     });
     try {
       // Check that the directory belongs to this node and log, or record that in a new one.

@@ -1,5 +1,6 @@
 import { open, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { systemClock } from "../../../../lib/system-clock.js";
 import { damaged } from "../../corruption.js";
 import type { DroppedEnd } from "../../log-store.js";
 import { Malformed } from "./byte-reader.js";
@@ -13,6 +14,8 @@ import { readRecords } from "./wal.js";
  * write-ahead log, and doesn't notice a missing one. A corrupt key makes a row vanish. So its files are verified before
  * it opens them.
  */
+
+const PROGRESS_EVERY_MS = 10_000;
 
 export interface Verified {
   readonly tables: number;
@@ -38,12 +41,26 @@ export interface VerifiedLevel extends Verified {
 /**
  * Verifies every file of a directory that has a CURRENT, before LevelDB opens it. The caller must hold the directory's
  * lock. An invalid last record is accepted, because a crash during an unacknowledged write leaves one.
+ * @param notice gets the progress, if this takes long
  * @throws StorageFailure DAMAGED
  */
-export async function verifyLevel(directory: string): Promise<VerifiedLevel> {
+export async function verifyLevel(directory: string, notice?: (message: string) => void): Promise<VerifiedLevel> {
   const manifest = await loadManifest(directory);
   const found = await checkWriteAheadLogs(directory, manifest);
-  return { ...(await checkTables(directory, manifest, async () => {})), ...found, manifest };
+  const onTable = notice && progressReporter(directory, manifest, notice);
+  return { ...(await checkTables(directory, manifest, async () => {}, onTable)), ...found, manifest };
+}
+
+function progressReporter(directory: string, { tables }: Manifest, notice: (message: string) => void) {
+  const total = [...tables.values()].reduce((sum, size) => sum + size, 0);
+  let reportedAt = systemClock.monotonic();
+  return ({ bytes }: Verified): void => {
+    const now = systemClock.monotonic();
+    if (now - reportedAt < PROGRESS_EVERY_MS) return;
+    reportedAt = now;
+    const percent = Math.floor((100 * bytes) / total);
+    notice(`verifying ${directory} before startup: ${percent}% of ${Math.ceil(total / 1024 ** 2)} MiB`);
+  };
 }
 
 /**
@@ -102,7 +119,12 @@ export async function liveLogs(directory: string, { logNumber }: Manifest): Prom
   return numbers.sort((a, b) => a - b).map(logName);
 }
 
-async function checkTables(directory: string, manifest: Manifest, pause: Pause): Promise<Verified> {
+async function checkTables(
+  directory: string,
+  manifest: Manifest,
+  pause: Pause,
+  onTable?: (soFar: Verified) => void,
+): Promise<Verified> {
   const found = { tables: 0, bytes: 0 };
   const reader = new TableReader();
   for (const [number, size] of manifest.tables) {
@@ -118,6 +140,7 @@ async function checkTables(directory: string, manifest: Manifest, pause: Pause):
     await checkAll(directory, name, table, pause);
     found.tables += 1;
     found.bytes += size;
+    onTable?.(found);
   }
   return found;
 }
