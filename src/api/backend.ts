@@ -166,6 +166,10 @@ export interface SecurityWarning {
 
 /** Signs checkpoints with this node's key, so that callers can keep them as evidence. */
 export interface CheckpointSigner {
+  /** Whether SIGNING_KEY_FILE is set; absent if the key is in no file. */
+  readonly isConfigured?: boolean;
+  /** As `sign` returns it; undefined until the key has been read or created. */
+  readonly publicKey?: string | undefined;
   /** Ed25519. */
   sign(text: string): Promise<{
     /** SubjectPublicKeyInfo in DER, base64. */

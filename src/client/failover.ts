@@ -80,6 +80,8 @@ interface RetryRules {
   readonly attemptsInDeadline?: number;
   /** The part of the deadline that has passed before the first attempt. */
   readonly waitedMs?: number;
+  /** Ends the call before its deadline, with an error that would otherwise be retried. */
+  readonly givesUp?: (error: FolioError) => boolean;
 }
 
 export const shortestAttemptMs = (deadlineMs: number) => Math.min(ATTEMPT_MIN_MS, deadlineMs / 2);
@@ -119,6 +121,7 @@ export async function withFailover<Node, Result>(
     unreached = error.isUnreached ? unreached + 1 : 0;
     const isOver =
       balancer.closed ||
+      rules.givesUp?.(error) ||
       unreached >= unreachedMax(balancer, limits) ||
       count >= limits.attemptsMax ||
       performance.now() + delayMs >= lastBeginsAt;

@@ -4,10 +4,10 @@ import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { CheckpointSigner } from "../api/backend.js";
+import { Problem } from "../api/schema/problem.js";
 import type { Config } from "../config/config.js";
 import type { ReportProblems } from "../lib/access-problem.js";
 import { createFile, publishFile, syncDirectory } from "../lib/atomic-file.js";
-import { OperatingFailure } from "../lib/errors.js";
 import { systemRandomness } from "../lib/system-clock.js";
 import { errorText } from "../lib/thrown.js";
 import { readTextFile } from "./bootstrap/read-text.js";
@@ -26,11 +26,14 @@ function parseKey(pem: string): KeyObject | undefined {
   }
 }
 
+function publicKeyOf(key: KeyObject): string {
+  return createPublicKey(key).export({ type: "spki", format: "der" }).toString("base64");
+}
+
 /** Signs in the thread pool, because a report can have megabytes. */
 export async function signedWith(key: KeyObject, text: string): ReturnType<CheckpointSigner["sign"]> {
-  const publicKey = createPublicKey(key).export({ type: "spki", format: "der" }).toString("base64");
   const signature = await promisify(sign)(null, Buffer.from(text), key);
-  return { publicKey, signature: signature.toString("base64") };
+  return { publicKey: publicKeyOf(key), signature: signature.toString("base64") };
 }
 
 /** @returns the key, or why the file is unusable. The reason never shows the file's contents. */
@@ -55,16 +58,17 @@ async function readKey(path: string): Promise<KeyObject | string> {
  * takes its place, because an auditor would reject what that key signs.
  */
 export class CheckpointKey implements CheckpointSigner {
+  readonly isConfigured: boolean;
+  publicKey: string | undefined;
   readonly #dataDir: string;
   readonly #path: string;
-  readonly #isConfigured: boolean;
   readonly #report: ReportProblems;
   /** Kept until the node stops, so that a report and its checkpoint are always signed with the same key. */
   #key: Promise<KeyObject> | undefined;
 
   constructor({ dataDir, signingKeyFile }: Pick<Config, "dataDir" | "signingKeyFile">, report: ReportProblems) {
     this.#dataDir = dataDir;
-    this.#isConfigured = signingKeyFile !== "";
+    this.isConfigured = signingKeyFile !== "";
     this.#path = signingKeyFile || join(dataDir, FILE);
     this.#report = report;
   }
@@ -87,7 +91,7 @@ export class CheckpointKey implements CheckpointSigner {
   }
 
   #isToBeCreated(): boolean {
-    return !this.#isConfigured && !existsSync(this.#path);
+    return !this.isConfigured && !existsSync(this.#path);
   }
 
   #load(): Promise<KeyObject> {
@@ -104,17 +108,18 @@ export class CheckpointKey implements CheckpointSigner {
     const key = await readKey(this.#path);
     if (typeof key !== "string") {
       this.#report(SOURCE, []);
+      this.publicKey = publicKeyOf(key);
       return key;
     }
-    const name = this.#isConfigured ? "SIGNING_KEY_FILE" : FILE;
+    const name = this.isConfigured ? "SIGNING_KEY_FILE" : FILE;
     const problem = `checkpoints and reports can't be signed: ${name} (${this.#path}) ${key}`;
-    const remedy = this.#isConfigured
+    const remedy = this.isConfigured
       ? "put the cluster's signing key there, unencrypted and readable by the node's user"
       : "restore the file, or delete it to get a new key";
     this.#report(SOURCE, [{ cause: "signing_key", problem, remedy }]);
     // Any reader can get this message, so it leaves out the path, which a system error in the reason would repeat.
     const reason = key.replaceAll(this.#path, name);
-    throw new OperatingFailure("NOT_EXECUTED", `This node cannot sign checkpoints: ${name} ${reason}.`);
+    throw new Problem("NOT_EXECUTED", `This node cannot sign checkpoints: ${name} ${reason}.`, { kind: "cannotSign" });
   }
 
   /** The file gets its name only once it is complete. In a race, the first key wins. */

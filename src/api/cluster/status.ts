@@ -84,6 +84,17 @@ const response = Type.Object({
       { description: "Current problems with this node's API keys, signing key, identity provider and certificates" },
     ),
   ),
+  signing_key: Type.Optional(
+    Type.Object(
+      {
+        is_configured: Type.Boolean({ description: "Whether SIGNING_KEY_FILE is set" }),
+        public_key: Type.Union([Type.String(), Type.Null()], {
+          description: "As in a checkpoint; null if the key is unusable, or hasn't been created yet",
+        }),
+      },
+      { description: "The key with which this node signs checkpoints and reports" },
+    ),
+  ),
   last_backup: Type.Union([Type.Object({ time: instant, index: Type.Integer(), bytes: Type.Integer() }), Type.Null()], {
     description: "The last verified backup; null if none was reported",
   }),
@@ -210,12 +221,13 @@ export const GET_CLUSTER = defineEndpoint({
       ],
     },
   },
-  handler: async (_request, { backend, caller, features, reply, securityWarnings, accessProblems }) => {
+  handler: async (_request, { backend, caller, features, reply, signer, securityWarnings, accessProblems }) => {
     const view = backend.cluster();
     const { ignoredSettings = [] } = view;
     // A tenant learns whether the cluster works, but not where it runs or how it could be attacked.
     // `isOwner`: the caller belongs to the organization that runs the cluster, and not to one of its tenants.
     const isOwner = !isOfTenants(caller);
+    const { isConfigured, publicKey = null } = signer;
     const permissions = reply.request.permissions();
     return {
       cluster_id: view.clusterId,
@@ -251,6 +263,8 @@ export const GET_CLUSTER = defineEndpoint({
       caller: { principal: caller.principal, is_administrator: caller.isAdministrator === true },
       ...(isOwner && securityWarnings && { safety: securityWarnings().map(warningJson) }),
       ...(isOwner && accessProblems && { access_problems: accessProblems().map(accessProblemJson) }),
+      ...(isOwner &&
+        isConfigured !== undefined && { signing_key: { is_configured: isConfigured, public_key: publicKey } }),
       ...(permissions && { permissions }),
     };
   },

@@ -15,6 +15,7 @@ import { runtimeNotes } from "../../doctor/runtime.js";
 import { recheckOutage } from "../../doctor/second-look.js";
 import { formatSecurityReport, securityReport } from "../../doctor/security-report.js";
 import { settingNotes } from "../../doctor/settings.js";
+import { signingKeyNotes } from "../../doctor/signing-keys.js";
 import { readStops } from "../../doctor/stops.js";
 import { readOverlaps, readTypos } from "../../doctor/typos.js";
 import { readOpenEnds } from "../../doctor/unfinished-imports.js";
@@ -79,6 +80,7 @@ export function doctorCommand() {
       ...(hasResumed ? [RESUMED] : []),
       ...archiveNotes(reports),
       ...settingNotes(reports),
+      ...signingKeyNotes(reports),
       ...accessNotes(reports).map(formatFinding),
       ...callerNotes(reports),
       ...slowdowns(reports).map(formatFinding),

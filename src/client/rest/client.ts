@@ -12,6 +12,7 @@ import {
   originOf,
   type QueryValue,
   type RestAnswer,
+  RestError,
   type RestRequest,
   send,
   sendForFile,
@@ -22,6 +23,12 @@ import { trustedFetch } from "./fetch.js";
 import { whileWorking } from "./long-read.js";
 
 export type { QueryValue };
+
+/**
+ * How often a long read asks each address if nodes can't sign. They stay that way until an operator repairs their key
+ * file, but a gateway may pass the next attempt to a node that can.
+ */
+const CANNOT_SIGN_ROUNDS = 5;
 
 export interface FolioRestClientOptions {
   /** The nodes' REST addresses, or a gateway's with its path; "http://" may be left out. */
@@ -131,19 +138,30 @@ export class FolioRestClient {
     attempt: (origin: URL, request: RestRequest) => Promise<Result>,
   ): Promise<Result> {
     const endsAt = performance.now() + (deadlineMs ?? Number.POSITIVE_INFINITY);
+    let refusals = 0;
+    const givesUp = (error: FolioError) => {
+      if (deadlineMs !== undefined || !cannotSign(error)) return false;
+      refusals++;
+      return refusals >= CANNOT_SIGN_ROUNDS * this.#balancer.size;
+    };
     for (let round = 1; ; round++) {
       let hasWorked = false;
       const onHeartbeat = () => {
         hasWorked = true;
       };
       try {
-        return await withFailover(this.#balancer, this.#limits, { repeatability: "read" }, (origin, timeoutMs) => {
-          const patience = { deadlineMs: Math.max(1, endsAt - performance.now()), onHeartbeat };
-          return attempt(
-            origin,
-            whileWorking({ ...request, path: `api/v1${path}`, timeoutMs, fetch: this.#fetch }, patience),
-          );
-        });
+        return await withFailover(
+          this.#balancer,
+          this.#limits,
+          { repeatability: "read", givesUp },
+          (origin, timeoutMs) => {
+            const patience = { deadlineMs: Math.max(1, endsAt - performance.now()), onHeartbeat };
+            return attempt(
+              origin,
+              whileWorking({ ...request, path: `api/v1${path}`, timeoutMs, fetch: this.#fetch }, patience),
+            );
+          },
+        );
       } catch (error) {
         // A node that fails after minutes of work has used up the time for a failover, so the others get it anew.
         const isLost = hasWorked && error instanceof FolioError && error.code === "NOT_EXECUTED";
@@ -155,6 +173,10 @@ export class FolioRestClient {
   #headers() {
     return { "x-request-id": randomUuid(), "x-api-key": this.#apiKey, authorization: this.#authorization };
   }
+}
+
+function cannotSign(error: FolioError): boolean {
+  return error instanceof RestError && Object(error.body).cause === "cannotSign";
 }
 
 /** Callers may pass a key with every call, but most routes reject one. */
