@@ -63,7 +63,7 @@ records:
   SettledNumbers: { of: SettledResponse, later: note }
   Gap: { of: Gap, later: epoch prefix first_counter_text last_counter_text }
   GapPage: { of: ListGapsResponse }
-  UnconfirmedNumbers: { of: UnconfirmedNumbers, later: prefix document_date owner }
+  UnconfirmedNumbers: { of: UnconfirmedNumbers, later: prefix document_date owner correlation_id }
   UnconfirmedPage: { of: ListUnconfirmedResponse }
   SeriesCount: { of: SeriesCount }
   Validation: { of: ValidateResponse }
@@ -144,7 +144,7 @@ options:
       in: typescript go,
     }
   GapOptions: { of: ListGapsRequest, fields: state after limit period, in: typescript python }
-  UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit with_owned }
+  UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit with_owned only_attempts }
   ValidateOptions:
     of: ValidateRequest
     fields: after limit issued_twice short_pages

@@ -200,6 +200,8 @@ type UnconfirmedOptions struct {
 	Limit *int64
 	// Also list the shop's invoices and credit notes, which need no confirmation.
 	WithOwned bool
+	// Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this.
+	OnlyAttempts *bool
 }
 
 // DeleteOptions are all optional but Reason. See Ptr.

@@ -157,12 +157,13 @@ func gapsRequest(prefix string, options PageOptions) *sequentialid.ListGapsReque
 
 func unconfirmedRequest(prefix string, options UnconfirmedOptions) *sequentialid.ListUnconfirmedRequest {
 	return &sequentialid.ListUnconfirmedRequest{
-		Prefix:      prefix,
-		DrawnBefore: options.DrawnBefore,
-		DrawnSince:  options.DrawnSince,
-		After:       options.After,
-		Limit:       options.Limit,
-		WithOwned:   options.WithOwned,
+		Prefix:       prefix,
+		DrawnBefore:  options.DrawnBefore,
+		DrawnSince:   options.DrawnSince,
+		After:        options.After,
+		Limit:        options.Limit,
+		WithOwned:    options.WithOwned,
+		OnlyAttempts: options.OnlyAttempts,
 	}
 }
 

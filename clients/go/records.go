@@ -461,6 +461,8 @@ type UnconfirmedNumbers struct {
 	DocumentDate string
 	// "shop" for the shop's invoices and credit notes; empty for other numbers.
 	Owner string
+	// As sent with the draw.
+	CorrelationID string
 }
 
 func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedNumbers {
@@ -481,6 +483,7 @@ func unconfirmedNumbersOf(message *sequentialid.UnconfirmedNumbers) UnconfirmedN
 		Prefix:          message.GetPrefix(),
 		DocumentDate:    message.GetDocumentDate(),
 		Owner:           message.GetOwner(),
+		CorrelationID:   message.GetCorrelationId(),
 	}
 }
 

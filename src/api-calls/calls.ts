@@ -35,6 +35,8 @@ const DISPENSABLE: readonly Field<EndpointName>[] = [
   "with_numbers",
   "with_owned",
   "short_pages",
+  // Its callers also filter the list themselves.
+  "only_attempts",
 ];
 
 /** Builds `Api.call`. @param send returns the body of a successful response */

@@ -155,7 +155,7 @@ function numbersSection(report: PeriodReport): ReportSection {
   const notes =
     omitted === 0 ? [] : [`${omitted} entries don't fit in this report. Use a shorter period to see them all.`];
   if (report.unconfirmed)
-    notes.push(`Drawn but never confirmed: ${report.unconfirmed}. Check that their documents exist.`);
+    notes.push(`Drawn but never confirmed: ${report.unconfirmed}. Check that each is on a document.`);
   const [only] = series;
   if (only === undefined) return { heading, rows: [], notes: ["No numbers were issued for this period."] };
   if (series.length > 1) {

@@ -1,4 +1,4 @@
-import { isUuid } from "../sequence/public/names.js";
+import { isAttemptId, isUuid } from "../sequence/public/names.js";
 import { isRoundingOf } from "./spreadsheet/long-digits.js";
 
 /**
@@ -23,14 +23,6 @@ export function respelling(one: string, other: string): Respelling | undefined {
   if (isRoundingOf(one, other) || isRoundingOf(other, one)) return "rounded";
   const digits = uuidDigits(one);
   return digits !== undefined && digits === uuidDigits(other) ? "uuid" : undefined;
-}
-
-/**
- * Whether the id stands for one attempt of a transaction, as the clients' `Draws` send it for a number without a
- * document. The application doesn't store it, so it says nothing about which document has the number.
- */
-export function isAttemptId(documentRef: string): boolean {
-  return documentRef.startsWith("attempt:") && isUuid(documentRef.slice("attempt:".length));
 }
 
 /** Whether the application may know a document by this id. */

@@ -53,7 +53,7 @@ const HEADERS: readonly (readonly [string, string])[] = [
   ],
   [
     "find CSV-1",
-    "full_number,prefix,counter,period,generated_at,document_ref,document_date,generated_by,client_id,principal,correlation_id,request_id,message_id,count",
+    "full_number,prefix,counter,period,generated_at,document_ref,document_date,generated_by,client_id,principal,correlation_id,request_id,message_id,count,state",
   ],
   ["import OLD old.csv", "period,scope_key,count,first_full_number,last_full_number,missing,twice,disputed"],
   [

@@ -137,6 +137,7 @@ const unconfirmedSchema = Type.Object({
   prefix: gapSchema.properties.prefix,
   document_date: Type.String({ description: "The date that decides which month's report counts them, YYYY-MM-DD" }),
   owner: Type.String({ description: "`shop` for the shop's invoices and credit notes; empty for other numbers" }),
+  correlation_id: Type.String({ description: "As sent with the draw" }),
 });
 
 export const LIST_UNCONFIRMED = defineEndpoint({
@@ -147,7 +148,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
   tag: "audit",
   summary: "List the numbers that were drawn before a given time and never confirmed, released or voided",
   description:
-    "Imported numbers are excluded, and by default so are the shop's invoices and credit notes. A page can be empty and still have a `next`.",
+    "Confirming is optional, so these numbers may be in use. Imported numbers are excluded, and by default so are the shop's invoices and credit notes. A page can be empty and still have a `next`.",
   request: {
     prefix: selectionField,
     drawn_before: withPurpose(
@@ -161,6 +162,7 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     after: Type.Optional(cursorField),
     limit: Type.Optional(pageLimitField),
     with_owned: optional(flagField, "Also list the shop's invoices and credit notes, which need no confirmation"),
+    only_attempts: optional(flagField, "Only list the numbers that were drawn in a transaction, with an `attempt:` id"),
   },
   response: Type.Object({ prefix: Type.String(), numbers: Type.Array(unconfirmedSchema), next: nextPage }),
   example: { response: { prefix: "SG", numbers: [], next: null } },
@@ -172,7 +174,12 @@ export const LIST_UNCONFIRMED = defineEndpoint({
     ];
     if (since >= before) throw invalidField("drawn_before", "later than drawn_since");
     const after = parseCursor(cursor, prefix);
-    const unconfirmed = { since, before, withOwned: request.with_owned === true };
+    const unconfirmed = {
+      since,
+      before,
+      withOwned: request.with_owned === true,
+      onlyAttempts: request.only_attempts === true,
+    };
     // The query for gaps can list slots in any state. "issued" means drawn, and not settled since.
     const query = { kind: "gaps", prefix, after, limit, states: ["issued"], unconfirmed } as const;
     const { gaps, next } = await queryExisting(backend, query, "linearizable", readOptions);
@@ -184,7 +191,8 @@ export const LIST_UNCONFIRMED = defineEndpoint({
         generated_at: time ?? "",
         document_date: gap.date === undefined ? "" : formatCivilDate(gap.date),
       };
-      return { ...entry, first_full_number: first, last_full_number: last, ...dates, owner: gap.owner ?? "" };
+      const origin = { owner: gap.owner ?? "", correlation_id: gap.draw?.correlationId ?? "" };
+      return { ...entry, first_full_number: first, last_full_number: last, ...dates, ...origin };
     });
     return { prefix, numbers, next: formatCursor(next, prefix) };
   },

@@ -4,6 +4,7 @@ import { property } from "../../api-calls/json.js";
 import { first, PAGE, pages } from "../../api-calls/pages.js";
 import { seriesName } from "../../api-calls/period-report.js";
 import { readToday } from "../../api-calls/today.js";
+import { isAttempt, settlingAdvice } from "../../api-calls/unconfirmed.js";
 import { isPattern } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { period as calendarPeriod, dayOrTime, isRelative, noteZone, resolveDates, withDates } from "../base/dates.js";
@@ -108,7 +109,7 @@ export function unconfirmedCommand() {
     }),
     "draws",
   )
-    .description("show numbers that were drawn but never confirmed, released or voided")
+    .description("show numbers that were drawn but never confirmed, released or voided; they may be in use")
     .argument("<prefix>", PATTERN_HELP)
     .requiredOption(
       "--before <time>",
@@ -120,7 +121,8 @@ export function unconfirmedCommand() {
       "ignore numbers drawn before this time, such as the day you started confirming numbers",
       timeOrAge,
     )
-    .option("--with-owned", "also show the shop's invoices and credit notes, which need no confirmation");
+    .option("--with-owned", "also show the shop's invoices and credit notes, which need no confirmation")
+    .option("--only-attempts", "only show numbers that were drawn in a transaction, with an attempt: id");
   const examples = [
     "folio unconfirmed INV --before 1h",
     "folio unconfirmed INV --before 2026-12-01T00:00:00Z -o csv",
@@ -141,11 +143,19 @@ export function unconfirmedCommand() {
       drawn_before: timeOf(before),
       drawn_since: since === undefined ? since : timeOf(since),
       with_owned: options.withOwned,
+      only_attempts: options.onlyAttempts,
     };
     const listing = options.withOwned ? UNCONFIRMED_WITH_OWNER : UNCONFIRMED;
-    return writePages(options, withSequence(prefix, listing), (page) =>
-      pages(connect(options), "listUnconfirmed", { ...request, ...page }),
-    );
+    let advice: readonly string[] = [];
+    await writePages(options, withSequence(prefix, listing), async function* (position) {
+      for await (const page of pages(connect(options), "listUnconfirmed", { ...request, ...position })) {
+        // Nodes before 0.19.0 can't filter.
+        const numbers = options.onlyAttempts ? page.numbers.filter(isAttempt) : page.numbers;
+        advice = settlingAdvice(numbers);
+        yield { ...page, numbers };
+      }
+    });
+    if (options.output === "table") for (const paragraph of advice) process.stderr.write(`${paragraph}\n`);
   });
 }
 

@@ -1,5 +1,7 @@
 import type { Api } from "../../api-calls/calls.js";
+import { drawText, latestDraw } from "../../api-calls/draws.js";
 import { errorCode, unless } from "../../api-calls/errors.js";
+import type { FoundNumbers } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { isUuid } from "../../sequence/public/names.js";
@@ -68,12 +70,13 @@ export function findCommand() {
     if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
     else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
     else writeRecord(output, body, [], ["ranges"]);
+    if (output === "table" && "numbers" in body) noteReuse(body.numbers);
   });
 }
 
 /** Looks a document up without its sequence, and returns the first of its numbers in each one. */
 async function findDocument(client: Api, id: string, within: string | undefined) {
-  const numbers: unknown[] = [];
+  const numbers: FoundNumbers["numbers"] = [];
   // No single pattern selects the sequences with and without a tenant, and a key may be limited to either.
   for (const prefix of within === undefined ? ["*", "*:*"] : [within]) {
     const lookUp = client.call("findNumbers", { prefix, document_ref: id });
@@ -110,10 +113,11 @@ const FOUND: Listing = {
     ["CLIENT", "client_id"],
     ["PRINCIPAL", "principal"],
     ["MESSAGE ID", "message_id"],
+    ["STATE", "state"],
   ],
   names: [
     ...["full_number", "prefix", "counter", "period", "generated_at", "document_ref", "document_date"],
-    ...["generated_by", "client_id", "principal", "correlation_id", "request_id", "message_id", "count"],
+    ...["generated_by", "client_id", "principal", "correlation_id", "request_id", "message_id", "count", "state"],
   ],
 };
 
@@ -121,4 +125,13 @@ const FOUND: Listing = {
 function writeFound(numbers: readonly unknown[]): void {
   if (numbers.length === 1) writeProperties(numbers[0]);
   else writeRows(numbers, FOUND.columns);
+}
+
+function noteReuse(numbers: FoundNumbers["numbers"]): void {
+  const earlier = numbers.filter((found) => latestDraw(found, numbers) !== found);
+  for (const latest of new Set(earlier.map((found) => latestDraw(found, numbers)))) {
+    const { full_number: number, prefix, message_id: id, state } = latest;
+    const note = `${number} of ${prefix} was released and drawn again. Only its latest draw counts: ${id}, ${state}, ${drawText(latest)}`;
+    process.stderr.write(`${escapeInvisible(note)}\n`);
+  }
 }

@@ -197,6 +197,8 @@ export interface UnconfirmedOptions extends CallOptions {
   readonly limit?: number;
   /** Also list the shop's invoices and credit notes, which need no confirmation. */
   readonly withOwned?: boolean;
+  /** Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this. */
+  readonly onlyAttempts?: boolean;
 }
 
 export interface ValidateOptions extends CallOptions {

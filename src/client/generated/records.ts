@@ -324,6 +324,8 @@ export interface UnconfirmedNumbers {
   readonly documentDate: string;
   /** "shop" for the shop's invoices and credit notes; empty for other numbers. */
   readonly owner: string;
+  /** As sent with the draw. */
+  readonly correlationId: string;
 }
 
 export const unconfirmedNumbersOf: (message: wire.UnconfirmedNumbers) => UnconfirmedNumbers = toNumbers;

@@ -19,7 +19,7 @@ export const shapes = {
   VoidOptions: { reason: "text!", clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },
   PageOptions: { after: "text", limit: "number", deadlineMs: "number", requestId: "text" },
   GapOptions: { state: "text", after: "text", limit: "number", period: "text", deadlineMs: "number", requestId: "text" },
-  UnconfirmedOptions: { drawnBefore: "text!", drawnSince: "text", after: "text", limit: "number", withOwned: "flag", deadlineMs: "number", requestId: "text" },
+  UnconfirmedOptions: { drawnBefore: "text!", drawnSince: "text", after: "text", limit: "number", withOwned: "flag", onlyAttempts: "flag", deadlineMs: "number", requestId: "text" },
   ValidateOptions: { after: "text", limit: "number", issuedTwice: "flag", shortPages: "flag", deadlineMs: "number", requestId: "text" },
   CheckpointOptions: { prefix: "text", after: "text", limit: "number", deadlineMs: "number", requestId: "text" },
   DeleteOptions: { reason: "text!", force: "flag", expectedVersion: "number", clientId: "text", correlationId: "text", generatedBy: "text", deadlineMs: "number", requestId: "text" },

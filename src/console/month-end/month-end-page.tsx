@@ -154,7 +154,7 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
       <Table label="The month of each sequence" rows={rows} columns={columns} keyOf={({ prefix }) => prefix} />
       <p class="hint">
         Gaps are void, released and skipped numbers. They don't prevent a close: the report lists each with its reason.
-        {rows.some(({ review }) => review?.figures.unconfirmed === null) &&
+        {rows.some(({ review }) => review?.figures.unconfirmed === null && !review.unconfirmed) &&
           " A dash under Unconfirmed means that none of the period's numbers was confirmed, so all count as in use."}
         {rows.some(({ review }) => review?.owned) &&
           " The shop's invoices and credit notes need no confirmation, although reports count them as unconfirmed."}
@@ -166,9 +166,11 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
 function UnconfirmedCount({ review }: Row) {
   const total = review?.figures.unconfirmed ?? null;
   const owned = review?.owned?.count ?? 0;
+  // The list can have attempts that the report doesn't count.
+  const shown = review?.unconfirmed?.count || (total === null ? null : total - owned);
   return (
     <>
-      {total === null ? "–" : count(total - owned)}
+      {shown === null ? "–" : count(shown)}
       {owned > 0 && <span class="aside">plus {count(owned)} from the shop</span>}
     </>
   );

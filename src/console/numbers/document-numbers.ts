@@ -1,4 +1,5 @@
 import type { Api } from "../../api-calls/calls.js";
+import { latestDraw } from "../../api-calls/draws.js";
 import { unless } from "../../api-calls/errors.js";
 import type { AuditEntry, FoundNumbers, Request } from "../../api-calls/responses.js";
 
@@ -12,6 +13,13 @@ type Found = FoundNumbers["numbers"][number];
 /** Identifies a number. The message id isn't enough, because all numbers of a batch share one. */
 export function keyOf({ message_id: id, counter }: Found): string {
   return `${id} ${counter}`;
+}
+
+/** Marks the draws whose number was released and drawn again, and moves them behind the others. */
+export function withRedraws(numbers: readonly Found[]) {
+  return numbers
+    .map((found) => ({ ...found, isRedrawn: latestDraw(found, numbers) !== found }))
+    .sort((a, b) => Number(a.isRedrawn) - Number(b.isRedrawn));
 }
 
 /**
@@ -32,7 +40,7 @@ export async function readStates(client: Api, records: readonly AuditEntry[]) {
   const results = await Promise.all(
     queries.slice(0, LOOKUPS_MAX).map((query) => unless(["NOT_FOUND"], client.call("findNumbers", query))),
   );
-  const all = results.flatMap((result) => (result && "numbers" in result ? result.numbers : []));
+  const all = results.flatMap((result) => (result && "numbers" in result ? withRedraws(result.numbers) : []));
   // A released number may since have gone to another document.
   const isAbout = (found: Found, { message_id: id }: AuditEntry) =>
     [found, ...found.changes, ...(found.explanations ?? [])].some((one) => one.message_id === id);

@@ -15,12 +15,13 @@ const ACTIONS = {
   release: {
     action: "Release",
     about:
-      "Use this if the number isn't on any document. If the sequence reuses released numbers, the next draw gets it. Otherwise it remains a gap, recorded with your reason.",
+      "Use this if the number isn't on any document, and no document is waiting for it. If the sequence reuses released numbers, the next draw gets it. Otherwise it remains a gap, recorded with your reason.",
     done: "was released",
   },
   void: {
     action: "Void",
-    about: "The number becomes a permanent gap, recorded with your reason. You cannot undo this.",
+    about:
+      "The number becomes a permanent gap, recorded with your reason. You cannot undo this. Never void a number that a document is still waiting for.",
     done: "is void",
   },
 } as const;
@@ -63,9 +64,10 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, check, onDon
       save={settle}
     >
       <p>{about}</p>
-      {/* Only the list of unconfirmed numbers passes `check`, and there the month already has a confirmation. */}
-      {kind === "confirm" && check === undefined && (
-        <p class="hint">If this is the month's first confirmation, its other numbers will be listed as unconfirmed.</p>
+      {kind === "confirm" && (
+        <p class="hint">
+          If this is the month's first confirmation, its other numbers will be listed as unconfirmed. They stay valid.
+        </p>
       )}
       {kind !== "confirm" && <ReasonField example="the order was cancelled" />}
       {kind !== "confirm" && <NameField />}

@@ -5,7 +5,7 @@ import { unless } from "../../api-calls/errors.js";
 import { localDayReader } from "../../api-calls/local-day.js";
 import { first, pages } from "../../api-calls/pages.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
-import { ANY, withTenant } from "../../sequence/public/names.js";
+import { ANY, isAttemptId, withTenant } from "../../sequence/public/names.js";
 import { coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, LoadState } from "../components/feedback.js";
@@ -14,7 +14,15 @@ import { callerName, capitalised, instant, pluralize, sentence } from "../format
 import { linkTo, withOtherTenant } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { AuditTrail } from "./audit-trail.js";
-import { changesOf, keyOf, newestFirst, readStates, withChanges, withoutRepeats } from "./document-numbers.js";
+import {
+  changesOf,
+  keyOf,
+  newestFirst,
+  readStates,
+  withChanges,
+  withoutRepeats,
+  withRedraws,
+} from "./document-numbers.js";
 import { CorrectDate, Explain, NumberAction } from "./number-actions.js";
 
 /** A search of thousands of tenants takes seconds. */
@@ -26,13 +34,14 @@ const COUNTER = /^\d{1,15}$/;
 const ACTIONS = ["confirm", "release", "void"] as const;
 
 /** A number that the search found. `closed` is "soft" or "hard" (permanent) if its date is in a closed period. */
-type Found = FoundNumbers["numbers"][number] & { readonly closed?: string | undefined };
+type Found = ReturnType<typeof withRedraws>[number] & { readonly closed?: string | undefined };
 
 /**
  * Whether to offer an action for a number. A confirmed number can only be voided, and an imported one needs no
  * confirmation. In a permanently closed period, only reserved numbers can still be released or voided.
  */
-function isAllowed({ state, imported, closed }: Found, kind: (typeof ACTIONS)[number]): boolean {
+function isAllowed({ state, imported, closed, isRedrawn }: Found, kind: (typeof ACTIONS)[number]): boolean {
+  if (isRedrawn) return false;
   if (kind === "confirm") return state === "issued" && !imported;
   if (closed === "hard" && state !== "reserved") return false;
   return kind === "void" ? state !== "void" : state === "issued" || state === "reserved";
@@ -221,7 +230,7 @@ function allWithClosed(client: Api, numbers: readonly Found[]): Promise<Found[]>
 
 export async function findNumbers(connection: Connection, { term, patterns }: Search, signal: AbortSignal) {
   const results = await Promise.all(patterns.map((prefix) => find(connection, term, prefix, signal)));
-  const found = withoutRepeats(results.flatMap((result) => result.numbers));
+  const found = withoutRepeats(results.flatMap((result) => withRedraws(result.numbers)));
   const numbers = await allWithClosed(connection.until(signal), found);
   const skipped = results.find((result) => result.skipped)?.skipped;
   return { numbers, skipped, isTruncated: results.some((result) => result.truncated) };
@@ -255,6 +264,16 @@ function NumberHistories({ term, patterns, onChange }: ResultsProps) {
   );
 }
 
+function State({ state, isRedrawn }: Found) {
+  if (isRedrawn) return <span class="aside">earlier draw: released, and drawn again since</span>;
+  return <span class={["void", "released"].includes(state) ? "bad-text" : "aside"}>{state}</span>;
+}
+
+function drawnFor({ document_ref: id }: Found): string {
+  if (isAttemptId(id)) return "in a transaction";
+  return id === "" ? "without a document" : `for ${id}`;
+}
+
 interface CardsProps extends Pick<ResultsProps, "onChange"> {
   readonly numbers: readonly Found[];
   readonly reload: () => void;
@@ -273,14 +292,14 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
         <li key={keyOf(found)} class="card">
           <h2>
             <span class="full-number">{found.full_number}</span> of{" "}
-            <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a>{" "}
-            <span class={["void", "released"].includes(found.state) ? "bad-text" : "aside"}>{found.state}</span>
+            <a href={linkTo(["sequences", found.prefix])}>{found.prefix}</a> <State {...found} />
           </h2>
           <p>
             {found.document_date !== "" && `Dated ${found.document_date}. `}
             {found.imported ? "Imported" : "Drawn"} on {instant(found.generated_at)} by {callerName(found)}
-            {found.document_ref === "" ? ", without a document" : `, for ${found.document_ref}`}
+            {`, ${drawnFor(found)}`}
             {found.count > 1 && `, with ${pluralize(found.count - 1, "other")}`}.
+            {found.correlation_id !== "" && ` Its correlation id is ${found.correlation_id}.`}
             {found.closed && ` Its period is closed${found.closed === "hard" ? " permanently" : ""}.`}
           </p>
           {shared.pages.map((page) => page.numberNote?.(found))}

@@ -229,9 +229,10 @@ interface FiguresProps {
 }
 
 /** The current period's count. Until that is known, the label says that the count covers all periods. */
-function issuedFigure({ period, total_generated: total }: Status, periods: FiguresProps["periods"]) {
-  if (period === "") return ["Issued", count(total)] as const;
-  if (periods === undefined) return ["Issued in all periods", count(total)] as const;
+function issuedFigure({ status: { period, total_generated: total }, definition, periods }: FiguresProps) {
+  const redraws = definition?.gap_policy === "reuse" ? ", counting redraws" : "";
+  if (period === "") return [`Issued${redraws}`, count(total)] as const;
+  if (periods === undefined) return [`Issued in all periods${redraws}`, count(total)] as const;
   return [`Issued in ${period}`, count(periods.find((one) => one.period === period)?.issued ?? 0)] as const;
 }
 
@@ -240,7 +241,7 @@ function StatusFigures({ status, definition, periods }: FiguresProps) {
   const next = <span class="full-number">{status.next_full_number ?? "none"}</span>;
   const figures: readonly (readonly [string, ComponentChildren])[] = [
     ["Next number", scope === "global" ? next : `one for each ${fieldLabel(scope)}`],
-    issuedFigure(status, periods),
+    issuedFigure({ status, definition, periods }),
     ...(scope === "global" && status.remaining !== null ? [["Left", count(status.remaining)] as const] : []),
     ["Format", definition && formatInTokens(definition)],
     ["Last drawn", status.last_generated === null ? "never" : instant(status.last_generated)],

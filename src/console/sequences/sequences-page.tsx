@@ -142,7 +142,12 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
     { title: "Today", cell: ({ prefix }) => <Today activity={activity.get(prefix)} />, class: "wide" },
     {
       title: "Issued",
-      cell: ({ status }) => (status === undefined ? "…" : count(status.total_generated)),
+      cell: ({ status, gap_policy: policy }) => (
+        <>
+          {status === undefined ? "…" : count(status.total_generated)}
+          {policy === "reuse" && <span class="aside">counting redraws</span>}
+        </>
+      ),
       sortKey: ({ status }) => status?.total_generated ?? 0,
       class: "number wide",
     },

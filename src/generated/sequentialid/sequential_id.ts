@@ -425,6 +425,8 @@ export interface ListUnconfirmedRequest {
     | undefined;
   /** Also list the shop's invoices and credit notes, which need no confirmation. */
   withOwned: boolean;
+  /** Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this. */
+  onlyAttempts?: boolean | undefined;
 }
 
 export interface ListUnconfirmedResponse {
@@ -456,6 +458,8 @@ export interface UnconfirmedNumbers {
   documentDate: string;
   /** "shop" for the shop's invoices and credit notes; empty for other numbers. */
   owner: string;
+  /** As sent with the draw. */
+  correlationId: string;
 }
 
 export interface FindDocumentRequest {
@@ -5063,7 +5067,15 @@ export const Gap: MessageFns<Gap> = {
 };
 
 function createBaseListUnconfirmedRequest(): ListUnconfirmedRequest {
-  return { prefix: "", drawnBefore: "", drawnSince: "", after: "", limit: undefined, withOwned: false };
+  return {
+    prefix: "",
+    drawnBefore: "",
+    drawnSince: "",
+    after: "",
+    limit: undefined,
+    withOwned: false,
+    onlyAttempts: undefined,
+  };
 }
 
 export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
@@ -5088,6 +5100,9 @@ export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
     }
     if (message.withOwned !== false) {
       writer.uint32(48).bool(message.withOwned);
+    }
+    if (message.onlyAttempts !== undefined) {
+      writer.uint32(56).bool(message.onlyAttempts);
     }
     return writer;
   },
@@ -5153,6 +5168,14 @@ export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
             message.withOwned = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.onlyAttempts = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5176,6 +5199,7 @@ export const ListUnconfirmedRequest: MessageFns<ListUnconfirmedRequest> = {
     message.after = object.after ?? "";
     message.limit = (object.limit !== undefined && object.limit !== null) ? BigInt(object.limit) : undefined;
     message.withOwned = object.withOwned ?? false;
+    message.onlyAttempts = object.onlyAttempts ?? undefined;
     return message;
   },
 };
@@ -5265,6 +5289,7 @@ function createBaseUnconfirmedNumbers(): UnconfirmedNumbers {
     prefix: "",
     documentDate: "",
     owner: "",
+    correlationId: "",
   };
 }
 
@@ -5326,6 +5351,9 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
     }
     if (message.owner !== "") {
       writer.uint32(130).string(message.owner);
+    }
+    if (message.correlationId !== "") {
+      writer.uint32(138).string(message.correlationId);
     }
     return writer;
   },
@@ -5471,6 +5499,14 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
             message.owner = reader.string();
             continue;
           }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.correlationId = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5508,6 +5544,7 @@ export const UnconfirmedNumbers: MessageFns<UnconfirmedNumbers> = {
     message.prefix = object.prefix ?? "";
     message.documentDate = object.documentDate ?? "";
     message.owner = object.owner ?? "";
+    message.correlationId = object.correlationId ?? "";
     return message;
   },
 };

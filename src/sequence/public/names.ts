@@ -19,4 +19,11 @@ export { CLUSTER, isPrefix, isTenant, NAME_SYNTAX, PREFIX_SYNTAX, snakeCase, TEN
 // Ids of documents, and other text that callers send
 
 export { withoutNull } from "../format/database-null.js";
-export { foldedDocument, isUuid, normalForms, normalizedScope, withPlainBlanks } from "../state/normalize.js";
+export {
+  foldedDocument,
+  isAttemptId,
+  isUuid,
+  normalForms,
+  normalizedScope,
+  withPlainBlanks,
+} from "../state/normalize.js";

@@ -23,7 +23,12 @@ export interface GapQueries {
        * exclusive) and never confirmed. If the caller confirms every number that it uses, these are the ones that it
        * lost. Numbers with a `DocumentOwner` are left out, unless `withOwned` is set.
        */
-      unconfirmed?: { readonly since: number; readonly before: number; readonly withOwned?: boolean };
+      unconfirmed?: {
+        readonly since: number;
+        readonly before: number;
+        readonly withOwned?: boolean;
+        readonly onlyAttempts?: boolean;
+      };
     },
     { gaps: readonly Gap[]; next: GapCursor | undefined },
     Absent

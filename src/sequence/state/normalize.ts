@@ -96,6 +96,16 @@ export function isUuid(text: string): boolean {
   return uuidDigits(text) !== 0;
 }
 
+export const ATTEMPT_PREFIX = "attempt:";
+
+/**
+ * Whether the id stands for one attempt of a transaction, as the clients' `Draws` send it for a number without a
+ * document. The application doesn't store it, so it says nothing about which document has the number.
+ */
+export function isAttemptId(documentRef: string): boolean {
+  return documentRef.startsWith(ATTEMPT_PREFIX) && isUuid(documentRef.slice(ATTEMPT_PREFIX.length));
+}
+
 /** The form in which normalized document ids are compared. Programs and databases write a UUID in different letter cases. */
 export function foldedDocument(documentRef: string): string {
   return isUuid(documentRef) ? documentRef.toLowerCase() : documentRef;

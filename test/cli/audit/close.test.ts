@@ -75,6 +75,9 @@ t.test("close lists the month's unconfirmed numbers before it asks, and still cl
     "3 numbers of October 2026 were drawn but never confirmed. A permanent close counts them as in use",
     "Unconfirmed: I-2, dated 2026-10-30, document bill-2\\?",
     "Unconfirmed: I-5 to I-6 \\(2\\), dated 2026-10-31, no document",
+    "search for the number itself",
+    "look up that document",
+    "They need no action.",
   ].join(".*\\n.*");
   const question = new RegExp(`${lines}\\n.*Close October`);
   t.match(await atTerminal(close("a:I"), "n\n"), { code: 2, stderr: question });

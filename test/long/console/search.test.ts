@@ -80,7 +80,7 @@ t.test("the console's searches find results beyond the API's first page", { skip
     await shoot("void");
     t.same(await states("three"), ["V2 of V issued", "V3 of V void", "V4 of V issued"]);
     t.equal(await page.getByText("Not all of its numbers").count(), 0);
-    t.same(await states("draft"), ["V35 of V released"]);
+    t.same(await states("draft"), ["V35 of V earlier draw: released, and drawn again since"]);
     t.same(await states("heir"), ["V35 of V issued"]);
     t.equal((await states("many")).length, 20);
     t.equal(await page.getByText("Not all of its numbers").count(), 1);

@@ -112,7 +112,7 @@ t.test("a close explains the shop's share of the unconfirmed numbers, which is n
   await confirm(4);
   const settled = await close();
   t.match(settled, share);
-  t.notMatch(settled, /confirm or void|Unconfirmed:/);
+  t.notMatch(settled, /drawn but never confirmed|Unconfirmed:/);
 
   await t.test("the console says the same", { skip: noBrowser }, async (t) => {
     await call("POST /periods/INV/close", { period: "2026-11", mode: "open", reason: "one more" });

@@ -210,6 +210,8 @@ class UnconfirmedOptions(CallOptions, total=False):
     limit: Optional[int]
     #: Also list the shop's invoices and credit notes, which need no confirmation.
     with_owned: Optional[bool]
+    #: Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this.
+    only_attempts: Optional[bool]
 
 
 class ValidateOptions(CallOptions, total=False):

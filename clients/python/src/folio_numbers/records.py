@@ -471,6 +471,8 @@ class UnconfirmedNumbers:
     document_date: str = ""
     #: "shop" for the shop's invoices and credit notes; empty for other numbers.
     owner: str = ""
+    #: As sent with the draw.
+    correlation_id: str = ""
 
 
 def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbers:
@@ -491,6 +493,7 @@ def unconfirmed_numbers_of(message: wire.UnconfirmedNumbers) -> UnconfirmedNumbe
         prefix=message.prefix,
         document_date=message.document_date,
         owner=message.owner,
+        correlation_id=message.correlation_id,
     )
 
 

@@ -1,5 +1,6 @@
 import { useEffect } from "preact/hooks";
 import type { Api } from "../../../api-calls/calls.js";
+import { documentCell } from "../../../api-calls/draws.js";
 import type { AuditEntry, FoundNumbers } from "../../../api-calls/responses.js";
 import { CallFailure } from "../../api/connection.js";
 import { LoadState } from "../../components/feedback.js";
@@ -76,7 +77,7 @@ const COLUMNS: readonly Column<Recent>[] = [
     ),
   },
   { title: "State", cell: describeState },
-  { title: "Document", cell: ({ document_ref: document }) => document },
+  { title: "Document", cell: documentCell },
   { title: "Dated", cell: ({ document_date: date }) => date, class: "short" },
   { title: "Drawn", cell: ({ generated_at: time }) => instant(time), class: "short wide" },
 ];

@@ -1,4 +1,5 @@
 import { type Closing, closingOf } from "../../../api-calls/closings.js";
+import { documentCell, originText } from "../../../api-calls/draws.js";
 import type { Unconfirmed } from "../../../api-calls/responses.js";
 import { coversScope } from "../../access.js";
 import { Failure, Working } from "../../components/feedback.js";
@@ -8,9 +9,6 @@ import { instant } from "../../format.js";
 import { NumberAction } from "../../numbers/number-actions.js";
 import { useLoaded, useShared } from "../../state.js";
 import { isRecent, loadUnsettled, type Report } from "../reports/report.js";
-
-const ADVICE =
-  "Look up each document in your own system. If it has this number, confirm the number. If it is still a draft, finish or delete it first. If no document has the number, void it.";
 
 interface SettleProps {
   readonly onSettled: () => void;
@@ -29,14 +27,14 @@ export function UnconfirmedNumbers({ prefix, onSettled }: SettleProps & { readon
   return (
     <section class="card">
       <h2>Unconfirmed numbers</h2>
-      <p class="hint">These were drawn over an hour ago and never confirmed. {ADVICE}</p>
+      <p class="hint">These were drawn over an hour ago and never confirmed.</p>
       <Failure error={error} onRetry={reload} />
       {value !== undefined && <UnconfirmedTable prefix={prefix} {...value} onSettled={done} />}
     </section>
   );
 }
 
-/** Accounts for all unconfirmed numbers that a report counts, however recent. Shows nothing if there are none. */
+/** Accounts for all unconfirmed numbers of a report's period, however recent. Shows nothing if there are none. */
 export function PeriodUnconfirmed({ report, onSettled }: SettleProps & { readonly report: Report }) {
   return (
     <>
@@ -54,8 +52,7 @@ function NumbersToSettle({
   return (
     <div class="card unconfirmed no-print">
       <h2>Unconfirmed numbers of {figures.prefix}</h2>
-      <p class="failure">{unconfirmed.warning}</p>
-      <p class="hint">{ADVICE}</p>
+      {unconfirmed.count > 0 && <p class="failure">{unconfirmed.warning}</p>}
       {"entries" in unconfirmed ? (
         <UnconfirmedTable prefix={figures.prefix} closings={closings} {...unconfirmed} onSettled={onSettled} />
       ) : (
@@ -68,13 +65,14 @@ function NumbersToSettle({
 interface TableProps extends SettleProps {
   readonly prefix: string;
   readonly entries: readonly Unconfirmed[];
+  readonly advice: readonly string[];
   readonly isComplete: boolean;
   readonly closings: readonly Closing[];
   /** The cluster's time when the list was loaded. */
   readonly now: number;
 }
 
-function UnconfirmedTable({ prefix, entries, isComplete, closings, now, onSettled }: TableProps) {
+function UnconfirmedTable({ prefix, entries, advice, isComplete, closings, now, onSettled }: TableProps) {
   const shared = useShared();
   // An application may have confirmed the number since the list was loaded. The node would void it anyway, so check its
   // state again first.
@@ -110,7 +108,15 @@ function UnconfirmedTable({ prefix, entries, isComplete, closings, now, onSettle
           `${entry.first_full_number} to ${entry.last_full_number}`
         ),
     },
-    { title: "Document", cell: ({ document_ref: document }) => document || "none" },
+    {
+      title: "Document",
+      cell: (entry) => (
+        <>
+          {documentCell(entry) || "none"}
+          <span class="aside">{originText(entry)}</span>
+        </>
+      ),
+    },
     { title: "Dated", cell: ({ document_date: date }) => date, class: "short" },
     {
       title: "Drawn",
@@ -125,6 +131,11 @@ function UnconfirmedTable({ prefix, entries, isComplete, closings, now, onSettle
   ];
   return (
     <>
+      {advice.map((text) => (
+        <p key={text} class="hint">
+          {text}
+        </p>
+      ))}
       <Table
         label="Unconfirmed numbers"
         rows={entries}

@@ -7,5 +7,12 @@ export {
   reportDocument,
   reportName,
 } from "../../../api-calls/period-report.js";
-export { ownedText, readUnconfirmedOf, readUnsettled, unconfirmedText } from "../../../api-calls/unconfirmed.js";
+export {
+  mayHaveUnconfirmed,
+  ownedText,
+  readUnconfirmedOf,
+  readUnsettled,
+  settlingAdvice,
+  unconfirmedText,
+} from "../../../api-calls/unconfirmed.js";
 export { checkUnfinished } from "../../../imports/unfinished.js";

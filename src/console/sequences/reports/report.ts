@@ -1,7 +1,7 @@
 import type { Api } from "../../../api-calls/calls.js";
 import { type PeriodReport, periodName } from "../../../api-calls/period-report.js";
 import { readToday } from "../../../api-calls/today.js";
-import { AGE_MS, hasUnconfirmed, SHOWN } from "../../../api-calls/unconfirmed.js";
+import { AGE_MS, SHOWN } from "../../../api-calls/unconfirmed.js";
 import type { Connection, Download } from "../../api/connection.js";
 import { pluralize } from "../../format.js";
 
@@ -28,11 +28,13 @@ export async function loadReview(connection: Connection, prefix: string, period:
   const figures = await loadFigures(connection, prefix, period, signal);
   const reader = signal ? connection.until(signal) : connection;
   const unfinished = await checkUnfinished(reader, prefix, period);
-  const listed = figures.unconfirmed ? await loadUnconfirmed(reader, figures) : undefined;
-  const unconfirmed = hasUnconfirmed(figures) && listed?.count !== 0 ? listed : undefined;
+  const listed = await loadUnconfirmed(reader, figures);
+  const needsWork = figures.mode !== "hard" && listed !== undefined && (listed.count > 0 || "error" in listed);
+  const unconfirmed = needsWork ? listed : undefined;
   const work = [
     ...(unfinished.hasOpenEnd && figures.mode !== "hard" ? ["an unfinished import"] : []),
-    ...(unconfirmed ? [pluralize(unconfirmed.count, "unconfirmed number")] : []),
+    ...(unconfirmed?.count ? [pluralize(unconfirmed.count, "unconfirmed number")] : []),
+    ...(unconfirmed?.count === 0 ? ["a failed check for unconfirmed numbers"] : []),
     ...(figures.reserved > 0 && figures.mode !== "hard" ? [pluralize(figures.reserved, "reserved number")] : []),
   ];
   return {
@@ -63,11 +65,15 @@ export async function loadReport(connection: Connection, prefix: string, period:
 
 /** Loads the period's unconfirmed numbers. An error is returned, not thrown, so the user can still close the period. */
 async function loadUnconfirmed(reader: Api, figures: PeriodReport) {
-  const { readUnconfirmedOf, unconfirmedText } = await import("./report-text.js");
-  const list = await Promise.all([readUnconfirmedOf(reader, figures, { most: SHOWN }), readToday(reader)]).then(
-    ([found, { now }]) => ({ ...found, now }),
-    (error: Error) => ({ error, count: figures.unconfirmed ?? 0, owned: 0 }),
-  );
+  const { mayHaveUnconfirmed, readUnconfirmedOf, settlingAdvice, unconfirmedText } = await import("./report-text.js");
+  if (!figures.unconfirmed && !mayHaveUnconfirmed(figures)) return undefined;
+  const read = async () => {
+    const found = await readUnconfirmedOf(reader, figures, { most: SHOWN });
+    // Only entries need the time, and most of the Month-end page's sequences have none.
+    const now = found.entries.length === 0 ? 0 : (await readToday(reader)).now;
+    return { ...found, now, advice: settlingAdvice(found.entries) };
+  };
+  const list = await read().catch((error: Error) => ({ error, count: figures.unconfirmed ?? 0, owned: 0 }));
   return { warning: unconfirmedText(figures, list.count), ...list };
 }
 
@@ -92,6 +98,8 @@ export function isRecent(drawnAt: string, now: number): boolean {
 }
 
 export async function loadUnsettled(connection: Connection, prefix: string, signal: AbortSignal) {
-  const { readUnsettled } = await import("./report-text.js");
-  return readUnsettled(connection.until(signal), prefix, (month) => loadFigures(connection, prefix, month, signal));
+  const { readUnsettled, settlingAdvice } = await import("./report-text.js");
+  const readReport = (month: string) => loadFigures(connection, prefix, month, signal);
+  const found = await readUnsettled(connection.until(signal), prefix, readReport);
+  return { ...found, advice: settlingAdvice(found.entries) };
 }

@@ -1,10 +1,11 @@
 import type { Definition } from "../../definition/definition.js";
 import type { Gap, GapPosition } from "../../queries/gaps.js";
 import { runFrom } from "../../slots/slots.js";
+import { ATTEMPT_PREFIX, isAttemptId } from "../../state/normalize.js";
 import type { NumberRange, Series } from "../../state/series.js";
 import { sizeOf, within } from "../../state/slot-ranges.js";
 import { spansOf, spansWithin } from "../audit/journal-scan.js";
-import { seriesKey } from "../codec/row-keys.js";
+import { documentKey, seriesKey } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";
 import { counterAfter, type GapPage, LOOKUP_COST } from "./gap-page.js";
 import { countersDrawnIn } from "./recent-draws.js";
@@ -23,6 +24,7 @@ export async function addUnconfirmed(
   prefix: string,
   after: GapPosition | undefined,
 ): Promise<GapPosition | undefined> {
+  if (page.query.unconfirmed?.onlyAttempts && !(await hasAttempts(scan.reading, prefix))) return undefined;
   for await (const [series, counters] of candidates(scan, page, prefix, after)) {
     const { period, scopeKey, epoch } = series;
     const from = counterAfter(after, series);
@@ -36,6 +38,15 @@ export async function addUnconfirmed(
   return undefined;
 }
 
+/**
+ * Whether the sequence ever drew for an attempt. If its callers never confirm, this one read saves a lookup for each of
+ * its numbers.
+ */
+async function hasAttempts(reading: Reading, prefix: string): Promise<boolean> {
+  const start = documentKey(prefix, ATTEMPT_PREFIX);
+  return (await reading.page({ gte: start, lt: `${start}~`, limit: 1 })).length > 0;
+}
+
 /** @returns the counter after which the page was full; undefined if all of them fit */
 async function addDraws(
   scan: SlotScan,
@@ -43,12 +54,13 @@ async function addDraws(
   series: Series,
   counters: NumberRange,
 ): Promise<number | undefined> {
-  const { since = 0, before = Number.POSITIVE_INFINITY, withOwned = false } = page.query.unconfirmed ?? {};
+  const { since = 0, before = Number.POSITIVE_INFINITY, withOwned, onlyAttempts } = page.query.unconfirmed ?? {};
   for await (const [first, gap] of issuedByDraw(scan, series, counters, since, page)) {
     if (page.isFull) return first - 1;
     page.work += gap === undefined ? 1 : LOOKUP_COST;
     if (gap?.owner !== undefined && !withOwned) continue;
-    const { kind, time = since } = gap?.draw ?? {};
+    const { kind, time = since, documentRef = "" } = gap?.draw ?? {};
+    if (onlyAttempts && !isAttemptId(documentRef)) continue;
     if (gap !== undefined && kind !== "takenOver" && time >= since && time < before) page.gaps.push(gap);
   }
   return undefined;

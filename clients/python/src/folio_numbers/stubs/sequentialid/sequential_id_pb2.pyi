@@ -934,20 +934,22 @@ class ListTenantsResponse(_message.Message):
     def __init__(self, tenants: _Optional[_Iterable[_Union[Tenant, _Mapping]]] = ..., next: _Optional[str] = ...) -> None: ...
 
 class ListUnconfirmedRequest(_message.Message):
-    __slots__ = ["after", "drawn_before", "drawn_since", "limit", "prefix", "with_owned"]
+    __slots__ = ["after", "drawn_before", "drawn_since", "limit", "only_attempts", "prefix", "with_owned"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     DRAWN_BEFORE_FIELD_NUMBER: _ClassVar[int]
     DRAWN_SINCE_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
+    ONLY_ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     WITH_OWNED_FIELD_NUMBER: _ClassVar[int]
     after: str
     drawn_before: str
     drawn_since: str
     limit: int
+    only_attempts: bool
     prefix: str
     with_owned: bool
-    def __init__(self, prefix: _Optional[str] = ..., drawn_before: _Optional[str] = ..., drawn_since: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ..., with_owned: bool = ...) -> None: ...
+    def __init__(self, prefix: _Optional[str] = ..., drawn_before: _Optional[str] = ..., drawn_since: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ..., with_owned: bool = ..., only_attempts: bool = ...) -> None: ...
 
 class ListUnconfirmedResponse(_message.Message):
     __slots__ = ["next", "numbers"]
@@ -1288,8 +1290,9 @@ class Tenant(_message.Message):
     def __init__(self, tenant: _Optional[str] = ..., suspended: bool = ..., sequences: _Optional[int] = ...) -> None: ...
 
 class UnconfirmedNumbers(_message.Message):
-    __slots__ = ["client_id", "count", "document_date", "document_ref", "first_counter", "first_full_number", "generated_at", "generated_by", "last_counter", "last_full_number", "message_id", "owner", "period", "prefix", "principal", "scope_key"]
+    __slots__ = ["client_id", "correlation_id", "count", "document_date", "document_ref", "first_counter", "first_full_number", "generated_at", "generated_by", "last_counter", "last_full_number", "message_id", "owner", "period", "prefix", "principal", "scope_key"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    CORRELATION_ID_FIELD_NUMBER: _ClassVar[int]
     COUNT_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_REF_FIELD_NUMBER: _ClassVar[int]
@@ -1306,6 +1309,7 @@ class UnconfirmedNumbers(_message.Message):
     PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
     SCOPE_KEY_FIELD_NUMBER: _ClassVar[int]
     client_id: str
+    correlation_id: str
     count: int
     document_date: str
     document_ref: str
@@ -1321,7 +1325,7 @@ class UnconfirmedNumbers(_message.Message):
     prefix: str
     principal: str
     scope_key: str
-    def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., prefix: _Optional[str] = ..., document_date: _Optional[str] = ..., owner: _Optional[str] = ...) -> None: ...
+    def __init__(self, period: _Optional[str] = ..., scope_key: _Optional[str] = ..., first_counter: _Optional[int] = ..., last_counter: _Optional[int] = ..., count: _Optional[int] = ..., first_full_number: _Optional[str] = ..., last_full_number: _Optional[str] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., document_ref: _Optional[str] = ..., principal: _Optional[str] = ..., client_id: _Optional[str] = ..., generated_by: _Optional[str] = ..., prefix: _Optional[str] = ..., document_date: _Optional[str] = ..., owner: _Optional[str] = ..., correlation_id: _Optional[str] = ...) -> None: ...
 
 class UnfinishedImport(_message.Message):
     __slots__ = ["last_counter", "last_full_number", "message_id", "noted_at", "noted_by", "period", "prefix", "scope_key", "skipped"]
