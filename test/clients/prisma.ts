@@ -25,8 +25,7 @@ t.test("the example for Prisma survives a crash, and skips stuck invoices", { sk
   writeFileSync(join(cwd, "example.mts"), source);
   writeFileSync(join(cwd, "schema.prisma"), exampleOf("prisma/schema.prisma"));
   writeFileSync(join(cwd, "package.json"), '{ "type": "module" }');
-  const compilerOptions = { strict: true, skipLibCheck: true, module: "nodenext", target: "es2023", types: ["node"] };
-  writeFileSync(join(cwd, "tsconfig.json"), JSON.stringify({ compilerOptions }));
+  writeFileSync(join(cwd, "tsconfig.json"), exampleOf("prisma/tsconfig.json"));
   await shell(`npm install --prefer-offline --no-audit --no-engine-strict --ignore-scripts ${PACKAGES}`);
   symlinkSync(root, join(cwd, "node_modules/folio-numbers"));
   await shell('node_modules/.bin/prisma generate && node "$TSC"');
