@@ -57,7 +57,7 @@ export async function singleNodeEnvironment(t: Test, typist: string): Promise<Pa
         .replaceAll(/localhost:808\d/g, address)
         .replaceAll("admin-demo", "admin-key")
         // The reservation's id comes from the previous response.
-        .replaceAll("CN~7-0", "$(reserved CN)"),
+        .replaceAll("CN~6-0", "$(reserved CN)"),
   };
 }
 
