@@ -201,7 +201,8 @@ t.test("the production page leads to a secure cluster, and keeps it running", { 
   t.same(misplaced, [], `the ${counters.length} numbers have no gap or repeat`);
 
   await t.test("three new machines restore the archive", (t) => restoreOnNewMachines(t, site));
-  const draw = (document: string) => site.workstation.run(`folio next TEST --document-ref ${document} --plain`);
+  const draw = (document: string) =>
+    site.workstation.run(`folio next TEST --document-ref ${document} --plain 2>/dev/null`);
   for (const { name, numbers } of stopped) {
     t.equal(await draw(`${name}-${numbers.length - 1}`), numbers.at(-1), `${name}'s last document keeps its number`);
   }

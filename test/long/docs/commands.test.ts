@@ -63,12 +63,6 @@ const ELSEWHERE: readonly Elsewhere[] = [
     test: "test/deploy/kubernetes/page.ts",
     word: "page.unused",
   },
-  {
-    page: "docs/operations/containers.md",
-    line: /^sudo /,
-    test: "test/long/deploy/systemd.test.ts",
-    word: "systemd-analyze",
-  },
   { page: "docs/operations/production.md", line: /./, test: "test/deploy/machines/page.ts", word: "[...unused]" },
   { page: "docs/operations.md", line: /^folio members remove /, ...STEPS },
   { page: "docs/reference/cluster.md", line: /^folio members add /, ...STEPS },
