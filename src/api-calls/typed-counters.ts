@@ -3,7 +3,7 @@ import { type CivilDate, parseCivilDate } from "../sequence/definition/civil-dat
 import { type Definition, defaultDefinition, periodOf } from "../sequence/public/definitions.js";
 import {
   draftDefinition,
-  mapCounters,
+  readCounterSettings,
   readNumber,
   readTemplate,
   readTypedCounter,
@@ -67,11 +67,7 @@ export async function resolveSettings(
   const change = toSettingChange(Object({ ...settings, ranges: undefined }));
   const draft = draftDefinition(config ? parseDefinition(prefix, config) : defaultDefinition(prefix, 0), change);
   const period = await currentPeriod(client, draft, typedCounters(settings), change.timeZone ?? config?.time_zone);
-  const warnings: string[] = [];
-  const value = mapCounters(settings, (text, setting) => {
-    const { counter, warning } = requireCounter(setting, draft, text, { period, scopeKey: "" });
-    if (warning) warnings.push(warning);
-    return counter;
-  });
-  return { value, warnings };
+  const read = readCounterSettings(draft, settings, period);
+  if ("problem" in read) throw new CommandFailure(exitCode.usage, `${read.field} ${read.problem}`);
+  return { value: read.settings, warnings: read.warnings.map(({ warning }) => warning) };
 }

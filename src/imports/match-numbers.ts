@@ -9,6 +9,7 @@ import {
   type ScopeValues,
 } from "../sequence/public/definitions.js";
 import {
+  dateFits,
   lettersOf,
   type NumberPlace,
   numberRenderer,
@@ -96,6 +97,7 @@ export function placeNumbers(
     // Import a void number without its document. That document has often got another number since, and a later draw for
     // it must not return the void one.
     const documentRef = isVoid ? "" : normalizeText(listed.documentRef);
+    // If the listed date doesn't fit the number, the number stays in its own period, and the date isn't used.
     const isDated = !isEnding(exported) && dateFits(definition, first, listed.date);
     const documentDate = isDated ? listed.date : "";
     const listedDate = exported === undefined ? listed.date : "";
@@ -207,16 +209,6 @@ const ANY_DAY = { year: 2000, month: 1, day: 1 };
 
 export function rendererAt(definition: Definition, { date, scope }: NumberPlace): (counter: number) => string {
   return numberRenderer(definition, parseCivilDate(date) ?? ANY_DAY, scope);
-}
-
-/**
- * Whether the sequence could have issued the number on that day. For example, 31 December 2025 doesn't fit
- * INV2026-0001. The import then keeps the number in 2026, and doesn't use the listed date.
- */
-export function dateFits(definition: Definition, { counter, fullNumber, place }: Found, day: string): boolean {
-  const date = parseCivilDate(day);
-  if (date === undefined || periodOf(date, definition) !== place.period) return false;
-  return numberRenderer(definition, date, place.scope)(counter) === fullNumber;
 }
 
 type PlaceOne = (listed: ListedNumber) => Found | Mismatch;

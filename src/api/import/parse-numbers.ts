@@ -1,6 +1,12 @@
 import { formatCivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
 import { type Definition, dayOfPeriod, localDate, periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
-import { NumberRenderers, type PlacedCounter, placeReader, wrongCheckTest } from "../../sequence/public/formats.js";
+import {
+  dateFits,
+  NumberRenderers,
+  type PlacedCounter,
+  placeReader,
+  wrongCheckTest,
+} from "../../sequence/public/formats.js";
 import type { Import, LastListed } from "../../sequence/public/requests.js";
 import { DAY_EXPECTED } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
@@ -95,14 +101,11 @@ export function listEnds(
 function recordedDate(
   { definition, renderers }: { readonly definition: Definition; readonly renderers: NumberRenderers },
   fullNumber: string,
-  { counter, place: { date: lastDay, period, scope } }: PlacedCounter,
+  { counter, place }: PlacedCounter,
   given: string,
 ): string | undefined {
-  const fits = (day: string) => {
-    const date = parseCivilDate(day);
-    if (date === undefined || periodOf(date, definition) !== period) return false;
-    return renderers.renderer(definition, date, scope)(counter) === fullNumber;
-  };
+  const { date: lastDay, period } = place;
+  const fits = (day: string) => dateFits(definition, { counter, place, fullNumber }, day, renderers);
   if (given !== "") return fits(given) ? given : undefined;
   const today = formatCivilDate(localDate(Date.now(), definition.zoneTransitions));
   if (lastDay === "" || lastDay <= today) return lastDay;

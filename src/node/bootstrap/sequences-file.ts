@@ -14,7 +14,7 @@ import {
   type SettingChange,
   type SettingName,
 } from "../../sequence/public/definitions.js";
-import { COUNTER_SETTINGS, draftDefinition, mapCounters, readTypedCounter } from "../../sequence/public/formats.js";
+import { COUNTER_SETTINGS, draftDefinition, mapCounters, readCounterSettings } from "../../sequence/public/formats.js";
 import { localName } from "../../sequence/public/names.js";
 import { prefixRefusal } from "../../sequence/public/requests.js";
 import { readTextFile, SEQUENCES_MAX, SequencesFileError } from "./read-text.js";
@@ -184,9 +184,6 @@ export function parseEntries(text: string): readonly FileEntry[] {
   }
 }
 
-/** A file is read in any period, and must mean the same each time. */
-const EVERY_SERIES = { period: "", scopeKey: "" };
-
 /**
  * Reads each entry's counters in the format that its sequence gets if the entries are applied in this order.
  * @param stored the definitions that the cluster already has
@@ -200,13 +197,11 @@ export function resolveEntries(entries: readonly FileEntry[], stored: readonly D
     const base = drafts.get(prefix) ?? (shared?.perTenant ? { ...shared, prefix } : defaultDefinition(prefix, 0));
     const draft = draftDefinition(base, toSettingChange(entry.settings));
     drafts.set(prefix, draft);
-    const warnings: string[] = [];
-    const settings = mapCounters(entry.settings, (text, name) => {
-      const read = readTypedCounter(draft, text, EVERY_SERIES);
-      if ("problem" in read) throw new SequencesFileError(`${prefix}: ${name} ${read.problem}`, lineOf(name));
-      if (read.warning) warnings.push(`line ${lineOf(name)}: ${prefix}: ${name} ${read.warning}`);
-      return read.counter;
-    });
+    // Name no period, because a file must mean the same whenever it is read.
+    const read = readCounterSettings(draft, entry.settings, "");
+    if ("problem" in read) throw new SequencesFileError(`${prefix}: ${read.field} ${read.problem}`, lineOf(read.field));
+    const { settings } = read;
+    const warnings = read.warnings.map(({ field, warning }) => `line ${lineOf(field)}: ${prefix}: ${field} ${warning}`);
     requireValid({ ...entry, settings });
     return { ...entry, settings, change: toSettingChange(settings), warnings };
   });

@@ -8,12 +8,12 @@ import {
 } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
-import { dayOfPeriod, periodEndDays } from "../definition/period.js";
+import { dayOfPeriod, periodEndDays, periodOf } from "../definition/period.js";
 import { readCounter } from "../definition/template/counter.js";
 import { type DateValues, yearsShown } from "../definition/template/date-tokens.js";
 import type { ScopeValues, Template } from "../definition/template/template.js";
 import { numberReader, type ReadNumber } from "../format/parse.js";
-import { numberRenderer } from "../format/render.js";
+import { type NumberRenderers, numberRenderer } from "../format/render.js";
 import { isRefused, type Refused } from "../refusal.js";
 import { resolveDrawTarget } from "./select-series.js";
 
@@ -94,6 +94,22 @@ export function placeOfCounter(
   const { period, scopeKey } = found;
   const fullNumber = numberRenderer(definition, found.date, scope)(counter);
   return { counter, place: { period, scopeKey, date, scope }, fullNumber };
+}
+
+/**
+ * Whether the sequence could have issued the number on that day. For example, 2025-12-31 doesn't fit INV2026-0001.
+ * @param renderers a cache, for many numbers of one day
+ */
+export function dateFits(
+  definition: Definition,
+  { counter, fullNumber, place }: PlacedCounter & { readonly fullNumber: string },
+  day: string,
+  renderers?: NumberRenderers,
+): boolean {
+  const date = parseCivilDate(day);
+  if (date === undefined || periodOf(date, definition) !== place.period) return false;
+  const render = renderers?.renderer(definition, date, place.scope) ?? numberRenderer(definition, date, place.scope);
+  return render(counter) === fullNumber;
 }
 
 /** Two years cover every day of a calendar year and of the fiscal year of the same name. */

@@ -127,6 +127,23 @@ export function mapCounters(settings: Settings, convert: (text: string, field: s
   return Object.fromEntries(entries);
 }
 
+/**
+ * Replaces the typed counters among the settings with integers. They apply to every site, partition and type.
+ * @param period the period that a full number may belong to; "" for none
+ * @returns the first problem, or else the settings and their warnings
+ */
+export function readCounterSettings(draft: Definition, given: Settings, period: string) {
+  const problems: { readonly field: string; readonly problem: string }[] = [];
+  const warnings: { readonly field: string; readonly warning: string }[] = [];
+  const settings = mapCounters(given, (text, field) => {
+    const read = readTypedCounter(draft, text, { period, scopeKey: "" });
+    if ("problem" in read) problems.push({ field, problem: read.problem });
+    else if (read.warning) warnings.push({ field, warning: read.warning });
+    return "problem" in read ? Number.NaN : read.counter;
+  });
+  return problems[0] ?? { settings, warnings };
+}
+
 /** The texts that `mapCounters` would convert. */
 export function typedCounters(settings: Settings): readonly string[] {
   const texts: string[] = [];

@@ -2,7 +2,7 @@
 
 // Full numbers
 
-export { type NumberPlace, type PlacedCounter, placeOfCounter, placeReader } from "../draws/locate-number.js";
+export { dateFits, type NumberPlace, type PlacedCounter, placeOfCounter, placeReader } from "../draws/locate-number.js";
 export { lookAlikeReader, type MeantNumber } from "../format/look-alikes.js";
 export { numberReader, readNumber, wrongCheckTest } from "../format/parse.js";
 export { NumberRenderers, numberRenderer, type RenderNumber } from "../format/render.js";
@@ -15,6 +15,7 @@ export {
   draftDefinition,
   mapCounters,
   plainCounter,
+  readCounterSettings,
   readTypedCounter,
   type TargetSeries,
   type TypedCounter,
