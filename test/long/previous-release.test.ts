@@ -49,14 +49,15 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
   const [before, after] = await playBoth(EVERYDAY);
 
   const found = [...compare(EVERYDAY, before, after), ...compare(seeded, seededBefore, seededAfter)];
-  const upgrades = {
-    before: readAt(commit, "docs/upgrades.md"),
-    after: readFileSync(join(ROOT, "docs/upgrades.md"), "utf8"),
+  const pages = ["CHANGELOG.md", "docs/upgrades.md"];
+  const notes = {
+    before: pages.map((page) => readAt(commit, page)).join("\n"),
+    after: pages.map((page) => readFileSync(join(ROOT, page), "utf8")).join("\n"),
   };
   t.same(
-    objections(found, intended, upgrades).slice(0, 100),
+    objections(found, intended, notes).slice(0, 100),
     [],
-    "the only differences are those that test/released/behaviour/intended.ts lists and docs/upgrades.md explains",
+    "the only differences are those that test/released/behaviour/intended.ts lists and the release notes explain",
   );
 
   t.same(

@@ -95,7 +95,7 @@ export interface Intended {
   readonly calls: readonly string[];
   /** Matches what follows the title, such as `body.remaining: null -> 9999`. */
   readonly difference: RegExp;
-  /** Words of docs/upgrades.md that explain the change. */
+  /** Words of CHANGELOG.md or docs/upgrades.md that explain the change. */
   readonly explanation: string;
 }
 
@@ -112,15 +112,15 @@ export function unlisted(found: readonly string[], intended: readonly Intended[]
 
 /**
  * Lists the reasons to fail the test: differences that aren't intended, intended ones that didn't occur, and intended
- * ones that the upgrade guide doesn't explain. `upgrades` has the text of docs/upgrades.md in each build.
+ * ones that the release notes don't explain. `notes` has each build's changelog and upgrade guide.
  */
 export function objections(
   found: readonly string[],
   intended: readonly Intended[],
-  upgrades: { readonly before: string; readonly after: string },
+  notes: { readonly before: string; readonly after: string },
 ): string[] {
   const isExplained = ({ explanation }: Intended) =>
-    upgrades.after.includes(explanation) && !upgrades.before.includes(explanation);
+    notes.after.includes(explanation) && !notes.before.includes(explanation);
   return [
     ...unlisted(found, intended),
     ...intended.flatMap(({ calls, difference }) =>
@@ -128,6 +128,8 @@ export function objections(
         .filter((call) => !found.some((one) => excuses(call, difference, one)))
         .map((call) => `listed, but didn't occur: ${call}: ${difference}`),
     ),
-    ...intended.filter((one) => !isExplained(one)).map((one) => `not new in docs/upgrades.md: ${one.explanation}`),
+    ...intended
+      .filter((one) => !isExplained(one))
+      .map((one) => `not new in CHANGELOG.md or docs/upgrades.md: ${one.explanation}`),
   ];
 }
