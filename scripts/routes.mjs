@@ -16,7 +16,7 @@ const contents = `
   import { demoEndpoints } from "./src/api/demo/routes.js";
   import { ENDPOINTS } from "./src/api/endpoints.js";
   const routes = [...ENDPOINTS, ...demoEndpoints({})].filter(({ route }) => route !== undefined);
-  console.log(JSON.stringify(routes.map(({ name, route, inQuery }) => ({ name, route, inQuery }))));`;
+  console.log(JSON.stringify(routes.map(({ name, route, inQuery, isLongRead }) => ({ name, route, inQuery, isLongRead }))));`;
 
 const freshMessages = {
   name: "fresh messages",
@@ -38,7 +38,9 @@ const { outputFiles } = await build({
   logLevel: "error",
 });
 const listed = execFileSync(process.execPath, ["--input-type=module"], { cwd: root, input: outputFiles[0].text });
-const lines = JSON.parse(listed).map(
+const routes = JSON.parse(listed);
+const longReads = routes.filter(({ isLongRead }) => isLongRead).map(({ name }) => `"${name}"`);
+const lines = routes.map(
   ({ name, route, inQuery = [] }) => `  ${name}: "${route}${inQuery.length > 0 ? `?${inQuery.join("&")}` : ""}",\n`,
 );
 writeFileSync(
@@ -48,5 +50,7 @@ writeFileSync(
 /** The route of each endpoint, followed by the fields of a POST that go in the query. */
 export const DECLARED_ROUTES = {
 ${lines.sort().join("")}};
+
+export const DECLARED_LONG_READS = [${longReads.sort().join(", ")}] as const;
 `,
 );

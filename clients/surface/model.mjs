@@ -159,7 +159,13 @@ function optionField(message, name) {
 /** Parameters that supply several request fields, each with the option type that lists those fields. */
 const COMPOUNDS = { number: "NumberName", change: "ConfigChange" };
 
+/** The clients call the first two from handwritten code. The last is another name for Health. */
+const UNLISTED_RPCS = ["StreamNext", "ImportNumbers", "HealthCheck"];
+
 export function calls(language) {
+  const listed = Object.values(table.calls).map(({ rpc }) => rpc);
+  const missing = [...rpcs.keys()].find((rpc) => !listed.includes(rpc) && !UNLISTED_RPCS.includes(rpc));
+  if (missing !== undefined) throw new Error(`clients/surface.yaml: the RPC ${missing} needs a line under calls`);
   const known = options(language);
   return Object.entries(table.calls).map(([name, entry]) => {
     const rpc = rpcs.get(entry.rpc);

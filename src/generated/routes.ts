@@ -70,3 +70,5 @@ export const DECLARED_ROUTES = {
   void: "POST /void",
   voidBatch: "POST /void/batch",
 };
+
+export const DECLARED_LONG_READS = ["reportPeriod", "summariseNumbers"] as const;

@@ -1,6 +1,8 @@
 import crypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
+import { join } from "node:path";
 import { mock } from "node:test";
+import { pathToFileURL } from "node:url";
 import t from "tap";
 import type { Shape } from "../../src/client/arguments.js";
 import { FolioError } from "../../src/client/error.js";
@@ -10,6 +12,7 @@ import { shapes } from "../../src/client/generated/shapes.js";
 import { Lanes } from "../../src/client/idempotency-lanes.js";
 import { TestFolio } from "../../src/node/embedded/testing.js";
 import { FolioOrders } from "../../src/shop/client/folio-orders.js";
+import { ROOT } from "../runner/files.js";
 
 /** The Unconnected client fails every request with this error, which shows that the arguments passed validation. */
 const SENT = new Error("a request was sent");
@@ -20,47 +23,23 @@ class Unconnected extends FolioCalls {
   }
 }
 
-/** A type, an object of a shape, or a list of such objects. */
+/** A type, an object of a shape, or a list of such objects. A "!" after a type means that the value is required. */
 type Parameter = string | Shape | readonly [Shape];
 
-/** The parameters of each client method. A "!" after a type means that the value is required. */
-const CALLS: Readonly<Record<string, readonly Parameter[]>> = {
-  next: ["text!", shapes.DrawOptions],
-  nextBatch: ["text!", "number!", shapes.BatchOptions],
-  reserve: ["text!", shapes.ReserveOptions],
-  confirm: [shapes.NumberName, shapes.ConfirmOptions],
-  confirmBatch: [[shapes.IssuedNumber], shapes.ConfirmBatchOptions],
-  numberDocuments: ["text!", [shapes.ListedDocument], shapes.NumberDocumentsOptions],
-  releaseBatch: [[shapes.IssuedNumber], shapes.ReleaseBatchOptions],
-  voidBatch: [[shapes.IssuedNumber], shapes.VoidBatchOptions],
-  release: [shapes.NumberName, shapes.ReleaseOptions],
-  void: [shapes.NumberName, shapes.VoidOptions],
-  gaps: ["text!", shapes.GapOptions],
-  unconfirmed: ["text!", shapes.UnconfirmedOptions],
-  find: ["text!", "text!", shapes.CallOptions],
-  validate: ["text", shapes.ValidateOptions],
-  status: ["text!", shapes.StatusOptions],
-  getConfig: ["text!", shapes.CallOptions],
-  updateConfig: ["text!", shapes.ConfigChange, shapes.UpdateOptions],
-  reset: ["text!", "number!", shapes.ResetOptions],
-  deleteSequence: ["text!", shapes.DeleteOptions],
-  tenants: [shapes.TenantsOptions],
-  addTenant: ["text!", shapes.AddTenantOptions],
-  suspendTenant: ["text!", shapes.ChangeTenantOptions],
-  resumeTenant: ["text!", shapes.ChangeTenantOptions],
-  closePeriod: ["text!", "text!", shapes.ClosingOptions],
-  giveUpImport: ["text!", "text!", shapes.GiveUpImportOptions],
-  endSkipping: [shapes.EndSkippingOptions],
-  explain: ["text!", shapes.ExplainOptions],
-  correctDate: ["text!", "text!", shapes.CorrectDateOptions],
-  closings: ["text!", shapes.CallOptions],
-  checkpoints: [shapes.CheckpointOptions],
-  audit: [shapes.AuditOptions],
-  health: [shapes.CallOptions],
-  importNumbers: ["text!", [shapes.OldNumber], shapes.ImportOptions],
-  exportRecords: ["text!", shapes.ExportOptions],
-  events: [shapes.EventsOptions],
-};
+const surface = await import(pathToFileURL(join(ROOT, "clients/surface/model.mjs")).href);
+const shapeOf = (name: keyof typeof shapes): Shape => shapes[name];
+
+/** The parameters of each client method. clients/surface.yaml declares all but those of `importNumbers`. */
+const CALLS: Record<string, Parameter[]> = { importNumbers: ["text!", [shapes.OldNumber], shapes.ImportOptions] };
+for (const call of surface.calls("typescript")) {
+  const parameters: Parameter[] = [];
+  for (const { compound, isRepeated, message, type, isOmissible } of call.parameters) {
+    if (compound !== undefined) parameters.push(shapeOf(compound));
+    else if (isRepeated) parameters.push([shapeOf(message)]);
+    else parameters.push(`${type.startsWith("int") ? "number" : type}${isOmissible ? "" : "!"}`);
+  }
+  CALLS[surface.camel(call.name)] = [...parameters, shapeOf(call.options?.name ?? "CallOptions")];
+}
 
 const NEVER_VALID = [
   Promise.resolve("a"),

@@ -104,7 +104,7 @@ t.test("every call returns the same result over REST as over gRPC", async (t) =>
   const clusters = await Promise.all([inProcessCluster(t, { nodes: 1 }), inProcessCluster(t, { nodes: 1 })]);
   const grpc = new GrpcClient({ addresses: [clusters[0].grpc(1)], apiKey: ADMIN_KEY });
   t.teardown(() => grpc.close());
-  // Test the published bundle instead of the sources, because the build renames some properties.
+  // Use the published bundle, so that every call also runs in the code that users get.
   const published: { FolioClient: typeof FolioClient } = await import(import.meta.resolve("folio-numbers/fetch"));
   const rest = new published.FolioClient({ addresses: [clusters[1].rest(1)], apiKey: ADMIN_KEY });
   const steps = script("INV");
@@ -214,16 +214,18 @@ const GATEWAY_REPLIES = [
 ] as const;
 
 t.test("no call mistakes a gateway's own 200 for Folio's response", async (t) => {
-  const writes =
-    /folio\.(next|nextBatch|reserve|numberDocuments|(confirm|release|void)(Batch)?|reset|updateConfig|closePeriod|explain|correctDate|importNumbers|giveUpImport|endSkipping|deleteSequence|\w+Tenant)\(/;
   const wrong: string[] = [];
   for (const [body, type] of [...GATEWAY_REPLIES, ['{"accepted":true,"id":7}', "application/json"]]) {
-    const fetch = async () => new Response(body, { headers: { "content-type": type } });
+    let isWrite = false;
+    const fetch = async (_url: unknown, { method = "GET" }: RequestInit = {}) => {
+      isWrite = method !== "GET";
+      return new Response(body, { headers: { "content-type": type } });
+    };
     const folio = new FolioClient({ addresses: ["https://gateway/folio"], fetch, retry: { attemptsMax: 1 } });
     // Skip the steps that the client rejects before sending: a key with a line break, and an empty prefix.
     for (const step of script("INV").filter((one) => !/a\\nb|status\(""/.test(String(one)))) {
       const { code, message } = Object(await step(folio, [{ reservationId: "r" }] as never[]).catch((error) => error));
-      const expected = writes.test(String(step)) ? "OUTCOME_UNKNOWN" : "NOT_EXECUTED";
+      const expected = isWrite ? "OUTCOME_UNKNOWN" : "NOT_EXECUTED";
       if (code !== expected || !/not Folio's/.test(message)) wrong.push(`${step} with ${body}: ${code} ${message}`);
     }
   }

@@ -2,7 +2,7 @@ import { join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import t, { type Test } from "tap";
-import { hasCommit, RELEASES, readAt } from "../cluster/harness/earlier-version.js";
+import { hasCommit, readAt } from "../cluster/harness/earlier-version.js";
 import { compiledOf, ROOT } from "../runner/files.js";
 
 // Runs the client tests of released versions against today's client and API. A commit that breaks callers usually also
@@ -34,23 +34,16 @@ const MOVED: Readonly<Record<string, string>> = {
   "test/stalling-proxy.ts": "test/support/stalling-proxy.ts",
 };
 
-/** Some tests assert that they make every call of the client. They can't know those that were added later. */
-const ADDED_CALLS = [
-  { level: 11, calls: ["tenants", "addTenant", "suspendTenant", "resumeTenant"] },
-  { level: 12, calls: ["giveUpImport"] },
-  { level: 15, calls: ["confirmBatch"] },
-  { level: 16, calls: ["endSkipping", "numberDocuments", "releaseBatch", "voidBatch"] },
-];
-
-function adapted(source: string, commit: string): string {
-  const released = RELEASES.find((release) => release.commit === commit)?.level;
-  if (released === undefined) throw new Error(`releases.json doesn't list ${commit}`);
-  const later = ADDED_CALLS.flatMap(({ level, calls }) => (level > released ? calls : []));
-  const withoutLater = `$&.filter((name) => !${JSON.stringify(later)}.includes(name))`;
+/**
+ * Updates renamed helpers, and drops the two assertions that a test makes every call of the client, since it can't know
+ * later ones. A call that was removed still fails where the test makes it.
+ */
+function adapted(source: string): string {
   return source
     .replaceAll("startEdge", "startTestServer")
     .replaceAll(/\bWorld\b/g, "NumberingWorld")
-    .replaceAll(/Object\.getOwnPropertyNames\((PlainCalls\.)?prototype\)/g, withoutLater);
+    .replace(/t\.same\(new Set\(methods\), .*;/, "")
+    .replace("Object.getOwnPropertyNames(PlainCalls.prototype)", "[]");
 }
 
 /** Stands in for tap, so that the tests can be chosen before they run. */
@@ -70,7 +63,7 @@ function releasedSources(commit: string): Plugin {
       });
       onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
       onLoad({ filter: /./, namespace: "released" }, ({ path }) => ({
-        contents: path === "tap" ? COLLECTOR : adapted(readAt(commit, path), commit),
+        contents: path === "tap" ? COLLECTOR : adapted(readAt(commit, path)),
         loader: "ts",
       }));
     },

@@ -1,4 +1,4 @@
-import { DECLARED_ROUTES } from "../../generated/routes.js";
+import { DECLARED_LONG_READS, DECLARED_ROUTES } from "../../generated/routes.js";
 import { invalid } from "../arguments.js";
 import type { QueryValue } from "./core.js";
 
@@ -18,7 +18,7 @@ export const ROUTES = {
 export type Route = keyof typeof ROUTES;
 
 /** The endpoints that send heartbeats while they work, and aren't ended by a default deadline. */
-const LONG_READS: readonly Route[] = ["reportPeriod", "summariseNumbers", "listEvents"];
+const LONG_READS: readonly Route[] = [...DECLARED_LONG_READS, "listEvents"];
 
 /** Puts each field into the path, the query or the body. The path is relative to /api/v1. */
 export function toHttp(name: Route, request: object) {
