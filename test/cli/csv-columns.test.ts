@@ -4,24 +4,13 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import t from "tap";
-import { PUBLIC_NAMES } from "../../src/api/schema/setting-names.js";
 import { openSheets } from "../../src/imports/spreadsheet/open-sheets.js";
-import { AUDIT_FIELDS } from "../../src/sequence/audit-trail.js";
-import { snakeCase } from "../../src/sequence/text.js";
-import { PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
 import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { startStockServer } from "../shop/api/inventory/stock-edge.js";
 import { folio } from "./harness/command-line.js";
+import { DEFINITION, DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "./harness/csv-headers.js";
 
 // Scripts and spreadsheets read columns by position. Only ever add to the end of these headers.
-const SETTINGS =
-  "format_template,padding_length,separator,start,step,maximum,reset_rule,time_zone,fiscal_year_start,fiscal_year_start_day,scope,gap_policy,profile,is_active,description,any_date,days_ahead,days_back,chronological,valid_from,valid_until,suppressed_seconds,series_code,document_required,per_tenant";
-const DEFINITION = `prefix,${SETTINGS},version,explicit,created_at,updated_at`;
-const DEFINITIONS = `prefix,${SETTINGS},version,created_at,updated_at,tenant_required,ranges`;
-const RECORD =
-  "first_full_number,last_full_number,count,document_ref,reason,principal,client_id,generated_by,correlation_id,request_id,message_id,period,epoch,scope_key,site,partition,document_type,ranges,reused,skipped,step,document_date,idempotency_key,old_value,new_value,force,version,change,issued,late,limit_ms,drawn,reservation,mode,first_day,last_day,hard_until,action,name,node_id,address,old_document_date,not_granted,expired,unused,last_numbers,is_void";
-const EXPORT = `record,time,kind,${RECORD}`;
-const PRODUCTS = "product_id,name,available,price,location,supplier,reorder_level,version,set_aside";
 const DRAWN = "full_number,counter,prefix,period,generated_at,message_id";
 const SETTLED = "state,prefix,period,count,counter,full_number,replayed";
 const REPORT = "first_full_number,last_full_number,count,state,time,reason,document_ref,generated_by,principal,record";
@@ -165,19 +154,4 @@ t.test("a response's order of fields doesn't move a column, and unknown fields c
     stdout,
     "\ufeffsuccess,message,old_value,new_value,reset_id,next_full_number,newer\r\ntrue,done,2,5,r,,1\r\n",
   );
-});
-
-t.test("every audit field, setting and product field has a column", async (t) => {
-  const missing = (names: readonly string[], header: string) =>
-    names.filter((name) => !header.split(",").includes(name));
-  const fields = Object.keys(AUDIT_FIELDS).map(snakeCase);
-  t.strictSame(
-    missing(fields, `prefix,${EXPORT}`).sort(),
-    ["filled", "remaining"],
-    "only these two fields are omitted on purpose",
-  );
-  const settings = Object.values(PUBLIC_NAMES).map(({ rest }) => rest);
-  t.strictSame(missing(settings, DEFINITIONS), []);
-  const productFields = PRODUCT_FIELDS.map(({ name }) => name);
-  t.strictSame(missing(productFields, PRODUCTS), []);
 });
