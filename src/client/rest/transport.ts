@@ -79,7 +79,7 @@ export class RestTransport {
         .run(call.draw, request, callMs, (keyed, leftMs) =>
           withFailover(this.#balancer, { ...this.#limits, deadlineMs: leftMs }, rules, (origin, timeoutMs) => {
             const ask = this.#asker(origin, headers, performance.now() + timeoutMs);
-            return (CALLS[name] as RestCall)(toJson(keyed), ask);
+            return (CALLS[name] ?? same(name as Route))(toJson(keyed), ask);
           }),
         );
     });
@@ -158,13 +158,15 @@ function list(route: Route, field: string, defaults?: Json): RestCall {
 /** The flags that REST leaves out of a draw's response when they are false. */
 const DRAWN = { replayed: false, created: false };
 
-/** Every unary RPC that the client calls. */
-const CALLS: Partial<Record<RpcName, RestCall>> = {
+/** The RPCs that have no route of the same name, except those that the fetch client never calls. */
+type RenamedRpc = Exclude<RpcName, Route | "streamNext" | "watch" | "healthCheck">;
+
+/** The RPCs whose route has another name or other fields. Any other RPC goes to the route with its name. */
+const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> = {
   getNext: same("drawNumber", DRAWN),
   getNextBatch: async (request, ask) =>
     toBatch(await ask("drawNumbers", { contiguous: true, expand: request["count"] <= FULL_NUMBERS_MAX, ...request })),
   numberDocuments: list("numberDocuments", "documents", DRAWN),
-  reserve: same("reserve"),
   confirm: settle("confirm"),
   confirmBatch: list("confirmBatch", "numbers"),
   release: settle("release"),
@@ -176,23 +178,12 @@ const CALLS: Partial<Record<RpcName, RestCall>> = {
   listUnconfirmed: (request, ask) =>
     page("listUnconfirmed")({ ...request, with_owned: request["with_owned"] || undefined }, ask),
   validate: same("validateNumbers"),
-  deleteSequence: same("deleteSequence"),
-  listTenants: same("listTenants"),
-  addTenant: same("addTenant"),
-  suspendTenant: same("suspendTenant"),
-  resumeTenant: same("resumeTenant"),
-  closePeriod: same("closePeriod"),
-  listClosings: same("listClosings"),
-  explain: same("explain"),
-  correctDate: same("correctDate"),
   listCheckpoints: same("listCheckpoints", { earlier: [] }),
   importNumbers: ({ numbers, last_numbers: ends, ...request }, ask) => {
     const send = (more: Json) =>
       same("takeNumbersOver", { drawnMeanwhile: [] })({ ...request, numbers: numbers.map(toJson), ...more }, ask);
     return withLastNumbers(ends, send);
   },
-  giveUpImport: same("giveUpImport"),
-  endSkipping: same("endSkipping"),
   resetCounter: ({ scope, ...request }, ask) =>
     ask("resetCounter", { ...request, ...toJson(scope) }).then(
       (done) => toMessage(omit(done, /^reset_id$/)),
