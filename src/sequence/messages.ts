@@ -112,7 +112,7 @@ export const MESSAGES = {
   listedButReleased: "{number} is in the import list, but was released: void it so that it is never drawn again",
   tooManyEnds: "an import can note the last numbers of at most {max} series at a time",
   importTooLate: "{number} can't be imported: the counter is already at {reached}. No draw will get that number, so leave it out",
-  importOffStep: "{number} would fall between two consecutive numbers of the sequence: use a step of 1 to import irregular numbers",
+  importOffStep: "{number} would fall between two consecutive numbers of the sequence: use a step of 1 to import irregular numbers. If the step is already 1, leave it out, since the counter has passed it",
   importBelowFloor: "{number} may have been issued before {prefix} was redefined or force-reset: leave it out, since the counter has passed it",
   tooManyFills: "imports can fill in at most {max} separate ranges of skipped numbers per series",
   importNotAscending: "{number} follows {previous}: numbers must be in ascending order",

@@ -188,7 +188,7 @@ export class RestoreProcedure {
     const { prefix, counter, text, scope, date: documentDate } = row;
     let { documentRef } = row;
     for (let left = REMEDIES_MAX; left > 0; left--) {
-      const { version: expectedVersion } = this.#books.sequenceOrNew(prefix);
+      const { version: expectedVersion, settings } = this.#books.sequenceOrNew(prefix);
       const command = build.importing(prefix, counter, {
         provenance,
         scope,
@@ -203,7 +203,8 @@ export class RestoreProcedure {
       // The number that would fall between two steps can be a neighbour.
       const isNamed = [text, `counter ${counter} `, "would fall between"].some((part) => detail.includes(part));
       insist(isNamed, `the rejection doesn't name ${text}`);
-      if (detail.includes("leave it out")) return;
+      const needsStep = detail.includes("use a step of 1") && settings.step !== 1;
+      if (detail.includes("leave it out") && !needsStep) return;
       if (detail.includes("without its document")) documentRef = "";
       else this.#send(this.#remedy(command, detail));
     }
