@@ -2,7 +2,6 @@ import { propertiesOf } from "../lib/properties.js";
 import { isOneEditAway } from "../lib/similar-names.js";
 import { FolioError } from "./error.js";
 import { shapes } from "./generated/shapes.js";
-import { MAY_SHARE } from "./transport.js";
 
 // Runtime checks of callers' arguments. Plain JavaScript has no type checks, and protobuf turns any value into a
 // string: a forgotten `await` would give every invoice the document "[object Promise]", and therefore the same
@@ -13,6 +12,9 @@ import { MAY_SHARE } from "./transport.js";
  * `ignored` is for fields that are accepted but not sent, so that a caller can pass an earlier result back in.
  */
 export type Shape = Readonly<Record<string, string>>;
+
+/** Marks the options of a `confirmBatch` from `FolioTransactions`, which a transport may join with others. */
+export const MAY_SHARE = Symbol("mayShare");
 
 const TYPES: Readonly<Record<string, readonly [expected: string, accepts: (value: unknown) => boolean]>> = {
   // Integer primary keys are common document ids, and their text is unambiguous.

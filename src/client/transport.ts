@@ -14,9 +14,6 @@ export interface CallOptions {
   readonly requestId?: string;
 }
 
-/** Marks the options of a `confirmBatch` from `FolioTransactions`, which a transport may join with others. */
-export const MAY_SHARE = Symbol("mayShare");
-
 /**
  * What keeps a retried draw from getting a second number: the caller's idempotency key ("" for none), the draw's
  * document, or a key that the client generates ("lane", see idempotency-lanes.ts).

@@ -13,23 +13,14 @@ import {
   SequentialIDServiceService as rpcs,
 } from "../../generated/sequentialid/sequential_id.js";
 import { errorText } from "../../lib/thrown.js";
-import { checkClientOptions, checkValue, invalid } from "../arguments.js";
+import { checkClientOptions, checkValue, invalid, MAY_SHARE } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
 import { FolioError } from "../error.js";
 import { type RetryLimits, retryLimits, withFailover } from "../failover.js";
 import { requireUnicode } from "../fields.js";
 import { LanesByCaller } from "../idempotency-lanes.js";
 import { subjectOf, type Token, withToken } from "../token.js";
-import {
-  type Call,
-  type CallOptions,
-  MAY_SHARE,
-  type RequestOf,
-  type ResponseOf,
-  type Responses,
-  type RpcName,
-  type Transport,
-} from "../transport.js";
+import type { Call, CallOptions, RequestOf, ResponseOf, Responses, RpcName, Transport } from "../transport.js";
 import { NodeConnection } from "./connection.js";
 import { type DrawAttempt, isInstrumented } from "./draw-stream.js";
 import { type Admission, DrawWindow } from "./draw-window.js";

@@ -1,7 +1,7 @@
 import { errorText } from "../../lib/thrown.js";
+import { MAY_SHARE } from "../arguments.js";
 import { FolioError, type FolioErrorCode } from "../error.js";
 import type { IssuedNumber } from "../generated/options.js";
-import { MAY_SHARE } from "../transport.js";
 import type { Caller } from "./calls.js";
 
 /** A number that couldn't be confirmed, released or voided as it should have been. */

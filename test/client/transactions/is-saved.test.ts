@@ -7,7 +7,9 @@ import { desk } from "./desk.js";
 
 t.test("isSaved must be a function", async (t) => {
   const { folio } = await desk();
-  t.throws(() => new FolioTransactions(folio, { clientId: "billing", isSaved: true as never }), { field: "is_saved" });
+  t.throws(() => new FolioTransactions(folio, { clientId: "billing", isSaved: true as never }), {
+    message: "is_saved must be a function",
+  });
 });
 
 t.test("isSaved has the option's deadline, or else the client's, and a late answer changes nothing", async (t) => {
