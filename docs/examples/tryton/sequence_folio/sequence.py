@@ -26,7 +26,7 @@ class FolioSequenceMixin:
         # Keep Tryton's lock. Otherwise an invoice of 12 October could be numbered in the middle of a batch of 9 October.
         # That batch would fail, and its numbers would be gaps.
         if _lock or self._strict:
-            self.lock([self])
+            self.lock()
         return Pool().get("sequence_folio.number").draw(prefix)
 
 
