@@ -63,6 +63,11 @@ export async function bookReadings(
     { name: "audit --kind reset", run: folio(`audit ${BOOK} --kind reset --all`) },
     { name: "audit --document-ref", run: folio(`audit ${BOOK} --document-ref ${documentRef} --all`) },
     { name: "reconcile --period", run: folio(`reconcile ${BOOK} month.csv --period ${month}`) },
+    {
+      name: "reconcile --period-only",
+      isOfPeriod: true,
+      run: folio(`reconcile ${BOOK} month.csv --period ${month} --period-only`),
+    },
     { name: "summary", run: folio(`summary ${BOOK}`) },
     { name: "export", run: folio(`export ${BOOK} all.ndjson --force`) },
     ...consolePages(origin, month, documentRef),

@@ -9,6 +9,7 @@ import {
 } from "../../sequence/public/definitions.js";
 import { shownCounter } from "../../sequence/public/formats.js";
 import { isPattern, isPrefix, selects } from "../../sequence/public/names.js";
+import { RESERVATION_EXPIRED } from "../../sequence/public/reports.js";
 import type { Gap, GapCursor, GapPosition, SlotState } from "../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
@@ -260,7 +261,7 @@ function gapJson(
     first_full_number: numbers?.first ?? null,
     last_full_number: numbers?.last ?? null,
     since: since ?? null,
-    reason: hasExpired ? "the reservation ran out" : (record?.reason ?? ""),
+    reason: hasExpired ? RESERVATION_EXPIRED : (record?.reason ?? ""),
     message_id: record?.messageId ?? "",
     principal: record?.principal ?? "",
     client_id: record?.clientId ?? "",

@@ -12,9 +12,11 @@ import { foundNumberExample } from "../schema/examples.js";
 import {
   counterField,
   FULL_NUMBERS_MAX,
+  flagField,
   fullNumberField,
   PAGE_LIMIT_MAX,
   patternField,
+  periodField,
   prefixField,
   textField,
 } from "../schema/fields.js";
@@ -24,6 +26,9 @@ import { instant, principalName, seriesPeriod, seriesScope } from "../schema/res
 import { batchMessage } from "./draw.js";
 import { batchBody, batchResponse } from "./draw-schemas.js";
 import { wrongCheck } from "./resolve-number.js";
+
+/** Longer than any scope key. */
+const SCOPE_KEY_LENGTH_MAX = 1000;
 
 const foundNumber = Type.Object({
   full_number: Type.String(),
@@ -47,6 +52,7 @@ const foundNumber = Type.Object({
   correlation_id: Type.String(),
   request_id: Type.String(),
   state: Type.String({ description: "issued, reserved, confirmed, released or void" }),
+  draw: Type.Optional(recordSchema),
   changes: Type.Array(recordSchema, { description: "Later audit records of this number, oldest first" }),
   imported: Type.Boolean({ description: "Another system issued it, and `generated_at` is the time of its import" }),
   explanations: Type.Array(recordSchema, {
@@ -92,25 +98,47 @@ export const FIND_NUMBERS = defineEndpoint({
     ),
     document_ref: optional(textField, "A document id to look up instead of full_number; requires prefix"),
     prefix: optional(patternField, "Only search this sequence or pattern"),
+    period: optional(
+      Type.String({ ...periodField, description: "a period as in an audit record, or empty if the series has none" }),
+      "Only search for the counter in the series with this period and scope_key; requires counter and one sequence's prefix",
+    ),
+    scope_key: optional(
+      Type.String({ maxLength: SCOPE_KEY_LENGTH_MAX }),
+      "The series' scope key as in an audit record, such as site=SG; defaults to none",
+    ),
+    with_draw: optional(flagField, "Add the audit record of each number's draw, as `draw`; not with document_ref"),
   },
   response: Type.Union([numberResponse, documentResponse, documentsResponse]),
   example: { response: foundNumberExample },
-  handler: async ({ prefix, counter, full_number: fullNumber, document_ref: documentRef }, context) => {
+  handler: async (request, context) => {
+    const { prefix, counter, full_number: fullNumber, document_ref: documentRef } = request;
+    const withDraw = request.with_draw === true;
+    const series = namedSeries(request);
+    if (withDraw && documentRef !== undefined) throw invalidField("with_draw", "omitted when document_ref is set");
     if (fullNumber !== undefined && documentRef !== undefined) {
       throw invalidField("document_ref", "omitted when full_number is set");
     }
     if (counter !== undefined) {
       if ((fullNumber ?? documentRef) !== undefined)
         throw invalidField("counter", "omitted when full_number or document_ref is set");
-      return findByNumber(context, { kind: "counterSearch", counter, prefix });
+      return findByNumber(context, { kind: "counterSearch", counter, prefix, ...series }, withDraw);
     }
-    if (fullNumber !== undefined) return findByNumber(context, { kind: "number", fullNumber, prefix });
+    if (fullNumber !== undefined) return findByNumber(context, { kind: "number", fullNumber, prefix }, withDraw);
     if (documentRef === undefined)
       throw invalidField("document_ref", "set if both full_number and counter are omitted");
     if (prefix === undefined) throw invalidField("prefix", "a sequence or a pattern when document_ref is set");
     return (isPattern(prefix) ? findInPattern : findByDocument)(context, documentRef, prefix);
   },
 });
+
+/** @throws Problem if the request names a series, but not its sequence and counter */
+function namedSeries(request: { prefix?: string; counter?: number; period?: string; scope_key?: string }) {
+  const { prefix, counter, period, scope_key: scopeKey } = request;
+  if (period === undefined && scopeKey === undefined) return {};
+  if (counter === undefined) throw invalidField("counter", "set when period or scope_key is set");
+  if (!isOneSequence(prefix)) throw invalidField("prefix", "one sequence when period or scope_key is set");
+  return { series: { period: period ?? "", scopeKey: scopeKey ?? "" } };
+}
 
 async function findInPattern(
   { backend, caller, formatter }: EndpointContext,
@@ -155,14 +183,19 @@ function stateFields({ use }: Found<"document">) {
 async function findByNumber(
   { backend, readOptions }: EndpointContext,
   query: Query<"number" | "counterSearch">,
+  withDraw: boolean,
 ): Promise<Static<typeof numberResponse>> {
   const { prefix } = query;
   const fullNumber = query.kind === "number" ? query.fullNumber : String(query.counter);
   const { answer } = await backend.query({ ...query, withReasons: true }, "linearizable", readOptions);
   const { numbers, skipped } = answer;
   const truncated = numbers.length >= FOUND_MAX && !isOneSequence(prefix);
+  const toJson = (found: FoundNumber) => ({
+    ...foundNumberJson(found),
+    ...(withDraw && { draw: recordJson(found.draw) }),
+  });
   if (numbers.length > 0)
-    return { full_number: fullNumber, numbers: numbers.map(foundNumberJson), ...(truncated && { truncated }) };
+    return { full_number: fullNumber, numbers: numbers.map(toJson), ...(truncated && { truncated }) };
   // The text has the format of the sequence `wrongCheckOf`, but its check digits are wrong.
   if (answer.wrongCheckOf !== undefined) throw wrongCheck(fullNumber, answer.wrongCheckOf);
   if (skipped !== undefined) {

@@ -26,6 +26,7 @@ import { defineCommand, type OptionsOf, type Outcomes } from "../base/define-com
 import { asCommandFailure, createFolder } from "../base/file-errors.js";
 import { addDryRun, forEachSequence, PATTERN_HELP, previewOne } from "../base/many-sequences.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
+import { splitLines } from "../base/split-lines.js";
 import { CHECK, PERIOD_WRITE } from "../effects.js";
 import { NO_MATCH, SEQUENCE_READ_CODES, TOO_MANY_CLOSINGS, UNAVAILABLE, WRITE_CODES } from "../exit-codes.js";
 import { counted, withActivity } from "../output/activity.js";
@@ -250,16 +251,6 @@ async function saveAuditorFile(
     const { chunks } = await connect(options).download("exportRecords", recordsQuery(report));
     await writeFile(file, inChunks(auditorFile(report, splitLines(counted(chunks, show)))));
   });
-}
-
-async function* splitLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  const decoder = new TextDecoder();
-  let rest = "";
-  for await (const chunk of chunks) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    yield* lines;
-  }
 }
 
 /** Joins small strings into larger chunks, because writing each record separately would be slow. */

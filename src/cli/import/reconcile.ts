@@ -1,4 +1,3 @@
-import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { readFormats } from "../../api-calls/format-history.js";
@@ -6,7 +5,7 @@ import { describeDates, sourceLines } from "../../imports/importing/preview.js";
 import { nearMissesJson } from "../../imports/near-misses.js";
 import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../imports/read-files.js";
 import { compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
-import { describeOmissions, type Omission, sortOmissions } from "../../imports/reconciling/coverage.js";
+import { describeOmissions, type Omission, sortOmissions, UNCOUNTED } from "../../imports/reconciling/coverage.js";
 import type { Finding } from "../../imports/reconciling/findings.js";
 import type { Reconciliation } from "../../imports/reconciling/reconcile.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
@@ -17,6 +16,7 @@ import { dayOrTime, noteZone, period, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { forEach } from "../base/many-sequences.js";
 import type { Row } from "../base/sequence-outcomes.js";
+import { splitLines } from "../base/split-lines.js";
 import { CHECK } from "../effects.js";
 import { NOT_SHARED, READ_CODES, TOO_NEW } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
@@ -47,13 +47,17 @@ function declareReconcile() {
       "the year, quarter, month, week or day that the list covers, such as 2026-02; it must have every number with such a document date, for the sites in it",
       period,
     )
+    .option(
+      "--period-only",
+      "with --period, don't count the numbers of other periods; finds the same differences without reading the whole history",
+    )
     .option("--no-documents", "don't compare documents")
     .option("--no-dates", "don't compare dates")
     .option("--skip-others", "ignore numbers that don't match the sequence's format, such as credit note numbers");
   return addServerOptions(addListOptions(command), [
     "folio reconcile INV invoices-2026.csv",
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",
-    "folio reconcile INV ledger-february.csv --period 2026-02 --skip-others",
+    "folio reconcile INV ledger-february.csv --period 2026-02 --period-only --skip-others",
     "folio reconcile '*:INV' all-customers.csv --tenant-column Company",
   ]);
 }
@@ -70,6 +74,8 @@ async function reconcile(
   more: readonly string[],
   given: ReconcileOptions,
 ): Promise<void> {
+  if (given.periodOnly && given.period === undefined)
+    throw new CommandFailure(exitCode.usage, "--period-only needs --period, such as --period 2026-02");
   noteZone(given.asOf);
   if (isForTenants(prefix, given)) return reconcileTenants(prefix, [path, ...more], given);
   const client = connect(given);
@@ -162,6 +168,7 @@ function printTenants(
     unlisted.length > 0 &&
       `${unlisted.length} ${unlisted.length === 1 ? "tenant that isn't" : "tenants that aren't"} in the list (${abridge(unlisted)})`,
     describeOmissions(omissions),
+    options.periodOnly && UNCOUNTED,
     ...tally.describe(),
   ].flatMap((text) => text || []);
   const others = sequences.filter(({ outcome }) => outcome !== "agrees");
@@ -201,8 +208,18 @@ type Comparison = Awaited<ReturnType<typeof compare>>;
  * Compares one sequence's list. The result omits the `Reconciliation`, because keeping one for each of thousands of
  * tenants would exhaust the memory.
  */
-async function compare(client: Api, sequence: ListedSequence, list: JoinedList, options: ReconcileOptions) {
-  const result = await withFileName(fileNames(list), () => compareList(client, sequence, list, options));
+async function compare(
+  client: ReturnType<typeof connect>,
+  sequence: ListedSequence,
+  list: JoinedList,
+  options: ReconcileOptions,
+) {
+  const [{ prefix }] = sequence.formats;
+  async function* exportMonth(month: string): AsyncGenerator<string> {
+    yield* splitLines((await client.download("exportRecords", { prefix, document_period: month })).chunks);
+  }
+  const settings = { ...options, exportMonth: options.periodOnly ? exportMonth : undefined };
+  const result = await withFileName(fileNames(list), () => compareList(client, sequence, list, settings));
   const { reconciliation, agrees, findings, verdict, isPartial } = result;
   const { numbersListed, numbersIssued, omissions, recognised, tally } = reconciliation;
   const others =

@@ -17,11 +17,12 @@ import {
 } from "../read-files.js";
 import { withLeftOut } from "../tally.js";
 import { readUnfinished, unfinishedLines } from "../unfinished.js";
-import { describeOmissions } from "./coverage.js";
+import { describeOmissions, UNCOUNTED } from "./coverage.js";
 import { dateAdvice } from "./date-advice.js";
 import { FINDING_TEXTS, type Finding } from "./findings.js";
 import { issuedNumbers } from "./issued-numbers.js";
-import { prepareList } from "./prepare-list.js";
+import { type MonthExport, periodNumbers, whyWholeTrail } from "./period-numbers.js";
+import { type PreparedList, prepareList } from "./prepare-list.js";
 import { type Reconciliation, reconcile } from "./reconcile.js";
 
 /** The field names match the command-line options. */
@@ -29,6 +30,8 @@ export interface CompareOptions extends ReadOptions {
   readonly asOf?: string;
   readonly period?: string;
   readonly skipOthers?: true;
+  /** Set by --period-only: the period is read with this function, and the numbers outside it aren't counted. */
+  readonly exportMonth?: MonthExport | undefined;
 }
 
 /**
@@ -49,14 +52,17 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
   const nearMisses: NearMisses = isChecked ? await findNearMisses(client, formats, list) : new Map();
   const informed = { ...settings, nearMisses, mayLackRange: lostRange !== undefined };
   if (informed.mayLackRange || nearMisses.size > 0) prepared = prepareList(formats, list, informed);
-  const reconciliation = await reconcile(prepared, issuedNumbers(client, sequence, asOf));
+  const reading = await chooseReading(client, sequence, settings.days, options.exportMonth);
+  const reconciliation = await reading.reconcile(prepared, asOf);
   let { findings } = reconciliation;
   if (asOf !== undefined && findings.some(({ kind }) => kind === "unknown")) {
-    const current = await reconcile(prepareList(formats, list, informed), issuedNumbers(client, sequence));
+    const current = await reading.reconcile(prepareList(formats, list, informed));
     findings = markIssuedLater(findings, current.findings);
   }
   const { numbersListed, numbersIssued, omissions, tally } = reconciliation;
-  const leftOut = [describeOmissions(omissions), ...tally.describe()].filter((phrase) => phrase !== "");
+  const leftOut = [describeOmissions(omissions), reading.isPeriodOnly ? UNCOUNTED : "", ...tally.describe()].filter(
+    (phrase) => phrase !== "",
+  );
   // Imports that stopped halfway. One is `skipped` once a draw has passed its last number, and then needs no warning.
   const ends = await readUnfinished(client, { prefix: formats[0].prefix, period });
   const counts = `${numbersListed} ${numbersListed === 1 ? "number" : "numbers"} in the list, ${numbersIssued} issued`;
@@ -71,10 +77,11 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
     nearMisses,
     verdict: withLeftOut(`${counts}: ${outcome}.`, "Not compared", leftOut),
     isPartial: leftOut.length > 0,
-    advice: await dateAdvice(client, sequence, findings, reconciliation),
+    advice: await dateAdvice(client, sequence, findings, reconciliation, reading),
     /** Remarks on how the list was read. */
     notes: documentNotes(reconciliation, list),
     warnings: [
+      ...reading.warnings,
       ...(lostRange === undefined ? [] : [`Warning: ${lostRange}.`]),
       ...nearMissLines(nearMisses),
       ...respellingLines(reconciliation),
@@ -82,6 +89,40 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
       ...secondNumberAdvice(findings, reconciliation),
       ...unfinishedLines(ends.filter(({ skipped }) => !skipped)),
     ],
+  };
+}
+
+interface Reading {
+  readonly isPeriodOnly: boolean;
+  readonly warnings: readonly string[];
+  reconcile(list: PreparedList, asOf?: string): Promise<Reconciliation>;
+}
+
+/** Chooses between the period's records and the whole audit trail. Both give the same findings. */
+async function chooseReading(
+  client: Api,
+  sequence: ListedSequence,
+  days: Days | undefined,
+  exportMonth: MonthExport | undefined,
+): Promise<Reading> {
+  const wholeTrail: Reading = {
+    isPeriodOnly: false,
+    warnings: [],
+    reconcile: (list, asOf) => reconcile(list, issuedNumbers(client, sequence, asOf)),
+  };
+  if (days === undefined || exportMonth === undefined) return wholeTrail;
+  const cause = await whyWholeTrail(client, sequence, days);
+  if (cause !== undefined)
+    return { ...wholeTrail, warnings: [`All periods were read despite --period-only, because ${cause}.`] };
+  return {
+    isPeriodOnly: true,
+    warnings: [],
+    async reconcile(list, asOf) {
+      const request = { days, asOf, exportMonth, listed: list.index.texts };
+      const result = await reconcile(list, () => periodNumbers(client, sequence, request));
+      // Only a few numbers from outside the period were read, so their counts would be too low.
+      return { ...result, omissions: result.omissions.filter(({ reason }) => reason === "other_scope") };
+    },
   };
 }
 

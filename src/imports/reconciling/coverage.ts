@@ -65,6 +65,9 @@ export class Coverage {
   }
 }
 
+/** Stands in for the counts that `--period-only` omits. */
+export const UNCOUNTED = "undated numbers and those of other periods (not counted)";
+
 /** By reason, then with the newest period first. */
 export function sortOmissions(omissions: readonly Omission[]): readonly Omission[] {
   return omissions.toSorted(

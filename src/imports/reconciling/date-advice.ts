@@ -41,6 +41,7 @@ export async function dateAdvice(
   { formats }: ListedSequence,
   findings: readonly Finding[],
   { isImportable, hasAmbiguousDates }: Reconciliation,
+  { isPeriodOnly }: { readonly isPeriodOnly: boolean },
 ): Promise<readonly string[]> {
   const wrong = findings.filter(({ kind }) => kind === "date");
   if (wrong.length === 0) return [];
@@ -71,7 +72,7 @@ export async function dateAdvice(
   const { redraws, refusals } = await planRedraws(client, formats, moved);
   const isComplete =
     corrections.length === wrong.length && findings.every(({ kind }) => kind === "date" || kind === "absent");
-  const confirmed = await findConfirmed(client, prefix, wrong);
+  const confirmed = await findConfirmed(client, prefix, wrong, isPeriodOnly);
   return [
     ...reusedIdWarning(confirmed),
     // The new draws come first. A chronological sequence rejects a draw that is dated before its latest document, and a

@@ -9,8 +9,9 @@ import { isStoredId } from "../id-spellings.js";
 import type { ImportPlan } from "../importing/plan.js";
 import type { DocumentUse, JoinedList, ListedSequence } from "../read-files.js";
 import { readUnfinished } from "../unfinished.js";
-import type { Dating, Ended, Finding, Issue } from "./findings.js";
-import { LaterEvents, type Reuse, slotId } from "./later-events.js";
+import { readConfirmations } from "./counter-histories.js";
+import type { Ended, Finding, Issue } from "./findings.js";
+import { type Correction, LaterEvents, type Reuse, slotId } from "./later-events.js";
 import { prepareList } from "./prepare-list.js";
 import { type IssueSource, reconcile } from "./reconcile.js";
 import { openTrail, type Trail } from "./trail.js";
@@ -53,14 +54,7 @@ export function issuedNumbers(client: Api, sequence: ListedSequence, asOf?: stri
       corrections: needsDates ? await readCorrections(trail) : new Map(),
       reuses: sequence.mayHaveReused ? await readReuses(trail) : [],
     });
-    const localDay = localDayReader(sequence.timeZone);
-    const toIssue = (record: AuditEntry): Issue => {
-      const issue = parseIssue(record);
-      if (!needsDates) return issue;
-      const date = record.document_date ?? "";
-      const isUndated = date === "" && record.kind === "takenOver";
-      return { ...issue, date: date || localDay(Date.parse(issue.time)), isUndated };
-    };
+    const toIssue = needsDates ? datedIssueParser(sequence.timeZone) : parseIssue;
     async function* eachIssue() {
       yield* reservedIssues(client, trail, { prefix, to: asOf }, toIssue);
       for (const kind of ["drawn", "takenOver"] as const) {
@@ -135,7 +129,7 @@ async function readReservedDocuments(trail: Trail) {
 }
 
 /** Whether a forced reset or a deletion, at any time, may have removed numbers from the list of gaps. */
-async function hasForgottenNumbers(trail: Trail): Promise<boolean> {
+export async function hasForgottenNumbers(trail: Pick<Trail, "ever">): Promise<boolean> {
   for (const kind of ["reset", "deleted"] as const) {
     for await (const { force } of trail.ever(kind)) if (force) return true;
   }
@@ -206,10 +200,14 @@ function withReusedOnly(record: AuditEntry): AuditEntry {
   return { ...record, ranges: ranges.map((range) => ({ ...range, last_counter: Math.min(end, range.last_counter) })) };
 }
 
-async function readCorrections(trail: Trail): Promise<ReadonlyMap<string, Dating>> {
-  const corrections = new Map<string, Dating>();
+async function readCorrections(trail: Trail): Promise<ReadonlyMap<string, Correction>> {
+  const corrections = new Map<string, Correction>();
   for await (const record of trail.records("dateCorrected")) {
-    corrections.set(record.first_full_number ?? "", { date: record.document_date ?? "", time: record.time });
+    const corrected = parseIssue(record);
+    corrections.set(slotId(corrected, corrected.ranges[0]?.first ?? 0), {
+      date: record.document_date ?? "",
+      messageId: record.message_id,
+    });
   }
   return corrections;
 }
@@ -235,15 +233,22 @@ export async function findCorrections(
   );
 }
 
-/** Returns the findings about a wrong date whose number was confirmed and has a document id in Folio. */
-export async function findConfirmed(client: Api, prefix: string, findings: readonly Finding[]) {
+/**
+ * Returns the findings about a wrong date whose number was confirmed and has a document id in Folio.
+ * @param looksUp looks up each number, instead of reading all confirmations
+ */
+export async function findConfirmed(client: Api, prefix: string, findings: readonly Finding[], looksUp: boolean) {
   const open = new Map(
     findings.flatMap((one) =>
       one.issue && !one.issue.isImported ? [[slotId(one.issue, one.issue.counter), one]] : [],
     ),
   );
   const confirmed = new Set<Finding>();
-  for await (const record of open.size === 0 ? [] : items(client, "listRecords", { prefix, kind: "confirmed" })) {
+  const slots = [...open.values()].flatMap(({ issue }) => issue ?? []);
+  const records = looksUp
+    ? readConfirmations(client, prefix, slots)
+    : items(client, "listRecords", { prefix, kind: "confirmed" });
+  for await (const record of open.size === 0 ? [] : records) {
     const confirmation = parseIssue(record);
     for (const { first, last } of confirmation.ranges) {
       for (const finding of findingsIn(open, confirmation, first, last)) {
@@ -266,7 +271,17 @@ function findingsIn(bySlot: ReadonlyMap<string, Finding>, series: Issue, first: 
   return counters.flatMap((counter) => bySlot.get(slotId(series, counter)) ?? []);
 }
 
-function parseIssue(record: AuditEntry): Issue {
+/** Returns a function like `parseIssue` that also sets the issue's date. */
+export function datedIssueParser(timeZone: string): (record: AuditEntry) => Issue {
+  const localDay = localDayReader(timeZone);
+  return (record) => {
+    const date = record.document_date ?? "";
+    const isUndated = date === "" && record.kind === "takenOver";
+    return { ...parseIssue(record), date: date || localDay(Date.parse(record.time)), isUndated };
+  };
+}
+
+export function parseIssue(record: AuditEntry): Issue {
   return {
     period: record.period ?? "",
     scopeKey: record.scope_key ?? "",

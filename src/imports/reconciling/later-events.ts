@@ -1,5 +1,5 @@
 import { compareMessageIds } from "../../sequence/public/reports.js";
-import type { Dating, Ended, Issue } from "./findings.js";
+import type { Ended, Issue } from "./findings.js";
 
 /** A draw of released counters. */
 export interface Reuse {
@@ -7,10 +7,16 @@ export interface Reuse {
   readonly step: number;
 }
 
+/** A document's corrected date, and the record that set it. */
+export interface Correction {
+  readonly date: string;
+  readonly messageId: string;
+}
+
 interface Events {
   readonly ended?: readonly Ended[];
-  /** The latest corrected date of each full number. */
-  readonly corrections?: ReadonlyMap<string, Dating>;
+  /** The latest corrected date of each number, by `slotId`. */
+  readonly corrections?: ReadonlyMap<string, Correction>;
   readonly reuses?: readonly Reuse[];
 }
 
@@ -20,7 +26,7 @@ export class LaterEvents {
   readonly #ended = new Map<string, Ended[]>();
   /** The latest draw of each counter that was reused, by series and counter. */
   readonly #reuses = new Map<string, Pick<Issue, "messageId" | "time">>();
-  readonly #corrections: ReadonlyMap<string, Dating>;
+  readonly #corrections: ReadonlyMap<string, Correction>;
 
   constructor({ ended = [], corrections = new Map(), reuses = [] }: Events = {}) {
     this.#corrections = corrections;
@@ -56,10 +62,10 @@ export class LaterEvents {
     return endedIn(issue.epoch) ?? endedIn(undefined) ?? [];
   }
 
-  withCorrectedDate(drawn: Issue, fullNumber: string): Issue {
-    const correction = this.#corrections.get(fullNumber);
+  withCorrectedDate(drawn: Issue, counter: number): Issue {
+    const correction = this.#corrections.size === 0 ? undefined : this.#corrections.get(slotId(drawn, counter));
     // Ignore a correction from before this draw. It concerned another document, which had the number and released it.
-    const isCorrected = correction !== undefined && correction.time >= drawn.time;
+    const isCorrected = correction !== undefined && isLater(correction, drawn);
     return isCorrected ? { ...drawn, date: correction.date, isUndated: false } : drawn;
   }
 }

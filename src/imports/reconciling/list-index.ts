@@ -117,6 +117,11 @@ export class ListIndex {
     return this.#hasDocuments || this.#hasSpareColumns;
   }
 
+  /** Every full number that a row may mean. */
+  get texts(): Iterable<string> {
+    return this.#byNumber.keys();
+  }
+
   find(fullNumber: string): Listed | undefined {
     return this.#byNumber.get(fullNumber);
   }

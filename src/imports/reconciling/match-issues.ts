@@ -68,7 +68,7 @@ function matchInUse(
   fullNumber: string,
   listed: Listed | undefined,
 ): void {
-  const issue = matching.events.withCorrectedDate(drawn, fullNumber);
+  const issue = matching.events.withCorrectedDate(drawn, counter);
   if (listed === undefined) {
     const series = matching.reader.readSeries(fullNumber) ?? issue;
     const exemption = matching.coverage.exemption(series, issue);

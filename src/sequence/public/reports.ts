@@ -13,7 +13,15 @@ export {
 } from "../audit-trail.js";
 export { type Checkpoint, checkpointText, sealParts, sealText } from "../checkpoint-text.js";
 export type { AuditValues } from "../command-kind.js";
-export { compareMessageIds, type ExportedRecord, positionOf, type SeriesName } from "../report/records.js";
+export {
+  compareMessageIds,
+  type ExportedRecord,
+  isDraw,
+  monthText,
+  positionOf,
+  RESERVATION_EXPIRED,
+  type SeriesName,
+} from "../report/records.js";
 
 // Figures
 

@@ -36,8 +36,8 @@ export interface NumberQueries {
   /** Who drew a full number, when, and what became of it. */
   number: Kind<NumberSearch & Newest & { fullNumber: string }, Numbers>;
 
-  /** Numbers with this counter in any series, of one sequence or of all. */
-  counterSearch: Kind<NumberSearch & { counter: number }, Numbers>;
+  /** Numbers with this counter in one sequence or in all. With `series`, only that series of the sequence is searched. */
+  counterSearch: Kind<NumberSearch & { counter: number; series?: Omit<NumberSlot, "counter"> }, Numbers>;
 
   /** Like `number`, but finds the number by its counter. */
   counter: Kind<

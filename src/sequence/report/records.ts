@@ -4,6 +4,9 @@ import type { SlotRange } from "../state/slot-ranges.js";
 /** A parsed line of an export. */
 export type ExportedRecord = Readonly<Record<string, unknown>>;
 
+/** The reason of a gap that an expired reservation left. No record says so, because nothing is written then. */
+export const RESERVATION_EXPIRED = "the reservation ran out";
+
 /** One epoch of a series, with the field names of records. */
 export interface SeriesName {
   readonly period: string;

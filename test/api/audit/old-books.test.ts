@@ -4,6 +4,8 @@ import { type Book, BOOK as prefix, writeBook } from "../../../bench/endurance/b
 import { readFormats } from "../../../src/api-calls/format-history.js";
 import { collect, items } from "../../../src/api-calls/pages.js";
 import { readUnsettled, SHOWN } from "../../../src/api-calls/unconfirmed.js";
+import { readListFiles } from "../../../src/imports/read-files.js";
+import { compareList } from "../../../src/imports/reconciling/compare.js";
 import { issuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
 import { prepareList } from "../../../src/imports/reconciling/prepare-list.js";
 import { reconcile } from "../../../src/imports/reconciling/reconcile.js";
@@ -48,6 +50,16 @@ async function rowsRead({ state }: NumberingWorld, read: () => Promise<unknown>)
 
 const QUESTIONS: Record<string, (world: NumberingWorld) => Promise<readonly unknown[]>> = {
   "a month's summary and export": (world) => rest.period(world, prefix, "2020-10"),
+  "a month's reconciliation with --period-only": async (world) => {
+    const api = rest.reader(world);
+    const sequence = await readFormats(api, prefix);
+    // The book's first number, with a wrong date.
+    const [oldest] = (await api.call("listRecords", { prefix, kind: "drawn", limit: 1 })).records;
+    const bytes = Buffer.from(`number,date\n${oldest?.first_full_number},2020-10-05`);
+    const list = await readListFiles([{ name: "list.csv", bytes }], sequence, {});
+    const exportMonth = (month: string) => rest.exportMonth(world, prefix, month);
+    return (await compareList(api, sequence, list, { period: "2020-10", exportMonth })).findings;
+  },
   "recent unconfirmed numbers": async (world) => (await rest.reader(world).call("listUnconfirmed", NIGHTLY)).numbers,
   "the changes of settings": async (world) =>
     (await collect(items(rest.reader(world), "listRecords", { prefix, kind: "configured" }))).entries,
@@ -57,6 +69,11 @@ for (const [shape, book] of Object.entries({ "one counter": {}, tills: { tills: 
   t.test(`with ${shape} and ten times the history, a question about a period reads about as many rows`, async (t) => {
     const [young, old] = [worldWith({ ...book, days: 60 }), worldWith({ ...book, days: 600 })];
     await old.flush();
+    // A node searches all series for unfinished imports once, and remembers that there are none.
+    for (const world of [young, old]) {
+      for (const name of ["listUnfinishedImports", "getStatus"] as const)
+        await rest.reader(world).call(name, { prefix });
+    }
     for (const [name, ask] of Object.entries(QUESTIONS)) {
       const cost = async (world: NumberingWorld) =>
         (await rowsRead(world, async () => t.not((await ask(world)).length, 0))).length;
@@ -83,6 +100,25 @@ t.test("a reconciliation reads the trail once, and once more for the texts of re
     const expected = await collect(items(api, "listRecords", { prefix, kind }));
     t.equal(JSON.stringify(await collect(small.records(kind))), JSON.stringify(expected), "with little memory too");
   }
+});
+
+t.test("a counter is found in a named series, however old that is", async (t) => {
+  const api = rest.reader(worldWith({ days: 60, tills: 2 }));
+  const request = { prefix, counter: 1, period: "2020-10-02", scope_key: "site=T1", with_draw: true };
+  t.match(await api.call("findNumbers", request), {
+    numbers: [{ full_number: "BOOK-T1-20201002-0001", draw: { kind: "drawn", site: "T1" } }],
+  });
+  await t.rejects(api.call("findNumbers", { ...request, scope_key: "site=T9" }), { code: "NOT_FOUND" });
+  await t.rejects(api.call("findNumbers", { ...request, prefix: "OTHER" }), { code: "NOT_FOUND" });
+  await t.rejects(api.call("findNumbers", { ...request, prefix: "*" }), { code: "VALIDATION_ERROR", field: "prefix" });
+  await t.rejects(api.call("findNumbers", { ...request, counter: undefined }), {
+    code: "VALIDATION_ERROR",
+    field: "counter",
+  });
+  await t.rejects(api.call("findNumbers", { prefix, document_ref: "order-1", with_draw: true }), {
+    code: "VALIDATION_ERROR",
+    field: "with_draw",
+  });
 });
 
 t.test("the console's list of unsettled numbers has the oldest ones, from several months", async (t) => {

@@ -16,7 +16,7 @@ import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
 import { ownSigner } from "../../api/harness/signer.js";
 import type { NumberingWorld } from "../world.js";
 import { numbersIn } from "./observe.js";
-import { type Books, type Call, insist, same } from "./reference/books.js";
+import { type Books, type Call, Discrepancy, insist, same } from "./reference/books.js";
 import { isDate } from "./reference/calendar.js";
 import { lacksCentury, lacksScope, lastDayLike, numberFormat, shownScope } from "./reference/formats.js";
 import type { SummaryLine } from "./reference/reader.js";
@@ -240,10 +240,20 @@ export class RestDriver {
           url: `/api/v1${path}`,
           query: Object.fromEntries(given.map(([name, value]) => [name, String(value)])),
         });
-        insist(statusCode === 200, `GET ${path} failed: ${body.detail}`);
-        return body;
+        if (statusCode === 200) return body;
+        const failure = new Discrepancy(`GET ${path} failed: ${body.detail}`);
+        throw Object.assign(failure, { code: body.code, field: body.errors?.[0]?.field });
       }),
     };
+  }
+
+  /** The lines of the export of a month's documents. */
+  async *exportMonth(world: NumberingWorld, prefix: string, month: string): AsyncGenerator<string> {
+    const { statusCode, body } = await this.#inject(world, {
+      url: `/api/v1/export/${prefix}?document_period=${month}`,
+    });
+    insist(statusCode === 200, `the export of ${month} failed: ${body}`);
+    yield* body.split("\n").slice(0, -1);
   }
 
   async #call(world: NumberingWorld, options: InjectOptions) {

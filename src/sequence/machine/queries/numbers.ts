@@ -5,7 +5,7 @@ import type { FoundNumber } from "../../queries/numbers.js";
 import type { Found, Query } from "../../query.js";
 import type { Sequence } from "../../state/ledger.js";
 import { normalForms, normalizedScope } from "../../state/normalize.js";
-import type { Series } from "../../state/series.js";
+import type { Series, SeriesRef } from "../../state/series.js";
 import { scopeKeyOf } from "../../state/series-identity.js";
 import type { Reading } from "../reading.js";
 import { gapOf } from "./gap-scan.js";
@@ -51,7 +51,7 @@ export async function findCounter(
   return { kind: "counter", numbers: await lookups.findSlot(reading, query, slot) };
 }
 
-/** Finds the numbers with a given counter in the series that drew most recently. */
+/** Finds the numbers with a given counter in the named series, or else in those that drew most recently. */
 async function numbersWithCounter(reading: Reading, query: Query<"counterSearch">): Promise<readonly FoundNumber[]> {
   const history = new SlotHistory(reading);
   const found: FoundNumber[] = [];
@@ -78,7 +78,9 @@ async function findSkipped(reading: Reading, query: Search): Promise<Gap | undef
   return undefined;
 }
 
-async function recentSeries(reading: Reading, { prefix, counter }: Query<"counterSearch">): Promise<readonly Series[]> {
+async function recentSeries(reading: Reading, query: Query<"counterSearch">): Promise<readonly SeriesRef[]> {
+  const { prefix, counter } = query;
+  if (prefix !== undefined && query.series !== undefined) return [{ prefix, ...query.series }];
   const recent: Series[] = [];
   for await (const series of selectedSeries(reading, { prefix, after: undefined })) {
     // One lookup finds the numbers of all epochs.

@@ -27,7 +27,7 @@ export async function listUnfinishedImports(
   const { kind, prefix, fullNumber, seriesMax } = query;
   // Every status read asks this, and most sequences never have a list end.
   const search = prefix === undefined || isPattern(prefix) ? undefined : tables.listEndSearches.get(prefix);
-  if (search?.emptyWithin === seriesMax) return { kind, imports: [], isMore: false };
+  if ((search?.emptyWithin ?? -1) >= seriesMax) return { kind, imports: [], isMore: false };
   let hasCandidates = false;
   const found = new Map<string, UnfinishedImport>();
   for await (const name of candidates(reading, query)) {
