@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 import { runProgram } from "../lib/child.js";
 import { ADMIN_KEY } from "./run-scenario.js";
 
-const COMMAND_MS = 300_000;
+const COMMAND_MS = 3_600_000;
 
 /** Runs the command line as operators do. @returns what it printed */
 async function folio(...parameters: readonly string[]): Promise<unknown> {

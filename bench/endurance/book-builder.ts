@@ -109,13 +109,30 @@ function writeNumber({ tills, isTidy }: Book, index: number, time: number, apply
   return { fullNumber, documentRef, date: documentDate };
 }
 
+/** Creates the data folder of a single node with this book. @returns the numbers in use */
+export async function buildBook(book: Book, dataDir: string, address: string): Promise<readonly BookedNumber[]> {
+  const numbers: BookedNumber[] = [];
+  await buildNode(dataDir, address, function* (applyEntry) {
+    const apply: Apply = (command, time) => applyEntry([command], time)[0] as CommandResult;
+    for (const number of writeBook(book, apply)) yield numbers.push(number);
+  });
+  return numbers;
+}
+
+/** Applies commands as one log entry, with this time. */
+export type ApplyEntry = (commands: readonly Command[], time: number) => readonly CommandResult[];
+
 /**
- * Creates the data folder of a single node with this book. The entries go straight into the state, and the log starts
- * after them, as after a restore: syncing each of them to a log would take most of the time.
+ * Creates the data folder of a single node. The entries go straight into the state, and the log starts after them, as
+ * after a restore: syncing each of them to a log would take most of the time.
  * @param address host:port of the node's peer listener
- * @returns the numbers in use
+ * @param write applies the history, and yields wherever the state may be flushed
  */
-export function buildBook(book: Book, dataDir: string, address: string): Promise<readonly BookedNumber[]> {
+export function buildNode(
+  dataDir: string,
+  address: string,
+  write: (applyEntry: ApplyEntry) => Iterable<unknown>,
+): Promise<void> {
   const nodeId = 1;
   return localFolders(() => undefined).fill({ dataDir, nodeId }, async (stores) => {
     await beginGeneration(stores.state);
@@ -133,21 +150,19 @@ export function buildBook(book: Book, dataDir: string, address: string): Promise
     append({ kind: "configuration", configuration: base });
     append(session.levelRaise(NEWEST_LEVEL, 0));
     append(session.registration({ nodeId, storeId }, 0));
-    const apply: Apply = (command, time) => {
-      const { body, results } = session.pack([{ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }], time);
+    const applyEntry: ApplyEntry = (commands, time) => {
+      const encoded = commands.map((command) => ({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }));
+      const { body, results } = session.pack(encoded, time);
       append(body);
-      return results()[0] as CommandResult;
+      return results() as readonly CommandResult[];
     };
-    const numbers: BookedNumber[] = [];
-    for (const number of writeBook(book, apply)) {
-      numbers.push(number);
+    for (const _ of write(applyEntry)) {
       if (stores.state.overlayBytes >= FLUSH_BYTES) await save();
     }
     await save();
     const node = new OfflineNode(stores, { nodeId, nonce: clusterId, end: replicated.applied });
     await node.lead({ clusterId, address, term: 2, base });
     await node.flush();
-    return numbers;
   });
 }
 

@@ -1,7 +1,13 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { pidsOf } from "../lib/measured-cluster.js";
 import { readMetrics } from "../lib/metrics.js";
+import { processorSeconds } from "../lib/processor-time.js";
+import { until } from "./rest-calls.js";
+
+const IDLE_CPU_SHARE = 0.08;
 
 /** A node's use of memory and disk. */
 export interface Footprint {
@@ -31,6 +37,16 @@ export async function measureFootprint(
     stateBytes: stateFolders(folder).reduce((sum, name) => sum + bytesIn(join(folder, name)), 0),
     entries: metrics.get("storage_log_entries") ?? Number.NaN,
   };
+}
+
+/** After its start, a node has background work that grows with its data, such as loading its filter of documents. */
+export function untilIdle(cluster: LocalCluster, secondsMax?: number): Promise<void> {
+  const isIdle = async () => {
+    const before = processorSeconds(pidsOf(cluster));
+    await pause(1000);
+    return !(processorSeconds(pidsOf(cluster)) - before > IDLE_CPU_SHARE);
+  };
+  return until("the node is idle", isIdle, secondsMax);
 }
 
 function ownBytesOf(pid: number | undefined): number {

@@ -13,6 +13,7 @@ import { draws } from "./draws.js";
 import { flips } from "./flips.js";
 import { growth } from "./growth.js";
 import { join } from "./join.js";
+import { largeBooks } from "./large-books.js";
 import { oldBooks } from "./old-books.js";
 import { type EnduranceOptions, enduranceHelp, parseEnduranceOptions } from "./options.js";
 import { orders } from "./orders.js";
@@ -30,7 +31,7 @@ import { twoFailures } from "./two-failures.js";
 
 const scenarios: readonly Scenario[] = [
   ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
-  ...[archive, scale, sequences, tenants, tenantImport, oldBooks, cutOff],
+  ...[archive, scale, sequences, tenants, tenantImport, oldBooks, largeBooks, cutOff],
 ];
 
 function write(text: string): void {

@@ -1,14 +1,13 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { DAY_MS } from "../../src/lib/time.js";
 import { pidsOf } from "../lib/measured-cluster.js";
 import { processorSeconds } from "../lib/processor-time.js";
 import { type Book, buildBook } from "./book-builder.js";
 import { bookReadings, type Reading } from "./book-readings.js";
+import { untilIdle } from "./footprint.js";
 import { median } from "./pauses.js";
-import { until } from "./rest-calls.js";
 import type { Findings, Scenario, ScenarioContext, Table } from "./scenario.js";
 
 const GROWTH = 10;
@@ -16,7 +15,6 @@ const COST_RATIO_MAX = 1.5;
 /** The kernel counts CPU time too coarsely to compare anything shorter. */
 const MEASURABLE_SECONDS = 0.1;
 const HEARTBEAT_MS = 50;
-const IDLE_CPU_SHARE = 0.08;
 
 interface Measured extends Reading {
   readonly seconds: number;
@@ -47,12 +45,7 @@ export async function measureBook(book: Book, context: ScenarioContext, rounds: 
   const env = { NODE_OPTIONS: `--import=${new URL("thread-probe.js", import.meta.url)}`, THREAD_PROBE_FILE: stalls };
   const cluster = await context.cluster({ nodes: 1, dataDir: folder, ports, env });
   const reader = { program: fileURLToPath(import.meta.resolve("#folio")), origin: cluster.rest(1), folder };
-  // After its start, a node has background work that grows with its data, such as loading its filter of documents.
-  await until("the node is idle", async () => {
-    const before = processorSeconds(pidsOf(cluster));
-    await pause(1000);
-    return !(processorSeconds(pidsOf(cluster)) - before > IDLE_CPU_SHARE);
-  });
+  await untilIdle(cluster);
   const measured: Measured[] = [];
   for (const reading of await bookReadings(reader, book.lastDay, numbers)) {
     await writeFile(stalls, "");

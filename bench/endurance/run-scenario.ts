@@ -67,7 +67,7 @@ export async function runScenario(scenario: Scenario, { parameters, ports, say, 
         ...(security === undefined ? {} : { ca: security.ca }),
         ...(run === undefined ? {} : { run }),
         onUnexpectedExit: (exit) => deaths.push(describeExit(exit)),
-        readyMs: READY_MS,
+        readyMs: shape.readyMs ?? READY_MS,
       });
       clusters.push(cluster);
       await cluster.start();

@@ -43,6 +43,8 @@ export interface ClusterShape {
   /** Holds node-1, node-2 and so on; default: a folder of its own. */
   readonly dataDir?: string;
   readonly ports?: (id: number) => NodePorts;
+  /** How long a node may take to start or join. */
+  readonly readyMs?: number;
 }
 
 /** A scenario's resources, all released when it ends. */

@@ -2,6 +2,7 @@ import t from "tap";
 import { backup } from "../../../bench/endurance/backup.js";
 import { bounded } from "../../../bench/endurance/bounded.js";
 import { measureDigest, movableClocks } from "../../../bench/endurance/digest.js";
+import { largeBooks } from "../../../bench/endurance/large-books.js";
 import { measureBook } from "../../../bench/endurance/old-books.js";
 import type { Scenario } from "../../../bench/endurance/scenario.js";
 import { sequences } from "../../../bench/endurance/sequences.js";
@@ -37,6 +38,10 @@ t.test("the benchmark of old books builds one that a node opens, and every readi
   };
   return endures(t, { name: "old-book", about: "", defaults: {}, run }, {});
 });
+
+t.test("the benchmark of large books keeps every number through a restart, a join and a restore", (t) =>
+  endures(t, largeBooks, { draws: 250 }),
+);
 
 t.test("the benchmark triggers the nightly state digest by moving a running cluster's clocks to midnight", (t) => {
   const run: Scenario["run"] = async (context) => {
