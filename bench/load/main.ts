@@ -21,8 +21,10 @@ import { UsageError } from "../lib/usage.js";
 import { ETCD, etcd, PUT_GUARANTEE } from "../systems/etcd.js";
 import type { OtherSystem } from "../systems/other-system.js";
 import { postgresql } from "../systems/postgresql.js";
+import { postgresqlPrograms } from "../systems/postgresql-server.js";
 import { redis } from "../systems/redis.js";
 import { type Compared, type Contender, compare, Others } from "./comparison.js";
+import { type Build, measureInvoices } from "./invoices.js";
 import { type Kill, killLeader } from "./leader-kills.js";
 import { drawFromMany, type Spread } from "./many-sequences.js";
 import { measure } from "./measure.js";
@@ -269,9 +271,6 @@ async function measureRunningCluster(server: URL, options: BenchOptions): Promis
 
 async function measureWorkloads(options: BenchOptions): Promise<Results> {
   const { baseline, against } = options;
-  if (baseline !== undefined && !existsSync(builtProgram(baseline))) {
-    throw new UsageError(`--baseline takes a built checkout, but ${builtProgram(baseline)} is missing`);
-  }
   const top = mkdtempSync(join(tmpdir(), "folio-bench-"));
   const newFolder = () => mkdtempSync(join(top, "cluster-"));
   const systems: WorkloadSystem[] = [];
@@ -297,6 +296,28 @@ async function measureWorkloads(options: BenchOptions): Promise<Results> {
   }
 }
 
+async function measureWholeInvoices(options: BenchOptions): Promise<Results> {
+  if (postgresqlPrograms() === undefined) throw new UsageError("--invoices needs PostgreSQL (Debian: postgresql)");
+  const top = mkdtempSync(join(tmpdir(), "folio-bench-"));
+  const builds: Build[] = [];
+  try {
+    for (const checkout of new Set([undefined, options.baseline])) {
+      builds.push({ checkout, cluster: await startFolio(mkdtempSync(join(top, "cluster-")), options, checkout) });
+    }
+    const workloads = await measureInvoices(builds, { ...options, warmUpSeconds: FIRST_WARM_UP_SECONDS, say });
+    return { ...NO_RESULTS, workloads };
+  } finally {
+    await Promise.all(builds.map(({ cluster }) => cluster.stop()));
+    rmSync(top, { recursive: true, force: true });
+  }
+}
+
+function measureChosen(options: BenchOptions): Promise<Results> {
+  if (options.server !== undefined) return measureRunningCluster(options.server, options);
+  if (options.invoices.length > 0) return measureWholeInvoices(options);
+  return options.workloads.length > 0 ? measureWorkloads(options) : measureOwnCluster(options);
+}
+
 /** Creates the output files' folders before the run, so that a bad path doesn't lose its results. */
 function prepareOutputs({ json, page }: BenchOptions): void {
   for (const [option, path] of Object.entries({ json, page })) {
@@ -314,12 +335,14 @@ function prepareOutputs({ json, page }: BenchOptions): void {
 
 /** @returns the exit code: 1 if a sequence's status disagrees with what was acknowledged, or too many requests failed */
 async function bench(options: BenchOptions): Promise<number> {
-  const { server } = options;
+  const { baseline } = options;
+  if (baseline !== undefined && !existsSync(builtProgram(baseline))) {
+    throw new UsageError(`--baseline takes a built checkout, but ${builtProgram(baseline)} is missing`);
+  }
   prepareOutputs(options);
   // Ctrl-C ends this process, and with it the nodes.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
-  const measureOwn = options.workloads.length > 0 ? measureWorkloads : measureOwnCluster;
-  const results = await (server === undefined ? measureOwn(options) : measureRunningCluster(server, options));
+  const results = await measureChosen(options);
   show(results, options);
   if (results.workloads !== undefined) return results.workloads.every((row) => row.disagreement === "") ? 0 : 1;
   const counted = [...results.compared, ...results.stock, ...results.kills];

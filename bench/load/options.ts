@@ -38,7 +38,9 @@ export interface BenchOptions {
   readonly stock: boolean;
   /** If there are any, only these are measured. */
   readonly workloads: readonly WorkloadName[];
-  /** Another built checkout that runs the workloads too. */
+  /** If there are any, only whole invoices are measured, numbered in these ways. */
+  readonly invoices: readonly InvoiceWay[];
+  /** Another built checkout that runs the workloads or invoices too. */
   readonly baseline: string | undefined;
   /** Where to write the results as JSON. */
   readonly json: string | undefined;
@@ -65,6 +67,9 @@ export const WORKLOAD_NAMES = [
   "daily-status",
 ] as const;
 export type WorkloadName = (typeof WORKLOAD_NAMES)[number];
+const INVOICE_OPTIONS = ["invoices", "baseline", "quick", "seconds", "runs", "nodes", "in-flight", "page", "json"];
+export const INVOICE_WAYS = ["unnumbered", "row-first", "row-last", "afterwards", "transactions"] as const;
+export type InvoiceWay = (typeof INVOICE_WAYS)[number];
 const LOADS = [...PROTOCOLS, "go"] as const;
 
 export const help = `Usage: npm run bench [-- OPTIONS]
@@ -79,14 +84,16 @@ Options:
                        is off. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
   --workloads LIST     measure confirms, lists and status reads beside the plain draw instead:
                        ${WORKLOAD_NAMES.join(",")}, or all
-  --baseline FOLDER    with --workloads: take turns with another built checkout, such as the last release
+  --invoices LIST      measure whole invoices in PostgreSQL instead, numbered in these ways:
+                       ${INVOICE_WAYS.join(",")}, or all
+  --baseline FOLDER    with --workloads or --invoices: take turns with another built checkout, such as the last release
   --quick              one short run per load, and no draws from many sequences unless you ask for them
   --seconds N          seconds per run (default 10, and 30 for --rates)
   --runs N             runs per load, of which the median is reported (default 3)
   --only LIST          of rest, grpc (a call for each draw), stream (many draws on one gRPC stream) and go (Folio's and
                        etcd's own Go clients); default: all
   --kills N            kill the leader N times under 64 goroutines, and report the longest waits
-  --in-flight 1,64     requests in flight (default 1,64,256)
+  --in-flight 1,64     requests in flight (default 1,64,256); with --invoices, workers (default 1,16,64)
   --nodes 1|3|5        (default 3)
   --at leader|follower which node gets the requests (default leader)
   --built-in           use the JavaScript load generators, even where wrk and h2load are installed
@@ -105,13 +112,24 @@ function listOf<Value>(text: string, read: (part: string) => Value): Value[] {
   return text === "none" ? [] : text.split(",").map(read);
 }
 
+/** Reads a list of names, or "all". */
+function someOf<Name extends string>(
+  option: string,
+  text: string | undefined,
+  names: readonly Name[],
+): readonly Name[] {
+  return text === "all" ? names : [...new Set(text?.split(","))].map((part) => oneOf(option, part, names));
+}
+
 /** Rejects options that would have no effect beside the others. */
 function requireOneMode(given: readonly string[]): void {
-  for (const [mode, allowed] of Object.entries({ server: SERVER_OPTIONS, workloads: WORKLOAD_OPTIONS })) {
+  const modes = { server: SERVER_OPTIONS, workloads: WORKLOAD_OPTIONS, invoices: INVOICE_OPTIONS };
+  for (const [mode, allowed] of Object.entries(modes)) {
     const unused = given.includes(mode) ? given.find((name) => !allowed.includes(name)) : undefined;
     if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --${mode}`);
   }
-  if (given.includes("baseline") && !given.includes("workloads")) throw new UsageError("--baseline needs --workloads");
+  if (given.includes("baseline") && !given.includes("workloads") && !given.includes("invoices"))
+    throw new UsageError("--baseline needs --workloads or --invoices");
 }
 
 /** @returns undefined when only help was asked for; @throws UsageError */
@@ -123,7 +141,8 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
   const loads = values.only.split(",").map((text) => oneOf("only", text, LOADS));
   const given = tokens.flatMap((token) => (token.kind === "option" ? token.name : []));
   requireOneMode(given);
-  const workloads = values.workloads === "all" ? WORKLOAD_NAMES : (values.workloads?.split(",") ?? []);
+  const invoices = someOf("invoices", values.invoices, INVOICE_WAYS);
+  const inFlight = values["in-flight"] ?? (invoices.length > 0 ? "1,16,64" : "1,64,256");
   if (values.kills !== undefined && values.nodes === "1") throw new UsageError("--kills needs 3 or 5 nodes");
   return {
     seconds,
@@ -134,7 +153,7 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     kills: values.kills === undefined ? 0 : wholeNumber("kills", values.kills, 1000),
     warmUpSeconds: Math.max(2, Math.ceil(seconds / 5)),
     protocols: loads.filter((load) => load !== "go"),
-    inFlight: values["in-flight"].split(",").map((text) => wholeNumber("in-flight", text, 4096)),
+    inFlight: inFlight.split(",").map((text) => wholeNumber("in-flight", text, 4096)),
     nodes: Number(oneOf("nodes", values.nodes, ["1", "3", "5"])),
     at: oneOf("at", values.at, ["leader", "follower"]),
     builtIn: values["built-in"] === true,
@@ -144,7 +163,8 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     sequences: listOf(values.sequences ?? long("1,1000,10000"), (text) => wholeNumber("sequences", text, 999_999)),
     guard: values["no-documents"] === true ? "none" : "document",
     stock: values["no-stock"] !== true,
-    workloads: [...new Set(workloads)].map((text) => oneOf("workloads", text, WORKLOAD_NAMES)),
+    workloads: someOf("workloads", values.workloads, WORKLOAD_NAMES),
+    invoices,
     baseline: values.baseline,
     json: values.json,
     page: values.page,
@@ -165,7 +185,7 @@ function readParameters(parameters: readonly string[]) {
         runs: { type: "string" },
         kills: { type: "string" },
         server: { type: "string" },
-        "in-flight": { type: "string", default: "1,64,256" },
+        "in-flight": { type: "string" },
         nodes: { type: "string", default: "3" },
         at: { type: "string", default: "leader" },
         "built-in": { type: "boolean" },
@@ -174,6 +194,7 @@ function readParameters(parameters: readonly string[]) {
         "warm-after": { type: "string", default: "30000" },
         sequences: { type: "string" },
         workloads: { type: "string" },
+        invoices: { type: "string" },
         baseline: { type: "string" },
         json: { type: "string" },
         page: { type: "string", default: "dist/bench.html" },

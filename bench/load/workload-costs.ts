@@ -14,7 +14,7 @@ import { reading, WORKLOADS } from "./workloads.js";
 
 /** One system's medians under one workload. */
 export interface WorkloadCost {
-  readonly workload: WorkloadName;
+  readonly workload: string;
   readonly system: string;
   readonly perSecond: number;
   /** The CPU time of all its nodes per operation; NaN if unknown. */
@@ -75,7 +75,7 @@ export function etcdSystem(cluster: EtcdCluster): WorkloadSystem {
 }
 
 /** The runs of one workload on one system. */
-class Runs {
+export class Runs {
   readonly rates: number[] = [];
   readonly costsUs: number[] = [];
   readonly total = { acknowledged: 0, failed: 0 };
@@ -99,6 +99,19 @@ class Runs {
     this.costsUs.push((spent / counts.acknowledged) * 1e6);
     this.rates.push(counts.acknowledged / counts.seconds);
   }
+
+  /** @param own this build's runs of the same work */
+  async cost(workload: string, own: Runs | undefined): Promise<WorkloadCost> {
+    const { system, load, rates, costsUs, total } = this;
+    return {
+      workload,
+      system: system.name,
+      perSecond: median(rates),
+      processorUs: median(costsUs),
+      ratio: median(costsUs.map((costUs, round) => (own?.costsUs[round] ?? Number.NaN) / costUs)),
+      disagreement: tooManyFailed(total) || ((await load.check?.(total.acknowledged)) ?? ""),
+    };
+  }
 }
 
 /** The systems take turns, because the machine's own speed changes within minutes. @param systems this build first */
@@ -115,15 +128,5 @@ export async function measureWorkload(
   }
   for (const one of all) await one.run(warmUpSeconds);
   for (let round = 0; round < runs; round++) for (const one of all) await one.measure(seconds);
-  const ownCostsUs = all[0]?.costsUs ?? [];
-  return Promise.all(
-    all.map(async ({ system, load, rates, costsUs, total }) => ({
-      workload,
-      system: system.name,
-      perSecond: median(rates),
-      processorUs: median(costsUs),
-      ratio: median(costsUs.map((costUs, round) => (ownCostsUs[round] ?? Number.NaN) / costUs)),
-      disagreement: tooManyFailed(total) || ((await load.check?.(total.acknowledged)) ?? ""),
-    })),
-  );
+  return Promise.all(all.map((one) => one.cost(workload, all[0])));
 }

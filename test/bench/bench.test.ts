@@ -95,6 +95,8 @@ t.test("options have defaults, and invalid values are rejected with the option's
     ["--seconds", "1e3"],
     ["--at", "nowhere"],
     ["--unknown"],
+    ["--invoices", "soap"],
+    ["--invoices", "all", "--workloads", "all"],
     ["--workloads", "soap"],
     ["--workloads", "all", "--kills", "1"],
     ["--baseline", "."],

@@ -3,11 +3,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
-import { WORKLOAD_NAMES } from "../../../bench/load/options.js";
+import { measureInvoices } from "../../../bench/load/invoices.js";
+import { INVOICE_WAYS, WORKLOAD_NAMES } from "../../../bench/load/options.js";
 import { folioSystem } from "../../../bench/load/workload-costs.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { compiledOf } from "../../runner/files.js";
 import { openClient } from "../../support/client.js";
+import { withoutPostgres } from "../../support/postgres.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 function bench(cwd: string, server: string, ...more: string[]) {
@@ -45,4 +47,22 @@ t.test("every workload runs, and a number that stays unconfirmed fails its check
     await openClient(t, { addresses: [cluster.grpc(1)] }).next("CONFIRM");
     t.match(await load?.check?.(acknowledged + 1), /^UNCONFIRMED/);
   }
+});
+
+const skip = withoutPostgres();
+
+t.test("invoices are saved in every way, and a number without an invoice fails the check", { skip }, async (t) => {
+  const builds = [{ cluster: await inProcessCluster(t, { nodes: 1 }), checkout: undefined }];
+  const plan = {
+    invoices: INVOICE_WAYS,
+    inFlight: [4],
+    runs: 1,
+    seconds: 0.05,
+    warmUpSeconds: 0,
+    say: () => undefined,
+  };
+  const passed = async () =>
+    (await measureInvoices(builds, plan)).map(({ perSecond, disagreement }) => perSecond > 0 && disagreement === "");
+  t.same(await passed(), [true, true, true, true, true]);
+  t.same(await passed(), [true, true, true, false, false], "a new database lacks the first run's numbers");
 });
