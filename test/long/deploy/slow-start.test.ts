@@ -4,7 +4,6 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { systemClock } from "../../../src/lib/system-clock.js";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { once } from "../../cluster/harness/wait.js";
 import { compose, root } from "../../deploy/container-files.js";
@@ -18,7 +17,7 @@ t.test("a slow verification logs its progress, and a quick one doesn't", async (
   const notices: string[] = [];
   const reopen = async () => closeStores(await openStores({ dataDir, nodeId: 1, notice: (one) => notices.push(one) }));
   let [now, stepMs] = [0, 0];
-  t.capture(systemClock, "monotonic", () => (now += stepMs));
+  t.capture(performance, "now", () => (now += stepMs));
   // The second start turns the first one's writes into a table, which the third verifies.
   for (let start = 0; start < 3; start++) await reopen();
   t.same(notices, []);

@@ -1,6 +1,5 @@
 import { open, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { systemClock } from "../../../../lib/system-clock.js";
 import { damaged } from "../../corruption.js";
 import type { DroppedEnd } from "../../log-store.js";
 import { Malformed } from "./byte-reader.js";
@@ -53,9 +52,9 @@ export async function verifyLevel(directory: string, notice?: (message: string) 
 
 function progressReporter(directory: string, { tables }: Manifest, notice: (message: string) => void) {
   const total = [...tables.values()].reduce((sum, size) => sum + size, 0);
-  let reportedAt = systemClock.monotonic();
+  let reportedAt = performance.now();
   return ({ bytes }: Verified): void => {
-    const now = systemClock.monotonic();
+    const now = performance.now();
     if (now - reportedAt < PROGRESS_EVERY_MS) return;
     reportedAt = now;
     const percent = Math.floor((100 * bytes) / total);
