@@ -83,6 +83,17 @@ for (const [shape, book] of Object.entries({ "one counter": {}, tills: { tills: 
   });
 }
 
+t.test("a search for attempts doesn't read the numbers of a sequence that never had one", async (t) => {
+  const world = new NumberingWorld();
+  for (let id = 0; id < 100; id++) world.number(prefix, { documentRef: `invoice-${id}` });
+  const request = { prefix, drawn_before: "2999-01-01T00:00:00Z", only_attempts: true };
+  const list = async () => (await rest.reader(world).call("listUnconfirmed", request)).numbers;
+  const keys = await rowsRead(world, async () => t.same(await list(), []));
+  t.ok(keys.length < 10, `${keys.length} rows`);
+  world.number(prefix, { documentRef: "attempt:0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10" });
+  t.match(await list(), [{ first_counter: 101 }]);
+});
+
 t.test("a reconciliation reads the trail once, and once more for the texts of reserved numbers", async (t) => {
   const world = worldWith({ days: 120 });
   const api = rest.reader(world);
