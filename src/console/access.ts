@@ -49,9 +49,17 @@ export function inTenant({ tenant }: Access, name: string): string {
 }
 
 /**
- * Whether the API key may change the numbers of the counter with this scope key, such as "site=HQ". A key that is
- * restricted to sites can't change the numbers of a counter that all sites share.
+ * Whether the API key may change the numbers of the counter with this scope key, such as "site=HQ".
  */
 export function coversScope({ sites }: Access, scopeKey: string): boolean {
   return sites.length === 0 || sites.some((site) => scopeKey === `site=${site}`);
+}
+
+/**
+ * Whether the API key may confirm, release or void a number. In a counter that all sites share, its draw's site decides.
+ * @param site undefined if it is unknown: the buttons are then offered, and the node decides
+ */
+export function coversNumber(access: Access, scopeKey: string, site?: string): boolean {
+  if (coversScope(access, scopeKey)) return true;
+  return !scopeKey.startsWith("site=") && (site === undefined || access.sites.includes(site));
 }

@@ -6,7 +6,7 @@ import { localDayReader } from "../../api-calls/local-day.js";
 import { first, pages } from "../../api-calls/pages.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
 import { ANY, isAttemptId, withTenant } from "../../sequence/public/names.js";
-import { coversScope, inTenant } from "../access.js";
+import { coversNumber, coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, LoadState } from "../components/feedback.js";
 import { Records } from "../components/records.js";
@@ -314,7 +314,9 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
               ["issued", "confirmed", "void"].includes(found.state) && (
                 <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={onDone} />
               )}
-            {ACTIONS.filter((kind) => coversScope(shared, found.scope_key) && isAllowed(found, kind)).map((kind) => (
+            {ACTIONS.filter(
+              (kind) => coversNumber(shared, found.scope_key, found.site ?? "") && isAllowed(found, kind),
+            ).map((kind) => (
               <NumberAction
                 key={kind}
                 kind={kind}

@@ -331,7 +331,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await button("Draw from PO").click();
     await button("Draw a number").click();
     await page.getByRole("dialog").getByRole("link", { name: "PO000002" }).waitFor();
-    t.equal(await button("Release").count(), 0);
+    t.equal(await page.getByRole("dialog").getByRole("button", { name: "Release" }).count(), 1);
   });
 
   await t.test("a key for one site only sees buttons on that site's numbers", async (t) => {
@@ -356,14 +356,16 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     );
     for (const [prefix, text, isOwn] of [
       ["DN", "DN-LYON-0002", false],
-      ["PO", shared, false],
+      ["PO", "PO000002", false],
+      ["PO", shared, true],
       ["DN", "DN-PARIS-0002", true],
     ] as const) {
       await go(`numbers?q=${text}`);
       await page.getByRole("heading", { name: `${text} of ${prefix}` }).waitFor();
       // The CSS class `lives` marks the search results, which show each number with its history.
       const offered = await page.locator(".lives button").allTextContents();
-      t.same(offered, isOwn ? ["Correct the date", "Confirm", "Release", "Void"] : [], text);
+      const correcting = prefix === "DN" ? ["Correct the date"] : [];
+      t.same(offered, isOwn ? [...correcting, "Confirm", "Release", "Void"] : [], text);
       const { status } = await fetch(`http://${HOST}:${rest}/api/v1/void`, {
         method: "POST",
         headers: { "x-api-key": key, "content-type": "application/json" },

@@ -42,8 +42,6 @@ export function DrawButton({ definition, onDrawn }: DrawProps) {
 /** Draws real numbers, and releases those that aren't needed. */
 function Draw({ definition, onDrawn }: DrawProps) {
   const { prefix, document_required: isRequired = false } = definition;
-  // A key for some sites can't release the numbers of a counter that all sites share.
-  const mayRelease = useShared().may("drawer", definition.scope === "site" ? undefined : "allSites");
   const [last, setLast] = useState<readonly Drawn[]>([]);
   const fields = useRef<HTMLFormElement>(null);
   const { draw, write, isWarned } = useDrawing((drawn) => {
@@ -93,7 +91,7 @@ function Draw({ definition, onDrawn }: DrawProps) {
               {instant(drawn.generated_at)}
               {drawn.document_date !== undefined && `, with the document date ${drawn.document_date}`}
             </span>
-            {mayRelease && !drawn.replayed && (
+            {!drawn.replayed && (
               <NumberAction
                 kind="release"
                 prefix={prefix}

@@ -1,6 +1,6 @@
 import { first, pages } from "../../../api-calls/pages.js";
 import type { Gap } from "../../../api-calls/responses.js";
-import { coversScope } from "../../access.js";
+import { coversNumber } from "../../access.js";
 import { DialogButton } from "../../components/dialog-button.js";
 import { LoadState } from "../../components/feedback.js";
 import { Field, NameField, ReasonField } from "../../components/field.js";
@@ -22,10 +22,7 @@ const SHOWN = 20;
 export function Gaps({ prefix, round, onSettled }: GapsProps) {
   const shared = useShared();
   const { connection, may } = shared;
-  // Check the API key's sites only if each site has its own counter. With a shared counter, we can't tell which site
-  // reserved a number, so offer the buttons and let the node decide.
-  const maySettle = ({ scope_key: key }: Gap) =>
-    may("drawer") && (!key.startsWith("site=") || coversScope(shared, key));
+  const maySettle = ({ scope_key: key }: Gap) => may("drawer") && coversNumber(shared, key);
   const load = (signal: AbortSignal) => first(pages(connection.until(signal), "listGaps", { prefix, limit: SHOWN }));
   const { value, error, reload } = useLoaded(load, `${prefix} ${round}`);
   const columns: readonly Column<Gap>[] = [

@@ -1,7 +1,7 @@
 import { type Closing, closingOf } from "../../../api-calls/closings.js";
 import { documentCell, originText } from "../../../api-calls/draws.js";
 import type { Unconfirmed } from "../../../api-calls/responses.js";
-import { coversScope } from "../../access.js";
+import { coversNumber } from "../../access.js";
 import { Failure, Working } from "../../components/feedback.js";
 import { NumberLink } from "../../components/number-link.js";
 import { type Column, Table } from "../../components/table.js";
@@ -127,7 +127,7 @@ function UnconfirmedTable({ prefix, entries, advice, isComplete, closings, now, 
         </>
       ),
     },
-    { title: "Actions", cell: (entry) => coversScope(shared, entry.scope_key) && actions(entry) },
+    { title: "Actions", cell: (entry) => coversNumber(shared, entry.scope_key) && actions(entry) },
   ];
   return (
     <>
