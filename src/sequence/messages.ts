@@ -28,7 +28,7 @@ export const MESSAGES = {
   distanceTooLong: "{prefix} would exceed its maximum of {maximum} after skipping ahead by the last restore's safety distance: raise the maximum, or import the lost numbers and only then run folio end-skipping",
   tooFewLeft: "{prefix} has only {room} left before its maximum of {maximum}, but {count} numbers were requested",
   rangesExhausted: "{prefix} has no numbers left in its ranges: add the next one with folio config add-range",
-  carriedPastEnd: "{prefix} has no numbers left above {counter}, where a reset under earlier settings left its counter: if the lower numbers are unused in this format, reset the counter to {newValue} with folio reset. Otherwise raise the maximum or add a range",
+  carriedPastEnd: "{prefix} has no numbers left above {counter}, where a reset or a restore under earlier settings left its counter. After a restore, first import the lost numbers, end the skipping, and draw again. If the lower numbers are unused in this format, reset the counter to {newValue} with folio reset. Otherwise raise the maximum or add a range",
   distancePastRanges: "{prefix} has no numbers left after skipping ahead by the last restore's safety distance: add a range, or import the lost numbers and only then run folio end-skipping",
   tooFewInRange: "{prefix} has only {room} left in its range {start} to {maximum}, but {count} numbers were requested: a batch or reservation can't span two ranges",
   rangeNotValid: "the range {start} to {maximum} of {prefix} is not valid on {day}: it is only valid {limit}",

@@ -219,7 +219,8 @@ function amendAndCarry(
   }
   const { floor, carried, lastUse: knownUse } = sequence.ledger;
   const followsLostDraws = rules.carriesWhileSkipping && owesRestoreSkip(state, prefix, undefined);
-  const lastUse = followsLostDraws || knownUse === undefined ? { version: before.version, floor, carried } : knownUse;
+  const countsAsUsed = followsLostDraws || knownUse === undefined || knownUse.precedesRedoneChange === true;
+  const lastUse = countsAsUsed ? { version: before.version, floor, carried } : knownUse;
   const refusal = amend(state, sequence, wanted, rules);
   if (refusal !== undefined) return refusal;
   // The replaced definition isn't stored under its version yet.

@@ -30,7 +30,8 @@ import { isSkipping } from "./since-restore.js";
 //    that, so every series skips the safety distance again.
 // 4. Lost draws may also have come between two such changes. Say that format A is at 500, format B drew 501 to 510, and
 //    a yearly rule then continued above those. When both changes are redone, B seems unused, and would start again. So
-//    until the skipping ends, every form counts as used, no counter becomes dormant, and `lostBound` is carried too.
+//    until the skipping ends, no counter becomes dormant, and `lostBound` is carried too. That includes a change that
+//    is taken back. It gets its former floor, so a reset without `force` can undo a mistake.
 
 export interface Change {
   readonly before: Definition;
@@ -54,6 +55,7 @@ export function carryOver(state: SequenceState, sequence: Sequence, change: Chan
     Object.assign(ledger, { floor, carried: lastUse.carried, lastUse: undefined });
     return;
   }
+  const knownUse = ledger.lastUse ?? lastUse;
   const extent = issuedExtent(state, ledger);
   const carried = withAdded(sequence, before, counters).map((one) => {
     if (followsLostDraws && !one.isDormant) return one;
@@ -71,8 +73,17 @@ export function carryOver(state: SequenceState, sequence: Sequence, change: Chan
   const generation = ledger.floor.generation + (isRaised ? 1 : 0);
   const skipGeneration = isRaised && isSkipping(state.restore()) ? generation : lastUse.floor.skipGeneration;
   Object.assign(ledger, { floor: { ...ledger.floor, generation, skipGeneration }, carried, lastUse });
-  if (followsLostDraws) ledger.lastUse = undefined;
+  if (followsLostDraws) keepKnownUse(state, sequence, { ...change, lastUse: knownUse });
   if (lost !== undefined) ledger.carried = appendCarried(carried, [lost], "", definition.version);
+}
+
+/** Remembers the last use that the state knows. A return to its form gets that use's floor, as without a restore. */
+function keepKnownUse(state: SequenceState, { definition, ledger }: Sequence, change: Change): void {
+  const { lastUse, versions } = change;
+  const isTakenBack = isSameForm(definition, versions(lastUse.version));
+  ledger.lastUse = isTakenBack ? undefined : { ...lastUse, precedesRedoneChange: true };
+  if (!isTakenBack || ledger.floor.counter === NO_FLOOR || mayHaveLostUse(state, change)) return;
+  ledger.floor = { ...ledger.floor, counter: lastUse.floor.counter, latestDay: lastUse.floor.latestDay };
 }
 
 function hasNewSeries({ definition }: Sequence, { before }: Change): boolean {
@@ -89,7 +100,8 @@ function lostBound(sequence: Sequence, change: Change): DatedCounter | undefined
   const today = daysFromCivil(localDate(definition.updatedAt, definition.zoneTransitions));
   const latestDay = Math.max(today, (ledger.unskipped ?? ledger).latestDay);
   const highest = Math.max(ledger.highest, ...[...carried, ...change.counters].map(({ counter }) => counter));
-  const bound = hasNewSeries(sequence, change) ? { counter: highest, latestDay } : floor;
+  const mayHaveHadFloor = hasNewSeries(sequence, change) || ledger.floor.counter !== NO_FLOOR;
+  const bound = mayHaveHadFloor ? { counter: highest, latestDay } : floor;
   if (bound.counter === NO_FLOOR) return undefined;
   return { counter: bound.counter, firstDay: BEFORE_ALL_DAYS, lastDay: Math.min(bound.latestDay, latestDay) };
 }

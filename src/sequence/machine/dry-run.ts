@@ -49,15 +49,29 @@ export function dryRun(
     const effects = { ...(isNewFloor && { floor }), ...(moved && { moved }) };
     const outcome = { ...read, result, nextNumbers: nextNumbers(tables, after), ...effects };
     if (before === undefined || identityText(before) === identityText(after.definition)) return outcome;
-    const isCarried = context.rules.carriesResets;
-    const reset = isCarried ? after.ledger.carried.filter(({ isDormant }) => !isDormant) : (counters?.counters ?? []);
-    const beyondFloor = reset.filter(({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay);
-    return {
-      ...outcome,
-      ...(beyondFloor.length > 0 && { reset: { ...beyondFloor.reduce(covering), isCarried } }),
-      ...(owesRestoreSkip(tables, prefix, undefined) && { followsRestore: true }),
-    };
+    return { ...outcome, ...carriedEffects(tables, after, command, context.rules) };
   });
+}
+
+/** Describes the counters that a new reset rule or scope has carried over. */
+function carriedEffects(
+  tables: SequenceTables,
+  { ledger }: Sequence,
+  { prefix, resetCounters }: Configure,
+  rules: Rules,
+): Pick<ConfigureDryRun, "reset" | "followsRestore" | "carriesHighest"> {
+  const followsRestore = owesRestoreSkip(tables, prefix, undefined);
+  if (followsRestore && rules.carriesWhileSkipping) return { carriesHighest: true };
+  const { floor } = ledger;
+  const isCarried = rules.carriesResets;
+  // A counter that was carried for a restore belongs to no settings, and no reset has moved it.
+  const carried = ledger.carried.filter(({ isDormant, identity }) => !isDormant && identity !== "");
+  const reset = isCarried ? carried : (resetCounters?.counters ?? []);
+  const beyondFloor = reset.filter(({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay);
+  return {
+    ...(beyondFloor.length > 0 && { reset: { ...beyondFloor.reduce(covering), isCarried } }),
+    ...(followsRestore && { followsRestore }),
+  };
 }
 
 /** Dry-runs import commands. */

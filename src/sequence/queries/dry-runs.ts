@@ -105,6 +105,8 @@ export interface ConfigureDryRun {
   readonly reset?: DatedCounter & { readonly isCarried: boolean };
   /** Present if the change gives the sequence new series while a restore may have lost some of its numbers. */
   readonly followsRestore?: true;
+  /** Replaces `followsRestore` and `reset` if the new series continue above all counters (draws/carry-over.ts). */
+  readonly carriesHighest?: true;
 }
 
 /** Two texts for one slot. */

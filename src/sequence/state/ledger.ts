@@ -58,6 +58,8 @@ export interface LastUse {
   readonly version: number;
   readonly floor: Floor;
   readonly carried: readonly CarriedCounter[];
+  /** A change has followed during the skipping. Going back to these bounds would drop what that change carried. */
+  readonly precedesRedoneChange?: boolean | undefined;
 }
 
 /** A counter's value, and the days that it stood for, in days since 1970-01-01. */
@@ -69,7 +71,7 @@ export interface DatedCounter {
 
 /** Where a reset had left a counter when the reset rule or scope changed (draws/carried-counters.ts). */
 export interface CarriedCounter extends DatedCounter {
-  /** The `identityText` of the settings that the counter belongs to; "" if several counters were merged. */
+  /** The `identityText` of the settings that the counter belongs to; "" if it was merged, or is for a restore. */
   readonly identity: string;
   /** The version of the definition that ended those settings. */
   readonly version: number;

@@ -246,7 +246,7 @@ t.test("the advice for an import after an early draw works with the profile gapl
   const list = () => post("/import/Q", { numbers: [{ full_number: "Q-2" }, { full_number: "Q-3" }], reason: "old" });
   await next();
   t.match(await list(), {
-    detail: /reset the counter to the last of them.*remove the profile until the import is done/,
+    detail: /reset the counter to the list's last number.*remove the profile until the import is done/,
   });
   t.match(await reset(3), { detail: "allows no gaps" });
   await set({ profile: "" });

@@ -9,8 +9,9 @@ const YEARLY = { reset_rule: "yearly" };
 const WARNING = /if the restore lost a new format of INV, .*first set that format .*import your list/;
 
 /** The backup has 500 numbers of INV. The restore lost LOST_FORMAT and LOST_NUMBERS, and skips 100 numbers. */
-async function restored(t: Test) {
+async function restored(t: Test, level = 16) {
   const world = new NumberingWorld();
+  world.level = level;
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const post = async (url: string, payload: object) =>
     (await call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload })).body;
@@ -32,7 +33,7 @@ async function restored(t: Test) {
   return { world, post, set, next, warns };
 }
 
-t.test("a change of the reset rule or scope warns of a lost format until the skipping ends", async (t) => {
+t.test("at level 16, a new reset rule or scope warns of a lost format until the skipping ends", async (t) => {
   const { world, warns } = await restored(t);
   t.same(await warns(YEARLY), [true, true], "the lost format may be set afterwards");
   t.same(await warns({ ...LOST_FORMAT, ...YEARLY }), [false, false], "the rule stays the same");
@@ -52,4 +53,18 @@ t.test("the warning's advice keeps the counter above the lost numbers, even once
       t.ok(Number((await next())["counter"]) > 510);
     }
   }
+});
+
+t.test("a redone change says why it continues higher, and its advice repeats no lost number", async (t) => {
+  const { world, post, set, next } = await restored(t, 17);
+  await set({ ...LOST_FORMAT, maximum: 600 });
+  const { notice } = await set(YEARLY);
+  t.match(notice, /the restore may have lost numbers of INV.*import your list first/);
+  t.notMatch(notice, /was reset|can repeat/);
+  t.match((await next())["detail"], "After a restore, first import the lost numbers, end the skipping, and draw again");
+  await post("/import/INV", { numbers: LOST_NUMBERS, reason: "lost" });
+  world.apply({ kind: "endSkipping", provenance: NOBODY, reason: "imported" });
+  t.match((await next())["detail"], "reset the counter to 510");
+  world.apply(reset("INV", 510));
+  t.has(await next(), { counter: 511 });
 });

@@ -316,7 +316,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
       ["drawer", "drawer", {}, [...reading, ...drawing, ...everywhere]],
       ["operator", "operator", {}, [...operator, ...everywhere, "Import a list", "New product", "Change"]],
       ["buyer", "operator", { prefixes: ["PO"] }, [...operator, "Explain"]],
-      ["lyon", "operator", { sites: ["LYON"] }, [...reading, ...drawing.slice(0, 3)]],
+      ["lyon", "operator", { sites: ["LYON"] }, [...reading, ...drawing]],
     ] as const) {
       await signIn(await makeKey(name, role, limits));
       const seen: string[] = [];

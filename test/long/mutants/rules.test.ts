@@ -25,7 +25,7 @@ const FROM: Readonly<Record<string, number>> = {
   "void-confirmed": 37,
   "void-pooled": 60,
   "shared-reuse": 85,
-  "no-floor": 61,
+  "no-floor": 86,
   "unguarded-fill": 118,
   "stale-lane": 22,
   "lost-on-restart": 12,

@@ -118,6 +118,18 @@ t.test("a change that lost draws may have used keeps its floor when it is taken 
   t.equal(await next([bySite, waitDays(1), back]), "HQ/2027-0002", "or without a restore");
 });
 
+t.test("a reset without force undoes a change that was taken back during the skipping", async (t) => {
+  const [bySite, back] = [change({ scope: "site" }), change({ scope: "global" })];
+  const nextYear: Action = ({ world }) => {
+    world.time += 365 * DAY_MS;
+  };
+  const start = [change({ ...YEARLY, maximum: 999 }), bySite, draw, back, resetTo(950), draw, nextYear, draw];
+  const sequence = await play("{SITE}/{YYYY}-{SEQ:3}", [...start, restore, bySite, back, endSkipping]);
+  t.match(sequence.draw(), { detail: /a restore.*reset the counter to 101 / });
+  t.match(sequence.reset(101), { kind: "reset" });
+  t.equal(sequence.number(), "HQ/2027-102");
+});
+
 t.test("correcting a typo in a format doesn't make the counter jump", async (t) => {
   const [right, typo] = [change({ template: "FA{YYYY}-{SEQ:4}" }), change({ template: "FAA{YYYY}-{SEQ:4}" })];
   const start = [resetTo(4710), change(YEARLY), draw, right, resetTo(0), draw, draw];

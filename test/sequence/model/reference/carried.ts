@@ -35,6 +35,8 @@ export interface LastUse extends Pick<Form, "settings" | "datedYears">, Pick<Res
   readonly floorCounter: number;
   /** When a change left that form. */
   readonly leftAt: number;
+  /** A change has followed during the skipping, so only changes during a skipping look back to it. */
+  readonly precedesRedoneChange?: true;
 }
 
 interface ResetNotes {

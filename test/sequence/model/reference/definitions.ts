@@ -277,7 +277,7 @@ function lastUseOf(books: Books, sequence: Sequence): LastUse {
   const { settings, datedYears, floor } = sequence;
   const { lastUse, carried, skipsAgain } = resetNotes(sequence);
   const copies = carried.map((one) => ({ ...one }));
-  if (lastUse !== undefined && !followsLostDraws(books, sequence)) return lastUse;
+  if (lastUse !== undefined && !lastUse.precedesRedoneChange && !followsLostDraws(books, sequence)) return lastUse;
   return { settings, datedYears, floor, floorCounter: floor.counter, carried: copies, skipsAgain, leftAt: books.time };
 }
 
@@ -292,6 +292,7 @@ function tieCarried(
   const isNext = (form: Pick<Form, "settings" | "datedYears">) =>
     isSameSpelling(prefix, form.settings, next) && countersName(form) === countersName({ ...sequence, settings: next });
   if (isNext({ settings, datedYears })) return;
+  const knownUse = notes.lastUse ?? lastUse;
   Object.assign(notes, { lastUse, skipsAgain: lastUse.skipsAgain });
   if (isNext(lastUse)) {
     const keepsFloor = sequence.floor.counter >= 0 && books.skips.length > 0 && lastUse.leftAt < books.restoreTime;
@@ -310,7 +311,8 @@ function tieCarried(
   }
   const today = dateAt(books.time, next.timeZone);
   const hasOtherCounters = countersName(lastUse) !== countersName({ ...sequence, settings: next });
-  if (mayBeRedone && hasOtherCounters) {
+  const carriesHighest = hasOtherCounters || sequence.floor.counter >= 0;
+  if (mayBeRedone && carriesHighest) {
     const counter = Math.max(sequence.highest, ...[...lastUse.carried, ...notes.carried].map((one) => one.counter));
     carryLost(books, sequence, { counter, lastDate: ALL_DAYS.last }, today);
   }
@@ -321,8 +323,11 @@ function tieCarried(
   sequence.hadFloor ||= isRaised;
   if (isRaised && books.skips.length > 0) notes.skipsAgain = new Set(sequence.series.values());
   if (!mayBeRedone) return;
-  notes.lastUse = undefined;
-  if (!hasOtherCounters) carryLost(books, sequence, { ...lastUse.floor, counter: lastUse.floorCounter }, today);
+  notes.lastUse = isNext(knownUse) ? undefined : { ...knownUse, precedesRedoneChange: true };
+  if (isNext(knownUse) && sequence.floor.counter >= 0 && knownUse.leftAt >= books.restoreTime) {
+    sequence.floor = { ...knownUse.floor, counter: knownUse.floorCounter };
+  }
+  if (!carriesHighest) carryLost(books, sequence, { ...lastUse.floor, counter: lastUse.floorCounter }, today);
 }
 
 /**

@@ -878,6 +878,8 @@ export interface LastUse {
   version: number;
   floor: Floor | undefined;
   carried: CarriedCounter[];
+  /** Level 17: a change has followed while the cluster was skipping. */
+  precedesRedoneChange?: boolean | undefined;
 }
 
 export interface Extent {
@@ -8587,7 +8589,7 @@ export const StoredLedger: MessageFns<StoredLedger> = {
 };
 
 function createBaseLastUse(): LastUse {
-  return { version: 0, floor: undefined, carried: [] };
+  return { version: 0, floor: undefined, carried: [], precedesRedoneChange: undefined };
 }
 
 export const LastUse: MessageFns<LastUse> = {
@@ -8600,6 +8602,9 @@ export const LastUse: MessageFns<LastUse> = {
     }
     for (const v of message.carried) {
       CarriedCounter.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.precedesRedoneChange !== undefined) {
+      writer.uint32(160).bool(message.precedesRedoneChange);
     }
     return writer;
   },
@@ -8639,6 +8644,14 @@ export const LastUse: MessageFns<LastUse> = {
             }
 
             message.carried.push(CarriedCounter.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.precedesRedoneChange = reader.bool();
             continue;
           }
         }
