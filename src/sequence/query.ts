@@ -1,9 +1,9 @@
-import type { AuditQueries } from "./queries/audit.js";
-import type { DryRunQueries } from "./queries/dry-runs.js";
-import type { GapQueries } from "./queries/gaps.js";
-import type { NumberQueries } from "./queries/numbers.js";
-import type { PeriodQueries } from "./queries/periods.js";
-import type { SequenceQueries } from "./queries/sequences.js";
+import type { AuditQueries } from "./query-types/audit.js";
+import type { DryRunQueries } from "./query-types/dry-runs.js";
+import type { GapQueries } from "./query-types/gaps.js";
+import type { NumberQueries } from "./query-types/numbers.js";
+import type { PeriodQueries } from "./query-types/periods.js";
+import type { SequenceQueries } from "./query-types/sequences.js";
 
 export type QueryKind = keyof Queries;
 

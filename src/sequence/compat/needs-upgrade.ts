@@ -1,7 +1,7 @@
 import { type Configure, commandNeeds } from "../command.js";
 import { isSameValue, SETTING_NAMES } from "../definition/definition.js";
 import { type Rules, supports } from "../levels.js";
-import type { ConfigureDryRun } from "../queries/dry-runs.js";
+import type { ConfigureDryRun } from "../query-types/dry-runs.js";
 
 /**
  * Whether the real request would fail because the cluster's level is too low. The dry run can't show that: a node

@@ -6,7 +6,7 @@ import { IMPORT, type Import, type Imported } from "../commands/import.js";
 import { covering, readingPoint } from "../draws/carried-counters.js";
 import { owesRestoreSkip } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
-import type { ConfigureDryRun, MovedNumber } from "../queries/dry-runs.js";
+import type { ConfigureDryRun, MovedNumber } from "../query-types/dry-runs.js";
 import { type Refused, refused } from "../refusal.js";
 import type { Sequence } from "../state/ledger.js";
 import { identityText } from "../state/series-identity.js";

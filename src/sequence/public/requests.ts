@@ -35,13 +35,13 @@ export type { NumberRef } from "../settlement/number.js";
 
 // Queries and their answers
 
-export type { AuditFilter, ChainHead, EventRecord, ForeignCursor, FormattedNumber } from "../queries/audit.js";
-export { type ConfigureDryRun, MOVING_SETTINGS } from "../queries/dry-runs.js";
-export type { Gap, GapCursor, GapPosition, SeriesCount } from "../queries/gaps.js";
-export { type DocumentOwner, documentOf, FOUND_MAX, type FoundNumber, toNumberRef } from "../queries/numbers.js";
-export type { NextRefusal } from "../queries/sequences.js";
 export type { Found, Query, QueryAnswer, QueryKind } from "../query.js";
 export type { Absent, OrShared } from "../query-kind.js";
+export type { AuditFilter, ChainHead, EventRecord, ForeignCursor, FormattedNumber } from "../query-types/audit.js";
+export { type ConfigureDryRun, MOVING_SETTINGS } from "../query-types/dry-runs.js";
+export type { Gap, GapCursor, GapPosition, SeriesCount } from "../query-types/gaps.js";
+export { type DocumentOwner, documentOf, FOUND_MAX, type FoundNumber, toNumberRef } from "../query-types/numbers.js";
+export type { NextRefusal } from "../query-types/sequences.js";
 
 // Rejections
 

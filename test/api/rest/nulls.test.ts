@@ -1,6 +1,6 @@
 import t from "tap";
 import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import type { FoundNumber } from "../../../src/sequence/queries/numbers.js";
+import type { FoundNumber } from "../../../src/sequence/query-types/numbers.js";
 import { NOBODY } from "../../sequence/world.js";
 import { inlinedOpenApi } from "../harness/openapi.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";

@@ -2,8 +2,8 @@ import { deepStrictEqual as deepEqual, notDeepStrictEqual as notDeepEqual } from
 import fc from "fast-check";
 import t from "tap";
 import { nextLink, withLinks, withoutLinks } from "../../../src/sequence/machine/audit/hash-link.js";
-import type { ChainHead } from "../../../src/sequence/queries/audit.js";
 import type { QueryAnswer } from "../../../src/sequence/query.js";
+import type { ChainHead } from "../../../src/sequence/query-types/audit.js";
 import type { SignedCheckpoint } from "../../../src/verify/checkpoint.js";
 import { ExportCheck, type ExportReport } from "../../../src/verify/export.js";
 import { type ArbitraryEntry, arbitraryEntry } from "../../sequence/arbitrary-entries.js";

@@ -4,7 +4,7 @@ import t, { type Test } from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import type { Backend } from "../../../src/api/backend.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import type { EventRecord } from "../../../src/sequence/queries/audit.js";
+import type { EventRecord } from "../../../src/sequence/query-types/audit.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/grpc.js";
 import { until } from "../../cluster/harness/wait.js";

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
 import { formatCivilDate } from "../../../src/sequence/definition/civil-date.js";
-import { toNumberRef } from "../../../src/sequence/queries/numbers.js";
+import { toNumberRef } from "../../../src/sequence/query-types/numbers.js";
 import { stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { stockUp } from "../../shop/api/orders/services.js";
 import { CART, openShop, SINGLE } from "../../shop/api/whole-shop.js";

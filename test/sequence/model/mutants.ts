@@ -34,7 +34,11 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     bug: "resets-forgotten",
     name: "a new reset rule or scope forgets a reset, and the reference expects that",
     patches: [
-      { file: "src/sequence/machine/queries/reset-counters.js", find: "[...byPeriod.values()]", replace: "[]" },
+      {
+        file: "src/sequence/machine/queries/dry-runs/reset-counters.js",
+        find: "[...byPeriod.values()]",
+        replace: "[]",
+      },
       { file: "test/sequence/model/reference/carried.js", find: 'last !== ""', replace: "false" },
     ],
   },
@@ -207,14 +211,14 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "unconfirmed-throws",
     "the list of unconfirmed numbers throws",
-    "machine/queries/gap-scan",
+    "machine/queries/gaps/gap-scan",
     ": addUnconfirmed",
     ": undefined",
   ),
   mutant(
     "preview-throws",
     "a preview throws",
-    "machine/queries/status",
+    "machine/queries/sequences/status",
     "...upcoming, period",
     "...upcoming, period: null.period",
   ),
@@ -269,7 +273,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "current-formats",
     "a definition is only checked against the current formats of other sequences",
-    "machine/queries/overlaps",
+    "machine/queries/sequences/overlaps",
     "await this.#issuedElsewhere(definition, known, numbers)",
     "undefined",
   ),
@@ -446,7 +450,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "stale-date",
     "a retry is told the date from before a correction",
-    "machine/queries/other-date",
+    "machine/queries/numbers/other-date",
     "correctedDay(state, series, first, mark)",
     "undefined",
   ),
@@ -466,7 +470,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "disaster-unnamed",
     "ending the skipping doesn't name a counter whose ranges were redone",
-    "machine/queries/pending-skips",
+    "machine/queries/sequences/pending-skips",
     "|| skipsWithin(",
     "&& skipsWithin(",
   ),

@@ -6,7 +6,7 @@ import { type CommandContext, type StateStore, scanRows, Table } from "../../../
 import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
 import { dayText } from "../../definition/closed-periods.js";
 import { rulesAt } from "../../levels.js";
-import type { ChainHead } from "../../queries/audit.js";
+import type { ChainHead } from "../../query-types/audit.js";
 import { monthText } from "../../report/records.js";
 import { auditHeadKey, auditHeadRange, auditKey, monthKey, prefixOfKey } from "../codec/row-keys.js";
 import { nextLink } from "./hash-link.js";

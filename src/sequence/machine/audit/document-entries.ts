@@ -2,7 +2,7 @@ import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
 import { otherSpellings } from "../../compat/spellings.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
-import type { AuditFilter } from "../../queries/audit.js";
+import type { AuditFilter } from "../../query-types/audit.js";
 import { normalForms, normalizedDocument, otherCases } from "../../state/normalize.js";
 import { isOneSequence } from "../../tenants.js";
 import { auditIndexOf, explanationRange, seriesRange } from "../codec/row-keys.js";

@@ -1,4 +1,4 @@
-import type { ChainHead } from "../../queries/audit.js";
+import type { ChainHead } from "../../query-types/audit.js";
 import { auditRange } from "../codec/row-keys.js";
 import type { Reading } from "../reading.js";
 import { readExportPage } from "./export.js";

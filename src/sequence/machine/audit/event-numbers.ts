@@ -1,7 +1,7 @@
 import type { JournalEntry } from "../../../raft/machine.js";
 import type { AuditRecord } from "../../audit-trail.js";
-import type { EventRecord, FormattedNumber } from "../../queries/audit.js";
 import type { Query } from "../../query.js";
+import type { EventRecord, FormattedNumber } from "../../query-types/audit.js";
 import type { CommandResult } from "../../result.js";
 import type { Written } from "../../settlement/result.js";
 import type { NumberRange } from "../../state/series.js";

@@ -2,8 +2,8 @@ import { type JournalEntry, type JournaledCommand, journalKey } from "../../../r
 import { type AuditKind, type AuditRecord, COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
 import { NEWEST_RULES } from "../../levels.js";
-import { type AuditFilter, type EventRecord, LATEST } from "../../queries/audit.js";
 import type { Query } from "../../query.js";
+import { type AuditFilter, type EventRecord, LATEST } from "../../query-types/audit.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
 import { foldedDocument, isUuid, normalForms, normalizedDocument } from "../../state/normalize.js";
 import { scopeValuesOf } from "../../state/series-identity.js";

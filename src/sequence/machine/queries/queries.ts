@@ -9,8 +9,8 @@ import { MonthIndex } from "../audit/month-index.js";
 import { type Pause, Reading, type ReadingNode, type Sources } from "../reading.js";
 import type { SequenceMachine } from "../sequence-machine.js";
 import { type Caches, HANDLERS } from "./handlers.js";
-import { NumberLookups } from "./number-lookups.js";
-import { StopScan } from "./stop-scan.js";
+import { NumberLookups } from "./numbers/number-lookups.js";
+import { StopScan } from "./sequences/stop-scan.js";
 
 /** Answers queries from one node's applied state. README.md says which moment an answer shows. */
 export class SequenceQueries {

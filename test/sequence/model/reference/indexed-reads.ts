@@ -1,7 +1,7 @@
 /** A read that uses an index, or skips part of the history, gives the same answer as a plain scan. */
 import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
-import type { AuditFilter } from "../../../../src/sequence/queries/audit.js";
 import type { Found } from "../../../../src/sequence/query.js";
+import type { AuditFilter } from "../../../../src/sequence/query-types/audit.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
 import { type Folio, listGaps, read, sample } from "./reader.js";
 

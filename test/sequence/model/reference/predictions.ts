@@ -3,7 +3,7 @@
  */
 
 import type { ScopeValues } from "../../../../src/sequence/command.js";
-import type { NextRefusal } from "../../../../src/sequence/queries/sequences.js";
+import type { NextRefusal } from "../../../../src/sequence/query-types/sequences.js";
 import { type Books, insist, type Sequence, same } from "./books.js";
 import { daysBetween } from "./calendar.js";
 import { latestDate } from "./date-order.js";

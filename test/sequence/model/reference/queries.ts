@@ -3,8 +3,8 @@
  * for gaps, reports and audit records are in reports.ts and records.ts.
  */
 import type { Command } from "../../../../src/sequence/command.js";
-import type { FoundNumber } from "../../../../src/sequence/queries/numbers.js";
 import type { Found, QueryKind } from "../../../../src/sequence/query.js";
+import type { FoundNumber } from "../../../../src/sequence/query-types/numbers.js";
 import { type Books, type Holding, insist, isNewest, isValid, type Sequence, type Series, same } from "./books.js";
 import { addDays, dateAt, dayNumber } from "./calendar.js";
 import { closableDays } from "./commands.js";

@@ -2,7 +2,7 @@
  * Checks the gap list, `validate`, the summary and the period reports against the reference and against each other
  * (docs/audit.md).
  */
-import type { Gap } from "../../../../src/sequence/queries/gaps.js";
+import type { Gap } from "../../../../src/sequence/query-types/gaps.js";
 import {
   type Books,
   findSeries,

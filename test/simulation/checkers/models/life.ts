@@ -1,6 +1,6 @@
 import { type Command, levelOf, type Provenance } from "../../../../src/sequence/command.js";
 import type { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
-import type { Gap } from "../../../../src/sequence/queries/gaps.js";
+import type { Gap } from "../../../../src/sequence/query-types/gaps.js";
 import { type CommandStep, toCommand } from "../../../sequence/model/generator.js";
 import { describe, numbersIn } from "../../../sequence/model/observe.js";
 import { Books, isValid, MANUAL_LEVEL, type Series } from "../../../sequence/model/reference/books.js";

@@ -1,0 +1,206 @@
+import type { Definition } from "../../../definition/definition.js";
+import type { Gap, GapPosition } from "../../../query-types/gaps.js";
+import { runFrom } from "../../../slots/slots.js";
+import { ATTEMPT_PREFIX, isAttemptId } from "../../../state/normalize.js";
+import type { NumberRange, Series } from "../../../state/series.js";
+import { sizeOf, within } from "../../../state/slot-ranges.js";
+import { spansOf, spansWithin } from "../../audit/journal-scan.js";
+import { documentKey, seriesKey } from "../../codec/row-keys.js";
+import type { Reading } from "../../reading.js";
+import { epochsOf, seriesOf } from "../slots/series-scan.js";
+import { documentDate } from "../slots/slot-history.js";
+import { eachStretch, type SlotScan, type Stretch } from "../slots/stretches.js";
+import { counterAfter, type GapPage, LOOKUP_COST } from "./gap-page.js";
+import { countersDrawnIn } from "./recent-draws.js";
+
+// Lists numbers that are still `issued`, one entry per draw. Imported numbers are left out: another system issued them.
+
+const LAST_COUNTER = Number.MAX_SAFE_INTEGER;
+
+/** Adds a sequence's entries to the page. @returns where it stopped; undefined at the sequence's end */
+export async function addUnconfirmed(
+  scan: SlotScan,
+  page: GapPage,
+  prefix: string,
+  after: GapPosition | undefined,
+): Promise<GapPosition | undefined> {
+  if (page.query.unconfirmed?.onlyAttempts && !(await hasAttempts(scan.reading, prefix))) return undefined;
+  for await (const [series, counters] of candidates(scan, page, prefix, after)) {
+    const { period, scopeKey, epoch } = series;
+    const from = counterAfter(after, series);
+    if (page.isFull && counters.length === 0) return { period, scopeKey, epoch, counter: from - 1 };
+    page.work += LOOKUP_COST;
+    for (const range of spansWithin(counters, { first: from, last: LAST_COUNTER })) {
+      const counter = await addDraws(scan, page, series, range);
+      if (counter !== undefined) return { period, scopeKey, epoch, counter };
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Whether the sequence ever drew for an attempt. If its callers never confirm, this one read saves a lookup for each of
+ * its numbers.
+ */
+async function hasAttempts(reading: Reading, prefix: string): Promise<boolean> {
+  const start = documentKey(prefix, ATTEMPT_PREFIX);
+  return (await reading.page({ gte: start, lt: `${start}~`, limit: 1 })).length > 0;
+}
+
+/** @returns the counter after which the page was full; undefined if all of them fit */
+async function addDraws(
+  scan: SlotScan,
+  page: GapPage,
+  series: Series,
+  counters: NumberRange,
+): Promise<number | undefined> {
+  const { since = 0, before = Number.POSITIVE_INFINITY, withOwned, onlyAttempts } = page.query.unconfirmed ?? {};
+  for await (const [first, gap] of issuedByDraw(scan, series, counters, since, page)) {
+    if (page.isFull) return first - 1;
+    page.work += gap === undefined ? 1 : LOOKUP_COST;
+    if (gap?.owner !== undefined && !withOwned) continue;
+    const { kind, time = since, documentRef = "" } = gap?.draw ?? {};
+    if (onlyAttempts && !isAttemptId(documentRef)) continue;
+    if (gap !== undefined && kind !== "takenOver" && time >= since && time < before) page.gaps.push(gap);
+  }
+  return undefined;
+}
+
+/**
+ * Yields series in order, each with the counters that it may have drawn in the query's time. Bisection finds where
+ * those begin, but it has to visit every series, and misses reused numbers. So if a sequence keeps adding series, or
+ * reuses numbers, the journal of that time is tried first.
+ */
+async function* candidates(
+  scan: SlotScan,
+  page: GapPage,
+  prefix: string,
+  after: GapPosition | undefined,
+): AsyncGenerator<[Series, readonly NumberRange[]]> {
+  const { reading } = scan;
+  const { since = 0 } = page.query.unconfirmed ?? {};
+  const sequence = reading.tables.sequence(prefix);
+  if (sequence === undefined) return;
+  const mayReuse = since > 0 && hasEverReused(reading, sequence.definition);
+  const prefersJournal = since > 0 && (mayReuse || sequence.definition.resetRule !== "never");
+  // The sequences of a pattern share entries, which each of them would decode again.
+  const drawn = prefersJournal && prefix === page.query.prefix ? await drawnInTime(reading, page) : undefined;
+  if (drawn === undefined) {
+    for await (const series of seriesOf(reading, prefix, after))
+      yield [series, await countersSince(scan, series, since, mayReuse, page)];
+    return;
+  }
+  const start = after === undefined ? "" : seriesKey({ prefix, ...after });
+  for (const one of drawn.filter((series) => seriesKey(series) >= start)) {
+    for (const series of epochsOf(reading, one, after)) yield [series, one.counters];
+  }
+}
+
+async function countersSince(scan: SlotScan, series: Series, since: number, mayReuse: boolean, page: GapPage) {
+  if (isBefore(scan.reading, series.lastGenerated ?? since, since)) return [];
+  const first = since === 0 || mayReuse ? 0 : await firstSince(scan, series, since, page);
+  return [{ first, last: LAST_COUNTER }];
+}
+
+function hasEverReused(reading: Reading, { prefix, version, gapPolicy }: Definition): boolean {
+  for (let earlier = 1; earlier < version; earlier++) {
+    if (reading.tables.definitionVersion(prefix, earlier).gapPolicy === "reuse") return true;
+  }
+  return gapPolicy === "reuse";
+}
+
+function drawnInTime(reading: Reading, { query: { prefix, unconfirmed } }: GapPage) {
+  const { since: from = 0, before: to = Number.POSITIVE_INFINITY } = unconfirmed ?? {};
+  const newest = reading.node.appliedIndex();
+  const inTime = spansOf(reading, { from, to }, { newest, clockSetBackAt: reading.tables.clockSetBackAt() });
+  const spans = inTime.map(({ first, last }) => ({ first, last: Math.min(last, newest) }));
+  return countersDrawnIn(reading, { prefix, spans });
+}
+
+/** A counter below which nothing was drawn at that time or later, in a series that never reused a number. */
+async function firstSince(
+  { reading, history }: SlotScan,
+  series: Series,
+  since: number,
+  page: GapPage,
+): Promise<number> {
+  // Imports fill holes in any order, so only the runs that advanced the counter are in the order of time.
+  const counted = { ...series, hasFills: false };
+  let low = 0;
+  for (let high = series.current + 1; low < high; page.work += LOOKUP_COST) {
+    const middle = low + Math.floor((high - low) / 2);
+    const run = runFrom(reading.tables, counted, middle);
+    const counter = run && within(run, { first: middle, last: high - 1 })?.first;
+    const use = counter === undefined ? undefined : await history.latestUse(series, counter);
+    if (counter !== undefined && use !== undefined && isBefore(reading, use.draw.time, since)) low = counter + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Whether a draw, and so every earlier one, was before a time. If the clock was set back, those can have later times. */
+function isBefore(reading: Reading, drawnAt: number, time: number): boolean {
+  return drawnAt + reading.node.setBackMs() < time;
+}
+
+/**
+ * Yields `[first counter, numbers]` for each draw that still has issued numbers. For a stretch with nothing to list,
+ * it yields `[first counter]` alone, so that the caller can count the work and end the page there.
+ */
+async function* issuedByDraw(
+  scan: SlotScan,
+  series: Series,
+  counters: NumberRange,
+  since: number,
+  page: GapPage,
+): AsyncGenerator<[number, Gap?]> {
+  for await (const stretch of eachStretch(scan, series, counters.first, false)) {
+    if (stretch.first > counters.last) return;
+    if (stretch.state === "issued" && since > 0) page.work += LOOKUP_COST;
+    // A stretch's slots were drawn in order. If its last one was drawn before `since`, one lookup rules out all of
+    // them.
+    if (stretch.state !== "issued" || (since > 0 && (await wasDrawnBefore(scan, series, stretch, since)))) {
+      yield [stretch.first];
+      continue;
+    }
+    for (let first = stretch.first; first <= Math.min(stretch.last, counters.last); ) {
+      const gap = await drawAt(scan, series, { ...stretch, first });
+      yield [first, gap];
+      first = gap.last + stretch.step;
+    }
+  }
+}
+
+async function wasDrawnBefore(
+  { reading, history }: SlotScan,
+  series: Series,
+  { last, mark }: Stretch,
+  time: number,
+): Promise<boolean> {
+  const draw = mark === undefined ? (await history.latestUse(series, last))?.draw : undefined;
+  return draw?.kind === "drawn" && isBefore(reading, draw.time, time);
+}
+
+/** The slots at the start of a stretch that one command drew. */
+async function drawAt(
+  { reading, history }: SlotScan,
+  series: Series,
+  { first, last: end, step, state }: Stretch,
+): Promise<Gap> {
+  const { prefix, period, scopeKey, epoch } = series;
+  const use = await history.latestUse(series, first);
+  const range = use?.draw.ranges?.find((range) => range.first <= first && first <= range.last);
+  const last = Math.min(end, range?.last ?? first);
+  const render = use && reading.renderer(use);
+  const numbers = render && { first: render(first), last: render(last) };
+  const slots = { prefix, period, scopeKey, epoch, first, last, count: sizeOf({ first, last, step }), state };
+  const owner = reading.node.documentOwners?.find(({ machine }) => use?.joinedMachines.includes(machine));
+  return {
+    ...slots,
+    numbers,
+    draw: use?.draw,
+    changes: use?.changes ?? [],
+    ...(use && { date: documentDate(use) }),
+    ...(owner && { owner: owner.name }),
+  };
+}

@@ -1,0 +1,40 @@
+import type { DocumentState } from "../../../query-types/numbers.js";
+import { FIRST_DRAW, isImportedSlot, isSamePosition, type Stretch, stretchesOf } from "../../../slots/slots.js";
+import type { Drawn } from "../../../state/draw-request.js";
+import { messageIdOf } from "../../../state/idempotency-record.js";
+import { scopeKeyOf } from "../../../state/series-identity.js";
+import type { Reading } from "../../reading.js";
+
+/** A batch can have a million numbers, each with its own mark. */
+const NUMBERS_PER_SLICE = 10_000;
+
+/** Finds out whether a document's numbers still wait for their confirmation. */
+export async function findDocumentState(reading: Reading, drawn: Drawn): Promise<DocumentState> {
+  const { tables } = reading;
+  const { prefix, period, definition, scope, epoch, ranges, messageId } = drawn;
+  const { step } = definition;
+  const readSeries = () => {
+    const newest = tables.storedSeries(prefix, period, scopeKeyOf(definition.scope, scope));
+    return newest && tables.validEpoch(newest, epoch);
+  };
+  // One number of a batch may have been released, and drawn for another document since.
+  const isWaiting = ({ mark }: Stretch) =>
+    mark === undefined ||
+    (mark.state === "issued" && (isSamePosition(mark.drawnBy, FIRST_DRAW) || messageIdOf(mark.drawnBy) === messageId));
+  let series = readSeries();
+  const isImported = series !== undefined && isImportedSlot(tables, series, ranges[0]?.first ?? 0);
+  let read = 0;
+  for (const range of ranges) {
+    for (let first = range.first; first <= range.last; first += NUMBERS_PER_SLICE * step) {
+      if (read++ > 0) {
+        await reading.pause();
+        series = readSeries();
+      }
+      const last = Math.min(range.last, first + (NUMBERS_PER_SLICE - 1) * step);
+      if (series === undefined || [...stretchesOf(tables, series, { first, last, step })].some(isWaiting)) {
+        return { state: "issued", isImported };
+      }
+    }
+  }
+  return { state: "confirmed", isImported };
+}
