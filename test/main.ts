@@ -5,7 +5,7 @@ import { bundlesNeededBy } from "./runner/bundles.js";
 import { compiledOf, ROOT, testsAt } from "./runner/files.js";
 import { runFiles } from "./runner/pool.js";
 import { describeFile, describeRun } from "./runner/report.js";
-import { isHeavy, readSlowFiles, recordSlowFiles, slowestFirst } from "./runner/slow-files.js";
+import { readSlowFiles, recordSlowFiles, slowestFirst } from "./runner/slow-files.js";
 import type { FileResult } from "./runner/worker-process.js";
 
 interface Options {
@@ -31,9 +31,9 @@ function count(text: string): number {
 const append = (path: string, earlier: readonly string[] = []) => [...earlier, path];
 
 const command = new Command("npm test --")
-  .argument("[paths...]", "test files or folders (default: all except the heavy files)")
+  .argument("[paths...]", "test files or folders (default: all except test/long)")
   .option("--quick", "leave out the files in test/runner/slow-files.json")
-  .option("--long", "without a path, run the heavy files instead")
+  .option("--long", "without a path, run test/long instead")
   .option("--except <path>", "leave out a file or folder; can be repeated", append)
   .option("--jobs <count>", "how many files run at the same time", count, JOBS)
   .option("--timeout <seconds>", "the time limit for each file", count, 1200)
@@ -51,7 +51,7 @@ function filesAt(paths: readonly string[]): string[] {
 }
 
 function chosenFiles(): string[] {
-  const isDefault = (file: string) => isHeavy(file, slow) === (options.long ?? false);
+  const isDefault = (file: string) => file.startsWith("test/long/") === (options.long ?? false);
   const named = command.args.length === 0 ? testsAt("test").filter(isDefault) : filesAt(command.args);
   const leftOut = new Set(filesAt(options.except ?? []));
   return named.filter((file) => !leftOut.has(file));

@@ -189,7 +189,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run simulate -- --from 6 --seeds 2195 --jobs 2
-      - run: npm test -- test/raft/core/random-{run,reconfiguration}.test.ts test/long/simulated/random-membership.test.ts
+      - run: npm test -- test/long/raft/core/random-{run,reconfiguration}.test.ts test/long/simulated/random-membership.test.ts
         shell: bash
         env: { FOLIO_RAFT_FIRST: 201, FOLIO_RAFT_SEEDS: 300, FOLIO_FIRST_LIFE: 11, FOLIO_LIVES: 10 }
 

@@ -9,27 +9,9 @@ export type SlowFiles = Readonly<Record<string, { readonly seconds: number; read
 const PATH = join(ROOT, "test/runner/slow-files.json");
 const QUICK_SECONDS_MAX = 2;
 const QUICK_CPU_SECONDS_MAX = 0.5;
-const LIGHT_SECONDS_MAX = 10;
-const LIGHT_CPU_SECONDS_MAX = 1;
-
-/** These show that Folio does its job, so `npm test` runs them however long they take. */
-export const ESSENTIAL = [
-  "test/cluster/failover.test.ts",
-  "test/simulation/seeds.test.ts",
-  "test/sequence/model/model.test.ts",
-  "test/shop/ledger.test.ts",
-  "test/console/stops.test.ts",
-];
 
 export function readSlowFiles(): SlowFiles {
   return JSON.parse(readFileSync(PATH, "utf8")) as SlowFiles;
-}
-
-/** Whether `npm test` leaves a file to `npm run test:long`, unless a path names it. */
-export function isHeavy(file: string, slow: SlowFiles): boolean {
-  if (ESSENTIAL.includes(file)) return false;
-  const { seconds = 0, cpuSeconds = 0 } = slow[file] ?? {};
-  return file.startsWith("test/long/") || seconds > LIGHT_SECONDS_MAX || cpuSeconds > LIGHT_CPU_SECONDS_MAX;
 }
 
 /** Starts slow files first, so that the run doesn't end with one slow file while the other workers are idle. */

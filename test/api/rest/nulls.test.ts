@@ -79,7 +79,7 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
   const body = await inlinedOpenApi(app);
   const paths = body["paths"] as Readonly<Record<string, { readonly post?: Operation }>>;
   const routes = Object.entries(paths).filter(([path, { post }]) => {
-    // Skip the legacy multi-site routes, which report every rejection as a 400 (test/legacy/site-routes.test.ts).
+    // Skip the legacy multi-site routes, which report every rejection as a 400 (test/long/legacy/site-routes.test.ts).
     if (path.startsWith("/api/v1/sequence/")) return false;
     const { properties = {}, required = [] } = post?.requestBody?.content["application/json"].schema ?? {};
     return Object.keys(properties).length > required.length;

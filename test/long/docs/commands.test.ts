@@ -40,10 +40,10 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "clients/python/", line: /\bvenv\b/, test: "test/clients/python.ts", word: '"pip", "install"' },
   { page: "test/simulation/", line: /^npm run simulate/, test: "test/simulation/mutants.test.ts", word: "README.md" },
   // These form one story across two pages.
-  { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/taking-over.md" },
-  { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/docs/year.test.ts", word: "docs/audit.md" },
+  { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/long/docs/year.test.ts", word: "docs/taking-over.md" },
+  { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/long/docs/year.test.ts", word: "docs/audit.md" },
   // This page's output is compared exactly.
-  { page: "docs/concepts.md", line: /./, test: "test/docs/year.test.ts", word: "docs/concepts.md" },
+  { page: "docs/concepts.md", line: /./, test: "test/long/docs/year.test.ts", word: "docs/concepts.md" },
   // These never end, or need lsof, which not every system has.
   { page: "docs/api.md", line: /^curl -N /, test: "test/api/events/routes.test.ts", word: "text/event-stream" },
   { page: "docs/start.md", line: /^kill /, test: "test/long/launcher/command.test.ts", word: "SIGKILL" },

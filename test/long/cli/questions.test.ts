@@ -1,0 +1,36 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { commandEnvironment, runHere } from "../../cli/harness/in-process.js";
+import { backUp, createDataDir } from "../../cli/harness/single-node.js";
+import { person } from "../../cli/harness/terminal-user.js";
+
+t.test("a terminal asks before it restores a file without a safety distance", async (t) => {
+  const folder = t.testdir();
+  const file = join(folder, "folio.backup");
+  await createDataDir(join(folder, "old"), { SG: 3 });
+  await backUp(join(folder, "old"), file);
+  let runs = 0;
+  const restore = async (typed: string | undefined, ...more: readonly string[]) => {
+    const dataDir = join(folder, `new-${runs++}`);
+    const words = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070", ...more];
+    const outcome = await runHere(words, commandEnvironment({ NO_COLOR: "1" }), typed);
+    return { ...outcome, wasAsked: outcome.stderr.includes("Restore it anyway?"), isRestored: existsSync(dataDir) };
+  };
+  t.match(await restore("n\n"), { code: 2, wasAsked: true, isRestored: false, stderr: /add --safety-distance/ });
+  t.has(await restore("y\n"), { code: 0, wasAsked: true, isRestored: true });
+  for (const option of ["--yes", "--drill", "--safety-distance=0"])
+    t.has(await restore("", option), { code: 0, wasAsked: false, isRestored: true }, option);
+  t.match(await restore(undefined), { code: 0, wasAsked: false, stdout: /will be issued again/ }, "a script");
+});
+
+t.test("--yes skips the question before a sequence is created or started again", async (t) => {
+  const { world, script, atTerminal } = await person(t);
+  world.configured("DN", { perTenant: true });
+  world.number("acme:DN");
+  await script("config delete acme:DN --force --reason left");
+  for (const line of ["next A", "batch B 2", "reserve C --ttl 60", "tenants add acme"]) {
+    t.match(await atTerminal(line), { code: 2, stderr: /\[y\/N\]/ }, line);
+    t.has(await atTerminal(`${line} --yes`), { code: 0 }, line);
+  }
+});

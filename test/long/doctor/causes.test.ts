@@ -1,0 +1,159 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import type { Cluster } from "../../../src/api-calls/responses.js";
+import { diagnose } from "../../../src/doctor/diagnose.js";
+import { outageVerdict } from "../../../src/doctor/outage.js";
+import { NodeBackend } from "../../../src/node/backend.js";
+import { explain, NO_REASON, setWording, type Wording } from "../../../src/raft/causes.js";
+import { installRaftWording, RAFT_WORDING } from "../../../src/recovery/raft-wording.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { startTestServer } from "../../api/harness/rest.js";
+import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import type { ArchivedCluster } from "../../recovery/archive/archived-cluster.js";
+import { healthy, rolledBack, started } from "../../recovery/archive/rolled-back.js";
+
+/** Like real sentences, these differ by kind and by values. */
+const NONSENSE = Object.fromEntries(
+  Object.keys(RAFT_WORDING).map((kind, place) => [
+    kind,
+    (values: unknown) => `Blah ${place} ${JSON.stringify(values)}.`,
+  ]),
+) as unknown as Wording;
+
+/** What the running nodes respond to GET /cluster. */
+async function statusesOf(t: Test, cluster: ArchivedCluster): Promise<Cluster[]> {
+  const views = cluster.running.map(({ id, replica }) => ({
+    ...new NodeBackend({ nodeId: id, replica, clusterFacts: { timeZone: "" } } as never).cluster(),
+    archive: cluster.archivers.get(id)?.status(),
+  }));
+  const backend = await domainBackend(t);
+  let shown = backend.cluster();
+  const { app } = await startTestServer(t, { backend: { ...backend, cluster: () => shown } });
+  const statuses: Cluster[] = [];
+  for (shown of views) statuses.push((await app.inject("/api/v1/cluster")).json());
+  return statuses;
+}
+
+function diagnosisOf(statuses: readonly Cluster[]) {
+  const blank = { health: {}, metrics: "", failure: "", isDiscovered: false };
+  const reports = statuses.map((cluster) => ({ ...blank, address: `n${cluster.node_id}`, cluster }));
+  return { verdict: outageVerdict(reports), findings: diagnose(reports, 0) };
+}
+
+/** The diagnosis, with each sentence that doctor quotes from a node replaced by that node's id. */
+function withoutQuotes(statuses: readonly Cluster[]) {
+  const { verdict, findings } = diagnosisOf(statuses);
+  const source = (problem: string) => statuses.find(({ refusal }) => refusal && problem.endsWith(refusal))?.node_id;
+  return { verdict, findings: findings.map((one) => ({ ...one, problem: source(one.problem) ?? one.problem })) };
+}
+
+/** The statuses as releases up to 0.14.0 send them. */
+function withoutCauses(statuses: readonly Cluster[]): Cluster[] {
+  return JSON.parse(JSON.stringify(statuses, (name, value) => (name.endsWith("causes") ? undefined : value)));
+}
+
+const withoutArchive = (size: number) => started(Array(size).fill(undefined));
+
+/** Each outage, the causes that its nodes report, and the single finding that doctor makes of them. */
+const OUTAGES: readonly { name: string; causes: string[]; finding: object; stage(): Promise<ArchivedCluster> }[] = [
+  {
+    name: "a lost majority",
+    causes: ["noLeader"],
+    finding: { about: "the cluster", remedy: /a restore saves/ },
+    async stage() {
+      const { cluster } = await healthy();
+      cluster.lostMajorityAdvice = (lost, id) => cluster.archivers.get(id)?.lostMajorityAdvice(lost) ?? NO_REASON;
+      const [survivor] = cluster.followers as [VirtualNode];
+      await survivor.crash();
+      await cluster.work(300);
+      await cluster.pass(1000);
+      for (const node of cluster.running) await node.crash();
+      await survivor.start();
+      await cluster.until(() => survivor.replica?.view().remedy !== "");
+      await cluster.until(() => cluster.archivers.get(survivor.id)?.status().problem !== "");
+      return cluster;
+    },
+  },
+  {
+    name: "rolled-back disks",
+    causes: ["archiveAhead", "rollbackAlarm"],
+    finding: { about: /^node.*, node.*, node/, problem: /folio restore/ },
+    async stage() {
+      const { cluster, leader, mountAt, stop } = await rolledBack();
+      mountAt(leader);
+      await stop();
+      await cluster.pass(10_000);
+      return cluster;
+    },
+  },
+  {
+    name: "a leader that stops its followers",
+    causes: ["leaderStopped"],
+    finding: { about: /^node.*, node.*, node/ },
+    async stage() {
+      const cluster = await withoutArchive(3);
+      const reason = "This node has only applied entry 1.";
+      cluster.leader.replica?.setGate("archiveAhead", { scope: "writes", reason, stopsPeers: true });
+      await cluster.until(() => cluster.running.every(({ replica }) => replica?.view().refusal !== ""));
+      return cluster;
+    },
+  },
+  {
+    name: "a peer in another cluster",
+    causes: ["otherCluster"],
+    finding: { problem: /different cluster/ },
+    async stage() {
+      const cluster = await withoutArchive(1);
+      cluster.leader.replica?.noteCluster("10.0.0.9:7070", "12ab");
+      return cluster;
+    },
+  },
+  {
+    name: "an older cluster at the same addresses",
+    causes: ["olderCluster"],
+    finding: { about: /^node.*, node.*, node/, remedy: /^decide which data to keep/ },
+    async stage() {
+      const cluster = await withoutArchive(3);
+      for (const { id, replica } of cluster.nodes) {
+        const reason = explain("olderCluster", { clusterId: "12ab", address: `10.0.0.${id}:7070` });
+        replica?.setGate("test", { scope: "writes", kind: "olderCluster", reason });
+      }
+      await cluster.until(() => cluster.running.every(({ replica }) => replica?.view().executesCommands === false));
+      return cluster;
+    },
+  },
+];
+
+for (const { name, causes, finding, stage } of OUTAGES) {
+  t.test(`doctor diagnoses ${name} whatever the wording, and also without causes`, async (t) => {
+    const statuses = await statusesOf(t, await stage());
+    const reported = statuses.flatMap((status) => status.causes ?? []);
+    t.same(
+      causes.filter((cause) => !reported.includes(cause)),
+      [],
+      `the nodes report ${reported}`,
+    );
+    t.match(diagnosisOf(statuses), { verdict: /^Draws have stopped/, findings: [finding] });
+    t.strictSame(diagnosisOf(withoutCauses(statuses)), diagnosisOf(statuses));
+
+    t.teardown(installRaftWording);
+    setWording(NONSENSE);
+    const garbled = await statusesOf(t, await stage());
+    t.match(JSON.stringify(garbled), "Blah");
+    t.strictSame(withoutQuotes(garbled), withoutQuotes(statuses));
+  });
+}
+
+t.test("no message in the Raft library names Folio's commands, variables or manual", async (t) => {
+  const advice =
+    /folio (members|repair|restore|recover|clock|reconcile)\b|kubectl|docs\/|process\.env|["`].* (--[a-z]|(PEERS|JOIN|NODE_ID|\w+_DIR|BACKUP_TO)\b)/;
+  const lines = readdirSync("src/raft", { recursive: true, encoding: "utf8" })
+    .filter((path) => path.endsWith(".ts"))
+    .flatMap((path) => readFileSync(join("src/raft", path), "utf8").split("\n"));
+  t.ok(lines.length > 1000);
+  t.same(
+    lines.filter((line) => advice.test(line) && !/^\s*(\/\/|\/?\*)/.test(line)),
+    [],
+  );
+});

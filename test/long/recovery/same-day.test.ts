@@ -1,0 +1,144 @@
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { root } from "../../docs/page.js";
+import { archiveWorld } from "../../recovery/archive/archived-node.js";
+
+// Runs the commands under "After a restore" in docs/operations/disasters.md, so that the page stays correct.
+
+const DAY_MS = 86_400_000;
+const TODAY = new Date().toISOString().slice(0, 10);
+const LONG_AGO = new Date(Date.now() - 40 * DAY_MS).toISOString().slice(0, 10);
+const FORMAT = ["--template", "INV-{SEQ:5}", "--reset-rule", "never"];
+
+/** Extracts the page's commands as argument lists, replacing its example file and month with `file` and this month. */
+async function finalSteps(file: string): Promise<readonly string[][]> {
+  const page = await readFile(join(root, "docs/operations/disasters.md"), "utf8");
+  const lines = page.split("## After a restore")[1]?.match(/(?<=^folio ).+/gm) ?? [];
+  const replacements: Readonly<Record<string, string>> = { "invoices.csv": file, "2026-12": TODAY.slice(0, 7) };
+  return lines.map((line) =>
+    [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? replacements[word] ?? word),
+  );
+}
+
+/** A node, and an application that remembers its invoices. */
+async function office(t: Test) {
+  const world = await archiveWorld(t);
+  const env = { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
+  const invoices: { prefix: string; counter: number; date: string; order: string }[] = [];
+  let node = await world.start("old", env);
+  return {
+    invoices,
+    folio: (...words: string[]) => node.folio(...words),
+    draw: (prefix: string, documentRef = "") => node.draw(prefix, { documentRef, documentDate: TODAY }),
+    async bill(prefix: string, date = TODAY) {
+      const order = `order-${invoices.length}`;
+      const counter = await node.draw(prefix, { documentRef: order, documentDate: date });
+      invoices.push({ prefix, counter, date, order });
+      return counter;
+    },
+    async stopArchiving() {
+      await node.stop();
+      node = await world.start("old", { ...env, BACKUP_TO: "" });
+    },
+    async restore() {
+      await node.stop();
+      t.match(await world.restore(world.archive, "new", "--safety-distance", "1000"), { code: 0 });
+      node = await world.start("new", env);
+    },
+    async file(content: string) {
+      await writeFile(world.path("list.csv"), content);
+      return world.path("list.csv");
+    },
+    /** Exports today's invoices. @returns the page's commands for that file */
+    async exportList() {
+      const rows = invoices
+        .filter(({ date }) => date === TODAY)
+        .map(({ prefix, counter, date, order }) =>
+          [prefix.split(":")[0], `INV-${String(counter).padStart(5, "0")}`, date, order].join(),
+        );
+      await writeFile(world.path("invoices.csv"), ["Company,Invoice no.,Date,Order", ...rows].join("\n"));
+      return finalSteps(world.path("invoices.csv"));
+    },
+  };
+}
+
+t.test(
+  "after a restore, one import returns the lost numbers to their documents, and the skipping can end",
+  async (t) => {
+    const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
+    t.match(await folio("config", "set", "INV", ...FORMAT), { code: 0 });
+    await bill("INV", LONG_AGO);
+    await bill("INV");
+    await stopArchiving();
+    await bill("INV");
+    await bill("INV");
+    await restore();
+    t.equal(await bill("INV"), 1003);
+
+    const steps = await exportList();
+    t.same(
+      steps.map(([command]) => command),
+      ["import", "import", "reconcile", "end-skipping"],
+    );
+    for (const words of steps) {
+      const plain = words.filter((word) => !["--tenant-column", "Company"].includes(word));
+      t.match(await folio(...plain.map((word) => word.replace("*:", ""))), { code: 0 }, `${words[0]}`);
+    }
+    for (const { prefix, order, counter } of invoices.slice(1)) t.equal(await draw(prefix, order), counter, order);
+    t.equal(await bill("INV"), 1004);
+    t.equal(await draw("NEW"), 1, "a new sequence starts at 1 once skipping has ended");
+  },
+);
+
+t.test("one list covers all tenants, including one that was created in the lost data", async (t) => {
+  const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
+  t.match(await folio("config", "set", "INV", ...FORMAT, "--per-tenant"), { code: 0 });
+  for (const tenant of ["busy", "dormant"]) await bill(`${tenant}:INV`, LONG_AGO);
+  await bill("busy:INV");
+  await stopArchiving();
+  for (const tenant of ["busy", "lost", "lost", "returned", "returned"]) await bill(`${tenant}:INV`);
+  await restore();
+  t.same([await bill("busy:INV"), await bill("returned:INV")], [1003, 1001], "draws before the import skip ahead");
+
+  for (const words of await exportList()) t.match(await folio(...words), { code: 0 }, `${words[0]}`);
+  for (const { prefix, order, counter } of invoices.slice(2)) t.equal(await draw(prefix, order), counter, order);
+  const next: Record<string, number> = {};
+  for (const tenant of ["busy", "dormant", "lost", "returned", "new"]) next[tenant] = await bill(`${tenant}:INV`);
+  t.same(next, { busy: 1004, dormant: 1002, lost: 3, returned: 1002, new: 1 });
+  t.equal(new Set(invoices.map(({ prefix, counter }) => `${prefix} ${counter}`)).size, invoices.length);
+});
+
+t.test(
+  "an import reports a granted range lost in a restore, even with --skip-others, and explains a released number",
+  async (t) => {
+    const { folio, bill, stopArchiving, restore, file } = await office(t);
+    await folio("config", "set", "FE", "--template", "FE{SEQ}", "--maximum", "3");
+    await folio("config", "set", "INV", ...FORMAT);
+    for (const prefix of ["FE", "FE", "FE", "INV"]) await bill(prefix);
+    t.match(await folio("release", "INV", "INV-00001", "--reason", "unused"), { code: 0 });
+    await stopArchiving();
+    await restore();
+
+    // The restored data lacks the range 501 to 600. --skip-others may ignore CN1, which has another format, but must
+    // not ignore FE501 and FE502.
+    const list = ["FE", await file("Number\nFE1\nFE2\nFE3\nFE501\nFE502\nCN1"), "--skip-others"];
+    const write = ["--write", "--reason", "lost"];
+    t.match(await folio("import", ...list, ...write), { code: 2, stderr: /lost their range.*add-range/ });
+    t.match(await folio("reconcile", ...list, "-o", "table"), { code: 4, stdout: /add-range.*2 never issued\./s });
+    t.match(await folio("config", "add-range", "FE", "501", "600"), { code: 0 });
+    t.match(await folio("import", ...list, ...write), { code: 0 });
+    t.match(await folio("reconcile", ...list), { code: 0 });
+
+    t.match(await folio("import", "INV", await file("Number,Order\nINV-00001,reused-1")), {
+      code: 4,
+      stderr: /void it.*keep that document.*an explanation.*Never draw for that document again/,
+    });
+    t.match(await folio("void", "INV", "INV-00001", "--reason", "lost"), { code: 0 });
+    t.match(await folio("import", "INV", await file("Number,Order\nINV-00001,reused-1")), { stderr: /leave it out/ });
+
+    t.match(await folio("end-skipping", "--reason", "imported"), { code: 0 });
+    t.equal(await bill("FE"), 503);
+  },
+);
