@@ -144,7 +144,8 @@ options:
       in: typescript go,
     }
   GapOptions: { of: ListGapsRequest, fields: state after limit period, in: typescript python }
-  UnconfirmedOptions: { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit with_owned only_attempts }
+  UnconfirmedOptions:
+    { of: ListUnconfirmedRequest, fields: drawn_before! drawn_since after limit with_owned only_attempts }
   ValidateOptions:
     of: ValidateRequest
     fields: after limit issued_twice short_pages
