@@ -73,7 +73,8 @@ export function carryOver(state: SequenceState, sequence: Sequence, change: Chan
   const generation = ledger.floor.generation + (isRaised ? 1 : 0);
   const skipGeneration = isRaised && isSkipping(state.restore()) ? generation : lastUse.floor.skipGeneration;
   Object.assign(ledger, { floor: { ...ledger.floor, generation, skipGeneration }, carried, lastUse });
-  if (followsLostDraws) keepKnownUse(state, sequence, { ...change, lastUse: knownUse });
+  if (followsLostDraws || knownUse.precedesRedoneChange)
+    keepKnownUse(state, sequence, { ...change, lastUse: knownUse });
   if (lost !== undefined) ledger.carried = appendCarried(carried, [lost], "", definition.version);
 }
 

@@ -29,6 +29,9 @@ async function play(
 
 const restore: Action = (sequence) => sequence.restore(100);
 const endSkipping: Action = (sequence) => sequence.endSkipping();
+const nextYear: Action = ({ world }) => {
+  world.time += 365 * DAY_MS;
+};
 const drawAt =
   (site: string): Action =>
   (sequence) =>
@@ -78,9 +81,6 @@ t.test("two lost changes with draws in between continue above those draws when t
   t.equal(await next([restore, change({ template: "B/{YYYY}-{SEQ}", ...YEARLY })]), "B/2026-701", "redone as one");
   t.equal(await next([restore, format]), "B/2026-601", "a new format alone doesn't skip again");
   t.equal(await next([restore, format, rule, endSkipping, resetTo(0)]), "B/2026-1", "a reset can go back");
-  const nextYear: Action = ({ world }) => {
-    world.time += 365 * DAY_MS;
-  };
   t.equal(await next([restore, format, rule, draw, endSkipping, nextYear]), "B/2027-1");
 });
 
@@ -126,6 +126,15 @@ t.test("a reset without force undoes a change that was taken back during the ski
   const start = [change({ ...YEARLY, maximum: 999 }), bySite, draw, back, resetTo(950), draw, nextYear, draw];
   const sequence = await play("{SITE}/{YYYY}-{SEQ:3}", [...start, restore, bySite, back, endSkipping]);
   t.match(sequence.draw(), { detail: /a restore.*reset the counter to 101 / });
+  t.match(sequence.reset(101), { kind: "reset" });
+  t.equal(sequence.number(), "HQ/2027-102");
+});
+
+t.test("a change from during the skipping can be taken back after it, without force", async (t) => {
+  const [bySite, back] = [change({ scope: "site" }), change({ scope: "global" })];
+  const start = [change({ ...YEARLY, maximum: 999 }), bySite, draw, back, resetTo(950), draw, nextYear, draw];
+  const sequence = await play("{SITE}/{YYYY}-{SEQ:3}", [...start, restore, bySite, endSkipping, back]);
+  t.match(sequence.reset(100), { kind: "refused" }, "the restore's skip still holds");
   t.match(sequence.reset(101), { kind: "reset" });
   t.equal(sequence.number(), "HQ/2027-102");
 });

@@ -35,7 +35,7 @@ export interface LastUse extends Pick<Form, "settings" | "datedYears">, Pick<Res
   readonly floorCounter: number;
   /** When a change left that form. */
   readonly leftAt: number;
-  /** A change has followed during the skipping, so only changes during a skipping look back to it. */
+  /** A change has followed during the skipping, so a return to this form only gets its floor back. */
   readonly precedesRedoneChange?: true;
 }
 

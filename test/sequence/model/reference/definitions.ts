@@ -322,12 +322,14 @@ function tieCarried(
     sequence.floor.counter >= 0 || notes.carried.some((one) => !one.isDormant && !held.includes(one.lowered));
   sequence.hadFloor ||= isRaised;
   if (isRaised && books.skips.length > 0) notes.skipsAgain = new Set(sequence.series.values());
-  if (!mayBeRedone) return;
+  if (!mayBeRedone && !knownUse.precedesRedoneChange) return;
   notes.lastUse = isNext(knownUse) ? undefined : { ...knownUse, precedesRedoneChange: true };
-  if (isNext(knownUse) && sequence.floor.counter >= 0 && knownUse.leftAt >= books.restoreTime) {
+  const mayHaveLostUse = books.skips.length > 0 && knownUse.leftAt < books.restoreTime;
+  if (isNext(knownUse) && sequence.floor.counter >= 0 && !mayHaveLostUse) {
     sequence.floor = { ...knownUse.floor, counter: knownUse.floorCounter };
   }
-  if (!carriesHighest) carryLost(books, sequence, { ...lastUse.floor, counter: lastUse.floorCounter }, today);
+  if (mayBeRedone && !carriesHighest)
+    carryLost(books, sequence, { ...lastUse.floor, counter: lastUse.floorCounter }, today);
 }
 
 /**
