@@ -288,6 +288,11 @@ const CARRY_AFTER_RESTORE = [
   build.configure("A", { template: "{PREFIX}{YYYY}/{SEQ}", resetRule: "yearly" }, { resetCounters: RESET_TO_470 }),
 ].map(propose);
 
+/** A yearly series passes a number that a monthly one drew, which its report lists as a jump. */
+const JUMP = ["yearly", "monthly", "yearly"]
+  .flatMap((resetRule) => [build.configure("A", { template: "{PREFIX}{YYYY}{MM}-{SEQ}", resetRule }), build.draw("A")])
+  .map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -319,4 +324,5 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[15, BACKDATE_PAST_RESERVATION], [16, DRAWS]],
   [[15, CARRY_AFTER_RESTORE], [16, DRAWS]],
   [[16, CARRY_RESET]],
+  [[16, JUMP]],
 ];

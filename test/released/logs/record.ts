@@ -21,7 +21,7 @@ import {
 } from "./replay.js";
 import { SHOP_STORIES, ShopCalls } from "./shop-calls.js";
 
-/** This many logs of a level are always kept. Further ones are only kept if they execute a new branch. */
+/** This many logs of a level are always kept. Further ones are only kept if they are stories, or execute a new branch. */
 const LOGS_MIN = 16;
 const SEEDS_MAX = Number(process.env["FOLIO_SEEDS"] ?? 100);
 const ENTRIES_PER_LOG = 150;
@@ -130,7 +130,8 @@ for (const argument of process.argv.slice(2)) {
   const logs = hasRecording(level) ? [...readRecording(level).logs] : [];
   const before = logs.length;
   const stories = [...NUMBERING_STORIES, ...SHOP_STORIES].filter((story) => story.at(-1)?.[0] === level);
-  for (let seed = 1; seed <= SEEDS_MAX && (logs.length < LOGS_MIN || findMissed().length > 0); seed++) {
+  const needsMore = () => logs.length < LOGS_MIN || findMissed().length > 0;
+  for (let seed = 1; seed <= stories.length || (seed <= SEEDS_MAX && needsMore()); seed++) {
     const covered = [...hits];
     const log = new LogWriter(version);
     const story = stories[seed - 1];
@@ -138,7 +139,8 @@ for (const argument of process.argv.slice(2)) {
     else writeStory(log, release, story);
     await log.replayer.finish();
     const { levels, entries } = log;
-    if (logs.length >= LOGS_MIN && hits.size === covered.length) continue;
+    const isNewStory = story !== undefined && !logs.some((known) => known.entries.join() === entries.join());
+    if (!isNewStory && logs.length >= LOGS_MIN && hits.size === covered.length) continue;
     const name = `log ${logs.length + 1} (level ${levels.join(", then ")})`;
     try {
       logs.push({ name, entries, ...(await replay(release, entries)) });
