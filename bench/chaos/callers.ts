@@ -237,6 +237,17 @@ export class Callers {
     if (call.outcome !== "ok") throw new Error(`node ${node} didn't catch up (${call.error})`);
   }
 
+  /**
+   * Takes lists through their lives while the cluster is quiet. Later, such a life is rare, and its steps pass every
+   * node, including a faulty one. A short run on a busy machine might never void a list.
+   */
+  async sendLists(): Promise<void> {
+    for (const caller of this.#callers.filter(({ task, retries }) => task === "life" && retries)) {
+      for (const life of this.#lives.filter(({ isList }) => isList))
+        await this.#live(caller, life, this.#options.nodes);
+    }
+  }
+
   start(): void {
     const intervalMs = 1000 / this.#options.rate;
     let dueAt = performance.now();

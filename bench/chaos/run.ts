@@ -249,6 +249,7 @@ class Runner {
     const [refused] = await this.#callers.probe();
     if (refused !== undefined) throw new LaunchError(`${name} fails before any fault: ${JSON.stringify(refused)}`);
     if (followEvents !== undefined) this.#reader.start(followEvents, Object.values(this.#callers.sequences));
+    await this.#callers.sendLists();
     this.#callers.start();
     this.#options.progress.follow(name, this.#callers.calls, this.#now);
     await this.#sleepUntil(0);
