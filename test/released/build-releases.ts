@@ -7,7 +7,7 @@ import { hasCommit, programOfVersion, RELEASES } from "../cluster/harness/earlie
 import { lastRelease } from "./choice.js";
 
 /** Single tests outside test/long/other-releases start these releases, as well as the last one. */
-const USED_BY_NAME = ["65fb1376", "682ae825", "825b8bbd", "2bdd0ff4"];
+const USED_BY_NAME = ["65fb1376", "682ae825", "825b8bbd", "2bdd0ff4", "a4c1f07f"];
 
 // A build blocks its thread, so each core gets a thread with its share of the releases.
 const THREADS = Math.min(availableParallelism(), RELEASES.length);
