@@ -178,10 +178,5 @@ t.test("test files can be selected by source path, compiled path or folder, and 
     t.same(testsAt(path), ["test/long/runner/runner.test.ts"], path);
   }
   t.same(await npmTest(["test/typo"]), { code: 1, output: "error: no tests found at test/typo\n" });
-  t.same(slowestFirst(["a", "b", "c", "d"], { b: { seconds: 2, cpuSeconds: 2 }, d: { seconds: 9, cpuSeconds: 1 } }), [
-    "d",
-    "b",
-    "a",
-    "c",
-  ]);
+  t.same(slowestFirst(["a", "b", "c", "d"], { b: 2, d: 9 }), ["d", "b", "a", "c"]);
 });
