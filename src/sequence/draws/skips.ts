@@ -85,6 +85,14 @@ function wasRaised(state: SequenceState, { prefix, floorGeneration }: Series): b
   return floorGeneration < (state.sequence(prefix)?.ledger.floor.skipGeneration ?? 0);
 }
 
+/**
+ * The `floorGeneration` that marks a series as raised; undefined if it needn't skip again. A reset must keep that mark.
+ * Say that a redone change continues above 501, where a lost draw got 502. After a reset to 501, 502 would be next.
+ */
+export function raisedGeneration(state: SequenceState, series: Series | undefined): number | undefined {
+  return series && isSkipping(state.restore()) && wasRaised(state, series) ? series.floorGeneration : undefined;
+}
+
 /** Whether the series has yet to make its first skip for a restore that came after the entry `index`. */
 export function awaitsRestoreSkip(state: SequenceState, series: Series | undefined, index: number): boolean {
   return (state.restore()?.skips ?? NO_SKIPS).some(({ since }) => since > Math.max(index, series?.restoredIndex ?? 0));

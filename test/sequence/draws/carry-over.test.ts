@@ -97,6 +97,19 @@ t.test("a counter that has skipped skips again if a redone change of format rais
   t.same([sequence.number(), sequence.number()], ["A602", "A603"]);
 });
 
+t.test("a reset after a redone change leaves the second skip to the next draw", async (t) => {
+  const [old, other] = [{ template: "A{SEQ}" }, { template: "B{SEQ}" }];
+  const backedUp = [resetTo(500), draw, change(other), resetTo(0), draw];
+  const next = async (actions: readonly Action[], level?: number) =>
+    (await play(old.template, [...backedUp, ...actions], 0, level)).number();
+  const redone = [restore, change(old), resetTo(501)];
+  t.equal(await next([change(old)]), "A502", "a draw that the restore loses");
+  t.equal(await next(redone), "A602");
+  t.equal(await next([...redone, draw]), "A603", "the counter skips only once");
+  t.equal(await next([...redone, resetTo(510), endSkipping]), "A511", "and not after the skipping has ended");
+  t.equal(await next(redone, 16), "A502", "level 16 repeats the lost number");
+});
+
 t.test("a change that lost draws may have used keeps its floor when it is taken back", async (t) => {
   const waitDays =
     (days: number): Action =>

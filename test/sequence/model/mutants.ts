@@ -66,6 +66,14 @@ export const RULE_MUTANTS: readonly Mutant[] = [
       { file: "test/sequence/model/reference/carried.js", find: "books.level >= 17", replace: "false" },
     ],
   },
+  {
+    bug: "redone-reset",
+    name: "a reset cancels the skip after a redone change, and the reference expects that",
+    patches: [
+      { file: "src/sequence/levels.js", find: "resetsKeepSkips: 17", replace: "resetsKeepSkips: 99" },
+      { file: "test/sequence/model/reference/commands.js", find: "if (!keepsSkip)", replace: "if (true)" },
+    ],
+  },
   mutant("billing-short", "a series remembers one date too few", "slots/date-order", "? 62", "? 61"),
   mutant(
     "sites-stale",

@@ -76,12 +76,24 @@ export function redoneLives(levels: readonly number[]): fc.Arbitrary<RestoreLife
   );
   const lostDraw = fc.oneof(...commandSteps({ draw }, fields));
   const drawsAndChange = fc.tuple(upTo(2, lostDraw), fc.oneof(...commandSteps({ configure: change }, fields)));
-  const steps = fc.tuple(
+  const anyChanges = fc.tuple(
     upTo(6, fc.oneof(...kept), 1),
     fc.array(drawsAndChange, { minLength: 1, maxLength: 3 }).map((rounds) => rounds.flat(2)),
     upTo(5, lostDraw, 1),
     disaster,
   );
+  // A new format starts again at 1, and the return to the old one is lost. Redoing it raises a counter that has skipped.
+  const one = (kinds: Parameters<typeof commandSteps>[0]) =>
+    fc.oneof(...commandSteps(kinds, { ...fields, count: pick(12) }));
+  const setFormat = (format: DefinitionChange) => one({ configure: configure(1, [format]) });
+  const { startOver } = CLUSTER_STEPS;
+  const lostReturn = fc.tuple(
+    fc.tuple(one({ draw }), setFormat({ template: "{SITE}/{YYYY}{MM}_{SEQ:3}" }), one({ startOver }), lostDraw),
+    fc.tuple(setFormat(FORMAT)),
+    upTo(5, lostDraw, 1),
+    fc.tuple(disaster, pick(0, 2)).map(([end, resetBy]) => ({ ...end, resetBy })),
+  );
+  const steps = fc.oneof(anyChanges, anyChanges, lostReturn);
   const newest = Math.max(...levels);
   return fc.record({
     level: pick(newest, newest, 16, 15),

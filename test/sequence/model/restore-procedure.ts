@@ -21,6 +21,8 @@ export interface Disaster {
   readonly retries: number;
   /** How many numbers each counter draws between the redone changes and the import. */
   readonly draws: number;
+  /** If set, the operator resets each counter before those draws, to this much above the value it continues from. */
+  readonly resetBy?: number;
 }
 
 /** A number in use according to the applications' own records, which the operator imports after the restore. */
@@ -84,13 +86,17 @@ export class RestoreProcedure {
    * @param prepare adds what the API reads before it proposes a command
    */
   async follow(
-    { retries, draws }: Disaster,
+    { retries, draws, resetBy }: Disaster,
     check: () => Promise<void>,
     prepare: (command: Command) => Promise<Command>,
   ): Promise<void> {
     for (const retry of this.#lost("draw").slice(0, retries)) this.#send(retry);
     for (const change of this.#lost("configure", "changeTenant", "reset", "delete")) this.#redo(await prepare(change));
     await check();
+    if (resetBy !== undefined) {
+      for (const row of onePerCounter(this.#loss.rows)) this.#reset(row, resetBy);
+      await check();
+    }
     const covered = this.#coveredByDistance();
     for (const row of onePerCounter(this.#loss.rows)) {
       for (let left = draws; left > 0; left--) this.#draw(row, covered, "although the lost changes were redone");
@@ -123,6 +129,13 @@ export class RestoreProcedure {
     const inUse = { start: Number(first), maximum: Number(last), validFrom: "", validUntil: "" };
     const later = (command.change.ranges ?? []).filter(({ start }) => start > inUse.maximum);
     this.#send(build.configure(command.prefix, { ranges: [inUse, ...later] }, { provenance }));
+  }
+
+  /** Resets the row's counter without lowering it, which must not cancel a skip. */
+  #reset({ prefix, scope, date }: Row, by: number): void {
+    const { series, period, guard, carried } = findTarget(this.#books, { prefix, scope, documentDate: date });
+    const newValue = Math.max(series?.current ?? 0, guard, carried) + by;
+    this.#send(build.reset(prefix, newValue, { provenance, scope, period }));
   }
 
   /**

@@ -178,7 +178,6 @@ export function noteReset(books: Books, series: Series, days: Days, skipped: rea
   const { sequence, scopeKey, current = 0 } = series;
   const notes = resetNotes(sequence);
   notes.lastUse = undefined;
-  notes.skipsAgain.delete(series);
   const undone = binding({ sequence, series, days }).filter(
     ({ counter }) => counter >= current + sequence.settings.step,
   );

@@ -271,6 +271,8 @@ function judgeReset(books: Books, call: Call<Reset>): void {
   series.lowest = Math.min(series.lowest, settings.start, newValue + 1);
   const oldCounter = series.current ?? 0;
   series.current = newValue;
+  const keepsSkip = call.level >= 17 && !mayBeIssued && books.skips.length > 0;
+  if (!keepsSkip) resetNotes(sequence).skipsAgain.delete(series);
   noteReset(
     books,
     series,
