@@ -209,8 +209,8 @@ const SINCE = {
 
   /** Until the skipping ends, no change of a format, reset rule or scope lowers a counter (draws/carry-over.ts). */
   carriesWhileSkipping: 17,
-  /** A reset within its epoch doesn't cancel the skip that such a change has caused (draws/skips.ts). */
-  resetsKeepSkips: 17,
+  /** Imports and resets leave the skip that such a change has caused to the next draw (draws/position.ts). */
+  keepsSecondSkip: 17,
   /** A chronological series remembers 62 dates instead of 8. */
   remembersTwoMonths: 17,
   /** A key that is restricted to sites can settle their numbers in a counter that all sites share. */

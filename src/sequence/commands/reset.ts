@@ -16,7 +16,7 @@ import { locate, openSeries, type Position, type SeriesLookup } from "../draws/p
 import { recordSkip, resetToRemember } from "../draws/restored-counters.js";
 import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
 import { notGrantedIn } from "../draws/skip-records.js";
-import { raisedGeneration, waiveSkipIfForced } from "../draws/skips.js";
+import { waiveSkipIfForced } from "../draws/skips.js";
 import { textFloor } from "../draws/text-floor.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
@@ -129,9 +129,7 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
     profiledResetRefusal(definition, found, plan, rules) ?? repeatRefusal(state, reset, { ...place, found }, rules);
   if (violation !== undefined) return violation;
   if (state.sequence(prefix) === undefined) createSequence(state, sequence, rules);
-  const raised = rules.resetsKeepSkips && !plan.newEpoch ? raisedGeneration(state, found) : undefined;
-  const series = openSeries(state, sequence, place, position, rules);
-  if (raised !== undefined) series.floorGeneration = raised;
+  const series = openSeries(state, sequence, place, position, rules, !plan.newEpoch);
   giveUpList(state, series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));

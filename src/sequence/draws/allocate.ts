@@ -204,7 +204,7 @@ export function takeNumbers(
 ): Drawn {
   const { sequence, place, pending, skipped, reuse } = allocation;
   if (allocation.created) createSequence(state, sequence, context.rules);
-  const series = openSeries(state, sequence, place, allocation, context.rules);
+  const series = openSeries(state, sequence, place, allocation, context.rules, allocation.isImport);
   const highestBefore = beginDatedDraw(state, series, allocation, context);
   if (pending !== undefined) skipPending(state, allocation, series, context);
   if (allocation.fresh !== undefined && !allocation.isImport)

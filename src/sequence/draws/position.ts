@@ -10,7 +10,7 @@ import type { NormalForms } from "../state/normalize.js";
 import { applyFloor, NO_FLOOR, nextCounter, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { carriedCounter } from "./carried-counters.js";
-import { type PendingSkip, skipBeforeDraw } from "./skips.js";
+import { type PendingSkip, skipBeforeDraw, wasRaised } from "./skips.js";
 
 // Where a series continues. Usually that is one step after its counter, but five things can hold it higher:
 //
@@ -94,16 +94,23 @@ export function freeingReset(definition: Definition, { found, issued, carried }:
   return Math.max(0, own - definition.step, issued, found?.guard ?? NO_FLOOR);
 }
 
-/** The series to change. Creates it if it is new, and raises its guard to the floor. */
+/**
+ * The series to change. Creates it if it is new, and raises its guard to the floor.
+ * @param leavesSkip whether the command leaves a restore's skip to the next draw
+ */
 export function openSeries(
   state: SequenceState,
   { definition, ledger }: Sequence,
   place: SeriesLookup["place"],
   { found, floor }: Bounded,
   rules: Rules,
+  leavesSkip = false,
 ): Series {
   const series = found ?? state.newSeries(definition.prefix, place.period, place.scopeKey);
-  applyFloor(series, floor, ledger.floor.generation);
+  // Only its old generation says that a raised series must skip again. Say that a redone change continues above 501,
+  // where lost draws got 502 and 503. With the new generation, 503 would follow an import of 502, or a reset to it.
+  const stillOwesSkip = leavesSkip && rules.keepsSecondSkip && found !== undefined && wasRaised(state, found);
+  applyFloor(series, floor, stillOwesSkip ? series.floorGeneration : ledger.floor.generation);
   // The floor includes the counters of a site's other spellings, so later commands needn't look them up again.
   if (definition.scope !== "global") series.hasPassedSpellings = rules.normalizesTexts;
   return series;

@@ -80,17 +80,9 @@ function owedSkips(state: SequenceState, series: Series | undefined): readonly R
   return restore.skips.filter(({ since }) => since > series.restoredIndex);
 }
 
-/** Whether a change has raised the series' bounds during the skipping, and it hasn't been used since (carry-over.ts). */
-function wasRaised(state: SequenceState, { prefix, floorGeneration }: Series): boolean {
-  return floorGeneration < (state.sequence(prefix)?.ledger.floor.skipGeneration ?? 0);
-}
-
-/**
- * The `floorGeneration` that marks a series as raised; undefined if it needn't skip again. A reset must keep that mark.
- * Say that a redone change continues above 501, where a lost draw got 502. After a reset to 501, 502 would be next.
- */
-export function raisedGeneration(state: SequenceState, series: Series | undefined): number | undefined {
-  return series && isSkipping(state.restore()) && wasRaised(state, series) ? series.floorGeneration : undefined;
+/** Whether a change has raised the series' bounds during the skipping, and it hasn't skipped since (carry-over.ts). */
+export function wasRaised(state: SequenceState, { prefix, floorGeneration }: Series): boolean {
+  return isSkipping(state.restore()) && floorGeneration < (state.sequence(prefix)?.ledger.floor.skipGeneration ?? 0);
 }
 
 /** Whether the series has yet to make its first skip for a restore that came after the entry `index`. */

@@ -1,6 +1,6 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { batch, configure, DAY_MS } from "../world.js";
+import { batch, configure, DAY_MS, importing } from "../world.js";
 import { ChangingSequence, PREFIX } from "./changing-sequence.js";
 
 // Worked examples of src/sequence/draws/carry-over.ts. change-properties.test.ts has its general properties.
@@ -108,6 +108,16 @@ t.test("a reset after a redone change leaves the second skip to the next draw", 
   t.equal(await next([...redone, draw]), "A603", "the counter skips only once");
   t.equal(await next([...redone, resetTo(510), endSkipping]), "A511", "and not after the skipping has ended");
   t.equal(await next(redone, 16), "A502", "level 16 repeats the lost number");
+});
+
+t.test("an import of only some lost numbers leaves the second skip to the next draw", async (t) => {
+  const [old, other] = [{ template: "A{SEQ}" }, { template: "B{SEQ}" }];
+  const importFirst: Action = ({ world }) =>
+    t.has(world.apply(importing(PREFIX, 502, { expectedVersion: 3 })), { kind: "takenOver" });
+  const imported = [resetTo(500), draw, change(other), resetTo(0), restore, change(old), importFirst];
+  t.equal((await play(old.template, imported)).number(), "A603");
+  t.equal((await play(old.template, [...imported, endSkipping])).number(), "A503", "unless the skipping has ended");
+  t.equal((await play(old.template, imported, 0, 16)).number(), "A503", "level 16 doesn't skip");
 });
 
 t.test("a change that lost draws may have used keeps its floor when it is taken back", async (t) => {

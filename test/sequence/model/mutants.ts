@@ -70,7 +70,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     bug: "redone-reset",
     name: "a reset cancels the skip after a redone change, and the reference expects that",
     patches: [
-      { file: "src/sequence/levels.js", find: "resetsKeepSkips: 17", replace: "resetsKeepSkips: 99" },
+      { file: "src/sequence/levels.js", find: "keepsSecondSkip: 17", replace: "keepsSecondSkip: 99" },
       { file: "test/sequence/model/reference/commands.js", find: "if (!keepsSkip)", replace: "if (true)" },
     ],
   },

@@ -238,7 +238,7 @@ function judgeNumbers(books: Books, call: Call<Import>): void {
   passOver(series, call, hole[0] ?? 1, hole.at(-1) ?? 0, target.date);
   if (!series.hasDrawn && series.current !== reached) {
     series.runEnd = series.current;
-    resetNotes(target.sequence).skipsAgain.delete(series);
+    if (call.level < 17 || books.skips.length === 0) resetNotes(target.sequence).skipsAgain.delete(series);
   }
   // If `start` was lowered after a reset below level 9, the reset appears to have skipped the values from the new start
   // on. The reference can't predict the gaps then.
