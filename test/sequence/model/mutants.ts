@@ -74,6 +74,14 @@ export const RULE_MUTANTS: readonly Mutant[] = [
       { file: "test/sequence/model/reference/commands.js", find: "if (!keepsSkip)", replace: "if (true)" },
     ],
   },
+  {
+    bug: "redone-import",
+    name: "an import cancels the skip after a redone change, and the reference expects that",
+    patches: [
+      { file: "src/sequence/draws/allocate.js", find: "context.rules, allocation.isImport", replace: "context.rules" },
+      { file: "test/sequence/model/reference/imports.js", find: "call.level < 17", replace: "true" },
+    ],
+  },
   mutant("billing-short", "a series remembers one date too few", "slots/date-order", "? 62", "? 61"),
   mutant(
     "sites-stale",

@@ -93,7 +93,12 @@ export function redoneLives(levels: readonly number[]): fc.Arbitrary<RestoreLife
     upTo(5, lostDraw, 1),
     fc.tuple(disaster, pick(0, 2)).map(([end, resetBy]) => ({ ...end, resetBy })),
   );
-  const steps = fc.oneof(anyChanges, anyChanges, lostReturn);
+  // An import only moves a counter as a draw does if it hasn't drawn since it started again, so drop that draw.
+  const partlyImported = lostReturn.map(
+    ([before, changes, draws, { resetBy, ...end }]) =>
+      [before.slice(0, -1), changes, draws, { ...end, importsOne: true }] as const,
+  );
+  const steps = fc.oneof(anyChanges, anyChanges, lostReturn, partlyImported);
   const newest = Math.max(...levels);
   return fc.record({
     level: pick(newest, newest, 16, 15),

@@ -23,6 +23,8 @@ export interface Disaster {
   readonly draws: number;
   /** If set, the operator resets each counter before those draws, to this much above the value it continues from. */
   readonly resetBy?: number;
+  /** If set, the operator imports only the lowest lost number of each counter before those draws. */
+  readonly importsOne?: boolean;
 }
 
 /** A number in use according to the applications' own records, which the operator imports after the restore. */
@@ -86,7 +88,7 @@ export class RestoreProcedure {
    * @param prepare adds what the API reads before it proposes a command
    */
   async follow(
-    { retries, draws, resetBy }: Disaster,
+    { retries, draws, resetBy, importsOne }: Disaster,
     check: () => Promise<void>,
     prepare: (command: Command) => Promise<Command>,
   ): Promise<void> {
@@ -95,6 +97,11 @@ export class RestoreProcedure {
     await check();
     if (resetBy !== undefined) {
       for (const row of onePerCounter(this.#loss.rows)) this.#reset(row, resetBy);
+      await check();
+    }
+    if (importsOne) {
+      const lost = this.#loss.rows.filter((row) => row.isLost && this.#isInFormat(row));
+      for (const row of onePerCounter(lost.reverse())) this.#import(row);
       await check();
     }
     const covered = this.#coveredByDistance();
@@ -249,7 +256,7 @@ function detailOf(result: CommandResult): string {
   return result.kind === "refused" ? result.detail : "";
 }
 
-/** The highest row of each sequence, site and month. */
+/** The last row of each sequence, site and month. */
 function onePerCounter(rows: readonly Row[]): Iterable<Row> {
   return new Map(rows.map((row) => [[row.prefix, row.scope.site, row.date.slice(0, 7)].join(), row])).values();
 }
