@@ -5,10 +5,12 @@ import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import type { Call } from "../../../bench/chaos/history.js";
 import type { ChaosReport } from "../../../bench/chaos/page.js";
-import { until, within } from "../../cluster/harness/wait.js";
+import { until, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
+/** A run waits for each fault's recovery and each final check in turn, and has its own limit for each of them. */
+const RUN_MS = 3 * WAIT_MS;
 
 /** Starts the benchmark in `folder`, which also gets its nodes' data. */
 export function spawnChaos(t: Test, folder: string, options: readonly string[], env: NodeJS.ProcessEnv = {}) {
@@ -29,7 +31,7 @@ export function spawnChaos(t: Test, folder: string, options: readonly string[], 
   return {
     child,
     printed: (text: string) => until(() => output.includes(text), { what: () => `"${text}" in ${output}` }),
-    ended: () => within(() => `the chaos run to end after ${output}`, closed),
+    ended: () => within(() => `the chaos run to end after ${output}`, closed, RUN_MS),
   };
 }
 
