@@ -4,7 +4,8 @@ import { startChaos } from "../bench/chaos-process.js";
 // The one chaos run that every CI run has. The benchmark's other tests are in test/long/bench.
 
 t.test("every number's life is right through a snapshot, a restart during an election and a power cut", async (t) => {
-  const run = startChaos(t, ["--schedule", "lag:follower,overlap:leader,power-cut"]);
+  // One client for each profile in bench/chaos/callers.ts. Only the last sends lists over REST before the first fault.
+  const run = startChaos(t, ["--clients", "14", "--schedule", "lag:follower,overlap:leader,power-cut"]);
   const { code, output, calls, report, checks } = await run.results();
   t.equal(code, 0, output);
   t.same(new Set(Object.values(checks)), new Set(["passed"]), output);
