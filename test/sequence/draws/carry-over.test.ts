@@ -97,7 +97,7 @@ t.test("a counter that has skipped skips again if a redone change of format rais
   t.same([sequence.number(), sequence.number()], ["A602", "A603"]);
 });
 
-t.test("a reset after a redone change leaves the second skip to the next draw", async (t) => {
+t.test("after a restore and a redone format change, a reset doesn't let lost numbers repeat", async (t) => {
   const [old, other] = [{ template: "A{SEQ}" }, { template: "B{SEQ}" }];
   const backedUp = [resetTo(500), draw, change(other), resetTo(0), draw];
   const next = async (actions: readonly Action[], level?: number) =>
@@ -110,7 +110,7 @@ t.test("a reset after a redone change leaves the second skip to the next draw", 
   t.equal(await next(redone, 16), "A502", "level 16 repeats the lost number");
 });
 
-t.test("an import of only some lost numbers leaves the second skip to the next draw", async (t) => {
+t.test("after a restore and a redone format change, a partial import doesn't let lost numbers repeat", async (t) => {
   const [old, other] = [{ template: "A{SEQ}" }, { template: "B{SEQ}" }];
   const importFirst: Action = ({ world }) =>
     t.has(world.apply(importing(PREFIX, 502, { expectedVersion: 3 })), { kind: "takenOver" });
