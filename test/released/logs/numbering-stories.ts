@@ -293,6 +293,56 @@ const JUMP = ["yearly", "monthly", "yearly"]
   .flatMap((resetRule) => [build.configure("A", { template: "{PREFIX}{YYYY}{MM}-{SEQ}", resetRule }), build.draw("A")])
   .map(propose);
 
+/** A redone return to the old format raises a counter that has skipped. A reset follows before its next draw. */
+const RESET_AFTER_REDONE_CHANGE = [
+  build.configure("A", { ...PLAIN, template: "A{SEQ}" }),
+  build.reset("A", 500),
+  build.draw("A"),
+  build.configure("A", { template: "B{SEQ}" }),
+  build.reset("A", 0),
+  build.draw("A"),
+  restore(8),
+  build.draw("A"),
+  build.configure("A", { template: "A{SEQ}" }),
+  build.reset("A", 501),
+  build.draw("A"),
+].map(propose);
+
+const TWELVE_DAYS = Array.from({ length: 12 }, (_, day) => `2020-12-${10 + day}`);
+
+/** A billing run with more than eight dates is released, except for its first number, and starts again. */
+const RELEASE_RUN = [
+  build.configure("A", { ...PLAIN, chronological: true, gapPolicy: "reuse" }),
+  ...TWELVE_DAYS.map((documentDate) => build.draw("A", { documentDate })),
+  ...TWELVE_DAYS.map((_, index) => build.release({ prefix: "A", counter: index + 1 })).slice(1),
+  build.draw("A", { documentDate: "2020-12-11" }),
+].map(propose);
+
+const SITE_KEY = "0123456789abcdef";
+
+/** A key for one site confirms its draw, the log's fourth entry, in a counter that all sites share. */
+const SETTLE_AT_SITE = [
+  build.configure("A", PLAIN),
+  build.draw("A", { scope: { ...EMPTY_SCOPE, site: "HQ" } }),
+  {
+    kind: "changeKey",
+    provenance: build.NOBODY,
+    action: "make",
+    name: "till",
+    role: "client",
+    limits: { sites: ["HQ"] },
+    digest: SITE_KEY.repeat(4),
+    overlapMs: 0,
+  } as const,
+  build.confirm({
+    provenance: { ...build.NOBODY, principal: "till", keyId: SITE_KEY },
+    prefix: "A",
+    counter: 1,
+    messageId: "4-0",
+    drawnSite: "HQ",
+  }),
+].map(propose);
+
 // biome-ignore format: one story a line
 export const NUMBERING_STORIES: readonly Story[] = [
   [[3, ASSUME_DATE], [4, DRAWS]],
@@ -325,4 +375,9 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[15, CARRY_AFTER_RESTORE], [16, DRAWS]],
   [[16, CARRY_RESET]],
   [[16, JUMP]],
+  [[17, RESET_AFTER_REDONE_CHANGE]],
+  [[16, RESET_AFTER_REDONE_CHANGE], [17, DRAWS]],
+  [[17, RELEASE_RUN]],
+  [[17, SETTLE_AT_SITE]],
+  [[16, SETTLE_AT_SITE], [17, DRAWS]],
 ];

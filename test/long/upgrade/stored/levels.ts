@@ -4,6 +4,7 @@ import { LETTERS } from "./letters.js";
 import { LIST_ENDS } from "./list-ends.js";
 import { RANGES_AND_CHECKS } from "./ranges.js";
 import { RELEASED_DATES } from "./released-dates.js";
+import { RELEASED_RUN } from "./released-run.js";
 import { RESERVATION_KEYS } from "./reservation-keys.js";
 import { SETTINGS } from "./settings.js";
 import type { Stored } from "./stored.js";
@@ -20,6 +21,7 @@ export function storedAt({ level, version }: (typeof RELEASES)[number]): readonl
     RESERVATION_KEYS,
     CARRIED_RESET,
     RELEASED_DATES,
+    RELEASED_RUN,
   ].filter(
     ({ level: first, since = "" }) => first <= level && since.localeCompare(version, "en", { numeric: true }) <= 0,
   );

@@ -34,6 +34,7 @@ folio gaps INV -o *
 folio gaps PO --state skipped -o json
 ! folio gaps NONE
 folio unconfirmed INV --before 2027-01-01T00:00:00Z -o *
+folio unconfirmed INV --before 2027-01-01T00:00:00Z --only-attempts -o json
 ! folio unconfirmed NONE --before 1h
 folio summary INV -o *
 folio summary INV --period 2025 -o json
@@ -46,6 +47,7 @@ folio audit INV --kind voided --newest-first -o json
 ! folio audit INV --kind nothing
 folio events PO -o json
 folio reconcile INV invoices.csv --period 2025 -o json
+folio reconcile INV invoices.csv --period 2025 --period-only -o json
 ! folio reconcile INV invoices.csv --period 2026 -o json
 folio export INV inv.ndjson --dry-run -o *
 ! folio export NONE --dry-run -o json
