@@ -215,7 +215,7 @@ export const GET_CLUSTER = defineEndpoint({
           applied_index: 31,
           match_index: 31,
           lag: 0,
-          version: "0.19.0",
+          version: "0.20.0",
           newest_level: 10,
         },
       ],
