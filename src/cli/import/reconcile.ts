@@ -4,9 +4,15 @@ import { readFormats } from "../../api-calls/format-history.js";
 import { describeDates, sourceLines } from "../../imports/importing/preview.js";
 import { nearMissesJson } from "../../imports/near-misses.js";
 import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../imports/read-files.js";
-import { compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
+import { type CompareOptions, compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
 import { describeOmissions, type Omission, sortOmissions, UNCOUNTED } from "../../imports/reconciling/coverage.js";
 import type { Finding } from "../../imports/reconciling/findings.js";
+import {
+  type ComparedPeriod,
+  describePeriod,
+  distinctPeriods,
+  whyWrongPeriod,
+} from "../../imports/reconciling/period-check.js";
 import type { Reconciliation } from "../../imports/reconciling/reconcile.js";
 import { abridge } from "../../imports/spreadsheet/rows.js";
 import { withLeftOut } from "../../imports/tally.js";
@@ -32,7 +38,7 @@ function declareReconcile() {
       0: "no differences were found; the output says what wasn't compared",
       2: "invalid command, value or list",
       3: NOT_SHARED,
-      4: `the list differs from the issued numbers, nothing was compared because they are misspelt, or ${TOO_NEW}`,
+      4: `the list differs from the issued numbers, nothing was compared because they are misspelt or --period is wrong, or ${TOO_NEW}`,
     },
   })
     .description("compare a list of document numbers, such as an ERP export, with the numbers that Folio issued")
@@ -81,8 +87,10 @@ async function reconcile(
   const client = connect(given);
   const sequence = await readComparedSequence(client, prefix);
   const { list, options } = await readList([path, ...more], sequence, given);
+  const comparison = await compare(client, sequence, list, await resolveTimes(prefix, options));
   const { agrees, findings, nearMisses, omissions, recognised, counts, tally, verdict, isPartial, advice, warnings } =
-    await compare(client, sequence, list, await resolveTimes(prefix, options));
+    comparison;
+  const periodLines = comparison.periods.map(describePeriod);
   // `recognised` has the columns that turned out to hold Folio's document ids. The output names them too.
   const source = withDocumentColumns(list, recognised);
   const notes = [...list.notes, ...warnings];
@@ -93,6 +101,7 @@ async function reconcile(
     not_compared: omissions.map(omissionJson),
     ...tally.toJson(),
     near_misses: nearMisses,
+    periods: comparison.periods.map(periodJson),
   };
   writeListing(
     options.output,
@@ -102,10 +111,10 @@ async function reconcile(
       for (const line of sourceLines(source)) writeLine(line);
       const rows = tabulated(findings).map(toRow);
       if (rows.length > 0) writeRows(rows, COLUMNS);
-      for (const line of [...advice, verdict]) writeLine(line);
+      for (const line of [...advice, ...periodLines, verdict]) writeLine(line);
     },
   );
-  if (options.output === "csv") warn([...notes, ...(isPartial ? [verdict] : [])]);
+  if (options.output === "csv") warn([...notes, ...periodLines, ...(isPartial ? [verdict] : cause)]);
   // Like diff, exit with a failure if the two differ.
   if (!agrees) process.exitCode = exitCode.conflict;
 }
@@ -126,12 +135,10 @@ async function reconcileTenants(pattern: string, paths: readonly string[], given
     atOnce: TENANTS_AT_ONCE,
     preview: async ({ prefix, list: own, problem }, note) => {
       if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
-      const comparison = await compare(
-        client,
-        await readFormats(client, prefix),
-        own,
-        await resolveTimes(prefix, read.options),
-      );
+      const comparison = await compare(client, await readFormats(client, prefix), own, {
+        ...(await resolveTimes(prefix, read.options)),
+        isPartOfList: true,
+      });
       found.set(prefix, comparison);
       note(comparison.advice);
       return { detail: comparison.verdict, isDone: false };
@@ -146,9 +153,12 @@ function printTenants(
   rows: readonly Row[],
   found: ReadonlyMap<string, Comparison>,
 ): void {
+  const compared = [...found.values()].flatMap((one) => one.periods);
+  const periods = distinctPeriods(compared);
+  const wrongPeriod = whyWrongPeriod(compared);
   const sequences = rows.map((row) => {
     const agrees = found.get(row.prefix)?.agrees;
-    return agrees === undefined ? row : { ...row, outcome: agrees ? "agrees" : "differs" };
+    return agrees === undefined ? row : { ...row, outcome: agrees && !wrongPeriod ? "agrees" : "differs" };
   });
   // Collects one kind of item from all tenants' comparisons, and labels each with its sequence.
   const all = <Item extends object>(itemsOf: (comparison: Comparison) => readonly Item[]) =>
@@ -165,22 +175,19 @@ function printTenants(
     .filter((one) => found.get(one)?.tally.countOf("documents", "no_column"));
   const omissions = sortOmissions(all((one) => one.omissions));
   const omitted = [
-    unlisted.length > 0 &&
-      `${unlisted.length} ${unlisted.length === 1 ? "tenant that isn't" : "tenants that aren't"} in the list (${abridge(unlisted)})`,
+    describeUnlisted(unlisted),
     describeOmissions(omissions),
     options.periodOnly && UNCOUNTED,
     ...tally.describe(),
   ].flatMap((text) => text || []);
-  const others = sequences.filter(({ outcome }) => outcome !== "agrees");
-  const verdict = withLeftOut(
-    `${rows.length - others.length} of ${rows.length} tenants have no differences.`,
-    "Not compared",
-    omitted,
-  );
+  const others = rows.filter(({ prefix }) => !found.get(prefix)?.agrees);
+  const nothingCompared = wrongPeriod ? [`Nothing was compared, because ${wrongPeriod}.`] : [];
+  const [outcome = `${rows.length - others.length} of ${rows.length} tenants have no differences.`] = nothingCompared;
+  const verdict = withLeftOut(outcome, "Not compared", omitted);
   const report = {
     prefix: pattern,
     ...columnsJson(source),
-    notes: list.notes,
+    notes: [...list.notes, ...nothingCompared],
     sequences,
     findings: all(({ findings }) => findings.map(toJson)),
     not_compared: omissions.map(omissionJson),
@@ -188,18 +195,25 @@ function printTenants(
     documents_not_compared: unmatched,
     ...tally.toJson(),
     near_misses: all(({ nearMisses }) => nearMisses),
+    periods: periods.map(periodJson),
   };
   writeListing(options.output, report, { ...FINDINGS, names: [...(FINDINGS.names ?? []), "prefix"] }, () => {
     for (const line of sourceLines(source)) writeLine(line);
     const table = all(({ findings }) => tabulated(findings).map(toRow));
     if (table.length > 0) writeRows(table, [["SEQUENCE", "prefix"], ...COLUMNS]);
     for (const { prefix, detail } of others) writeLine(formatCell(`${prefix}: ${detail || "not compared"}`));
-    writeLine(verdict);
+    for (const line of [...periods.map(describePeriod), verdict]) writeLine(line);
   });
   const failed = [...found].filter(([, { agrees }]) => !agrees);
   const causes = failed.flatMap(([prefix, one]) => (one.findings.length === 0 ? `${prefix}: ${one.verdict}` : []));
-  if (options.output === "csv") warn([...list.notes, ...causes, ...(omitted.length > 0 ? [verdict] : [])]);
-  if (failed.length > 0) process.exitCode = exitCode.conflict;
+  const ending = [...periods.map(describePeriod), ...(omitted.length > 0 ? [verdict] : nothingCompared)];
+  if (options.output === "csv") warn([...list.notes, ...causes, ...ending]);
+  if (failed.length > 0 || wrongPeriod) process.exitCode = exitCode.conflict;
+}
+
+function describeUnlisted(tenants: readonly string[]): string {
+  const which = tenants.length === 1 ? "tenant that isn't" : "tenants that aren't";
+  return tenants.length === 0 ? "" : `${tenants.length} ${which} in the list (${abridge(tenants)})`;
 }
 
 type Comparison = Awaited<ReturnType<typeof compare>>;
@@ -212,7 +226,7 @@ async function compare(
   client: ReturnType<typeof connect>,
   sequence: ListedSequence,
   list: JoinedList,
-  options: ReconcileOptions,
+  options: ReconcileOptions & Pick<CompareOptions, "isPartOfList">,
 ) {
   const [{ prefix }] = sequence.formats;
   async function* exportMonth(month: string): AsyncGenerator<string> {
@@ -220,7 +234,7 @@ async function compare(
   }
   const settings = { ...options, exportMonth: options.periodOnly ? exportMonth : undefined };
   const result = await withFileName(fileNames(list), () => compareList(client, sequence, list, settings));
-  const { reconciliation, agrees, findings, verdict, isPartial } = result;
+  const { reconciliation, agrees, findings, periods, verdict, isPartial } = result;
   const { numbersListed, numbersIssued, omissions, recognised, tally } = reconciliation;
   const others =
     tally.countOf("rows", "other_format") +
@@ -230,7 +244,20 @@ async function compare(
   const warnings = [...result.notes, ...result.warnings];
   const advice = [...result.advice, ...suggestOptions(reconciliation, findings, options), ...warnings];
   const nearMisses = nearMissesJson(result.nearMisses);
-  return { agrees, findings, nearMisses, omissions, recognised, tally, counts, verdict, isPartial, advice, warnings };
+  return {
+    agrees,
+    findings,
+    periods,
+    nearMisses,
+    omissions,
+    recognised,
+    tally,
+    counts,
+    verdict,
+    isPartial,
+    advice,
+    warnings,
+  };
 }
 
 /** Suggests options that would remove findings caused by the list's shape rather than its numbers. */
@@ -255,6 +282,10 @@ function suggestOptions(
     hints.push("Some numbers don't belong to this sequence: use --skip-others to ignore them.");
   }
   return hints;
+}
+
+function periodJson({ name, firstDay, lastDay, isEmpty }: ComparedPeriod): object {
+  return { period: name, first_day: firstDay, last_day: lastDay, is_empty: isEmpty };
 }
 
 function omissionJson({ prefix, period, scopeKey, reason, count }: Omission): object {

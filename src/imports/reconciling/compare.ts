@@ -21,6 +21,7 @@ import { describeOmissions, UNCOUNTED } from "./coverage.js";
 import { dateAdvice } from "./date-advice.js";
 import { FINDING_TEXTS, type Finding } from "./findings.js";
 import { issuedNumbers } from "./issued-numbers.js";
+import { checkPeriod, whyWrongPeriod } from "./period-check.js";
 import { type MonthExport, periodNumbers, whyWholeTrail } from "./period-numbers.js";
 import { type PreparedList, prepareList } from "./prepare-list.js";
 import { type Reconciliation, reconcile } from "./reconcile.js";
@@ -32,6 +33,8 @@ export interface CompareOptions extends ReadOptions {
   readonly skipOthers?: true;
   /** Set by --period-only: the period is read with this function, and the numbers outside it aren't counted. */
   readonly exportMonth?: MonthExport | undefined;
+  /** The list is one tenant's part of a longer one, so the caller judges whether the period fits. */
+  readonly isPartOfList?: boolean;
 }
 
 /**
@@ -40,8 +43,9 @@ export interface CompareOptions extends ReadOptions {
 export async function compareList(client: Api, sequence: ListedSequence, list: JoinedList, options: CompareOptions) {
   const { formats } = sequence;
   const { period, asOf, skipOthers } = options;
+  const named = period === undefined ? undefined : { name: period, days: parsePeriod(formats[0], period) };
   const settings = {
-    days: period === undefined ? undefined : parsePeriod(formats[0], period),
+    days: named?.days,
     skipsOthers: skipOthers === true,
     hasDocumentIds: hasDocumentIds(list, options),
     lacking: lackingReasons(list, options),
@@ -68,11 +72,15 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
   const counts = `${numbersListed} ${numbersListed === 1 ? "number" : "numbers"} in the list, ${numbersIssued} issued`;
   // Every row was left out, although some are this sequence's. "No differences" would say that they were checked.
   const [misspelt] = numbersListed === 0 ? nearMisses.values() : [];
-  const outcome = findings.length === 0 && misspelt !== undefined ? nothingCompared(misspelt) : summarize(findings);
+  const periods = named === undefined ? [] : [await checkPeriod(client, formats[0], named, reconciliation)];
+  const cause = misspelt ? misspelling(misspelt) : options.isPartOfList ? undefined : whyWrongPeriod(periods);
+  const outcome = findings.length === 0 && cause ? `nothing was compared, because ${cause}` : summarize(findings);
   return {
     reconciliation,
-    /** Whether the list passes: nothing differs, and its numbers weren't all left out as misspelt. */
-    agrees: findings.length === 0 && misspelt === undefined,
+    /** Whether the list passes: nothing differs, its numbers weren't all misspelt, and the period can be its own. */
+    agrees: findings.length === 0 && cause === undefined,
+    /** The period that the user named, if any. */
+    periods,
     findings,
     nearMisses,
     verdict: withLeftOut(`${counts}: ${outcome}.`, "Not compared", leftOut),
@@ -163,8 +171,8 @@ export function describeFinding({ kind, respelling, isIssuedLater }: Finding): s
   return respelling === undefined ? FINDING_TEXTS[kind] : RESPELLINGS[respelling];
 }
 
-function nothingCompared({ text, fullNumber }: NearMiss): string {
-  return `nothing was compared, because the list spells its numbers differently, such as "${text}" for "${fullNumber}". Export the numbers exactly as Folio issued them`;
+function misspelling({ text, fullNumber }: NearMiss): string {
+  return `the list spells its numbers differently, such as "${text}" for "${fullNumber}". Export the numbers exactly as Folio issued them`;
 }
 
 function summarize(findings: readonly Finding[]): string {

@@ -47,6 +47,11 @@ export class Coverage {
     this.#scopeKeys.add(scopeKey);
   }
 
+  /** Whether the user named a period, and it has this date. */
+  isInPeriod(date: string): boolean {
+    return this.#days !== undefined && date >= this.#days.first && date <= this.#days.last;
+  }
+
   /** Why the list doesn't need to have a number of this series and date; undefined if it does. */
   exemption(series: Series, issue: { readonly date?: string; readonly isUndated?: boolean }): Reason | undefined {
     if (this.#days !== undefined && issue.isUndated) return "undated";

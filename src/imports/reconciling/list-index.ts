@@ -101,6 +101,10 @@ export class ListIndex {
     return first === last ? first : undefined;
   }
 
+  get firstDate(): string | undefined {
+    return this.#dates.last === "" ? undefined : this.#dates.first;
+  }
+
   get hasDates(): boolean {
     return this.#dates.last !== "" || this.hasAmbiguousDates;
   }

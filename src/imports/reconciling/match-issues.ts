@@ -21,6 +21,10 @@ export interface MatchedList extends PreparedList {
   numbersIssued: number;
   /** Whether an import would accept the issued numbers of the list: each was imported, or is listed with its document. */
   isImportable: boolean;
+  /** Whether Folio has a number in use in the period that the user named. */
+  hasIssueInPeriod: boolean;
+  /** The earliest date that Folio has for a listed number. */
+  firstListedDate?: string;
 }
 
 interface Matching extends MatchedList {
@@ -34,7 +38,8 @@ interface Matching extends MatchedList {
 export async function matchIssues(list: PreparedList, { events, issues }: IssuedNumbers): Promise<MatchedList> {
   const absent = new AbsentNumbers(list.formats[0]?.step ?? 1);
   const reader = new IssueReader(list.formats);
-  const matching: Matching = { ...list, absent, reader, events, numbersIssued: 0, isImportable: true };
+  const found = { numbersIssued: 0, isImportable: true, hasIssueInPeriod: false };
+  const matching: Matching = { ...list, ...found, absent, reader, events };
   for await (const issue of issues) matchIssue(matching, issue);
   // Each file's ambiguous dates are read in the order that matches the most of Folio's, which are all known now.
   list.index.settleDates();
@@ -69,6 +74,9 @@ function matchInUse(
   listed: Listed | undefined,
 ): void {
   const issue = matching.events.withCorrectedDate(drawn, counter);
+  // An undated import only counts if it is listed, because --period-only doesn't read the others.
+  if (listed !== undefined || !issue.isUndated)
+    matching.hasIssueInPeriod ||= matching.coverage.isInPeriod(issue.date ?? "");
   if (listed === undefined) {
     const series = matching.reader.readSeries(fullNumber) ?? issue;
     const exemption = matching.coverage.exemption(series, issue);
@@ -97,6 +105,8 @@ function noteListed(matching: Matching, listed: Listed, issue: Issue, counter: n
         ? { date, time, issue: { ...issue, counter } }
         : { date, time };
   }
+  if (date !== undefined && !issue.isUndated && date <= (matching.firstListedDate ?? date))
+    matching.firstListedDate = date;
   listed.isIssued = true;
   listed.origin = isImported ? "imported" : "drawn";
   listed.isForDocument ||= documentRef !== "";

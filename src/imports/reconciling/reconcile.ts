@@ -24,6 +24,10 @@ export interface Reconciliation extends Readonly<Pick<MatchedList, "numbersIssue
   /** The month that all dates of the list are in; undefined if they are in several, or if there are none. */
   readonly month: string | undefined;
   readonly hasAmbiguousDates: boolean;
+  /** Whether neither the list nor Folio has a number in use in the period that the user named. */
+  readonly isPeriodEmpty: boolean;
+  /** The earliest date of a listed number, in the list or in Folio; undefined if none has one. */
+  readonly listStart: string | undefined;
   /** The document columns that were found by their values. */
   readonly recognised: ReadonlyMap<TableSource, SpareColumn>;
   readonly secondColumns: readonly SecondColumn[];
@@ -55,6 +59,7 @@ function summarize(list: ComparedList): Reconciliation {
   const { index, absent, columns, options } = list;
   const { same, uuid, rounded, different } = list.agreements;
   const findings = [...absent.findings(), ...listedFindings(index.numbers, (entry) => hasOtherDocument(list, entry))];
+  const isInPeriod = (date: string) => list.coverage.isInPeriod(date);
   return {
     findings,
     tally: countRows(list, findings),
@@ -64,6 +69,8 @@ function summarize(list: ComparedList): Reconciliation {
     omissions: list.coverage.omissions,
     month: index.month,
     hasAmbiguousDates: index.hasAmbiguousDates,
+    isPeriodEmpty: !list.hasIssueInPeriod && !index.numbers.some(({ dates }) => [...dates].some(isInPeriod)),
+    listStart: [index.firstDate, list.firstListedDate].filter((date) => date !== undefined).sort()[0],
     recognised: columns.found,
     secondColumns: columns.second,
     respelt: countRespelt(list),

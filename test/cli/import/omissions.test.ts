@@ -32,7 +32,7 @@ t.test("reconcile counts unlisted periods and sites as not compared, or as missi
 });
 
 t.test("with --period, unlisted days of a daily sequence are missing, but undated numbers aren't", async (t) => {
-  const { file, run, define, post } = await importFixture(t);
+  const { world, file, run, define, post } = await importFixture(t);
   await define("D", "{PREFIX}{YYYY}{MM}{DD}-{SEQ}", { reset_rule: "daily" });
   for (const day of [29, 30, 30]) await post("next", { prefix: "D", document_date: `2026-12-${day}` });
   const december = (prefix: string, number: string) =>
@@ -45,6 +45,7 @@ t.test("with --period, unlisted days of a daily sequence are missing, but undate
   );
   await define("U", "{PREFIX}-{SEQ}");
   await run("import", "U", file("Number\nU-1\nU-2"), ...WRITE);
+  world.time = Date.UTC(2026, 11, 31);
   t.match(await december("U", "U-1"), { code: 0, stdout: /Not compared: 1 number in 1 series: 1 undated\.\n$/ });
 });
 

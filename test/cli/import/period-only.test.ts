@@ -51,6 +51,7 @@ t.test("reconcile --period-only", async (t) => {
     await define("Z", "{PREFIX}-{SEQ}", { time_zone: "Asia/Tokyo" });
     const compare = (month: string) => run("reconcile", "Z", list("Z-2"), "--period", month, "--period-only");
     t.match(await compare("2090-02"), { code: 4, stdout: /missing from the list\W+Z-1.*time zone has changed/s });
+    world.time = Date.UTC(2090, 2, 1);
     t.match(await compare("2090-03"), { code: 0, stdout: /not counted/ });
   });
 });
