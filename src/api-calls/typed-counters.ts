@@ -36,8 +36,9 @@ export function requireCounter(
   target: TargetSeries,
 ): TypedCounter {
   const read = readTypedCounter(definition, text, target);
-  if ("problem" in read) throw new CommandFailure(exitCode.usage, `${field} ${read.problem}`);
-  return read;
+  if (!("problem" in read)) return read;
+  const remedy = read.period ? `. To use that period's counter, pass --period ${read.period}` : "";
+  throw new CommandFailure(exitCode.usage, `${field} ${read.problem}${remedy}`);
 }
 
 /**

@@ -35,7 +35,7 @@ export const MESSAGES = {
   fromDay: "from {day}",
   untilDay: "until {day}",
   notGranted: "the counter {counter} is in none of the ranges of {prefix}: add its range first, with folio config add-range",
-  farDate: "the document date {documentDate} is {far}: correct it, or set any_date on the sequence {prefix}",
+  farDate: "the document date {documentDate} is {far}: correct it. To allow such dates, raise days_ahead or days_back, or set any_date on the sequence {prefix}",
   validUntil: "{prefix} is not valid on {day}: it is only valid until {validUntil}",
   validFrom: "{prefix} is not valid on {day}: it is only valid from {validFrom}",
   validBetween: "{prefix} is not valid on {day}: it is only valid from {validFrom} until {validUntil}",

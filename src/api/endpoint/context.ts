@@ -7,6 +7,7 @@ import { type Caller, requestProvenance } from "../schema/caller.js";
 import { trackCommits } from "./after-commit.js";
 import { NumberFormatter } from "./number-formatter.js";
 import { expectResult, type ResultKind } from "./results.js";
+import { proposeWithZoneAdvice } from "./zone-advice.js";
 
 type WithoutProvenance<One> = One extends unknown ? Omit<One, "provenance"> : never;
 
@@ -89,7 +90,7 @@ export function runInContext<Response>(
       backend,
       propose: async (command, kind, fieldName = snakeCase) => {
         const authored = { ...command, provenance: requestProvenance(request, call.caller) } as Command;
-        return expectResult(await backend.propose(authored, call.writeOptions), kind, fieldName);
+        return expectResult(await proposeWithZoneAdvice(backend, authored, call.writeOptions), kind, fieldName);
       },
     }),
   );

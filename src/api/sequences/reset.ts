@@ -25,6 +25,7 @@ import {
   scopeProperties,
 } from "../schema/requests.js";
 import { currentLevel } from "./configure.js";
+import { offerYearlyRule } from "./yearly-rule.js";
 
 const series = {
   period: optional(periodField, "The counter's period; defaults to the current period"),
@@ -148,7 +149,7 @@ export async function resetCounter(fields: Fields<typeof request>, context: Endp
     const name = snakeCase(field);
     if (name === "new_value" && fields.new_value === undefined) return "set_to";
     return name in series ? seriesPath + name : name;
-  });
+  }).catch((error: unknown) => offerYearlyRule(error, command, context));
   return {
     success: true,
     message: describeReset(done),

@@ -80,7 +80,11 @@ export function counterReader(
   const definition = parseDefinition(config.prefix, config);
   const period = periodOf(parseCivilDate(day) as CivilDate, definition);
   const scopeKey = scopeKeyOf(definition.scope, { site, partition, documentType });
-  return (text) => readTypedCounter(definition, text, { period, scopeKey });
+  return (text) => {
+    const read = readTypedCounter(definition, text, { period, scopeKey });
+    if (!("problem" in read) || !read.period) return read;
+    return { problem: `${read.problem}. To set that period's counter, use folio reset with --period ${read.period}` };
+  };
 }
 
 /** The files that the user chose, and how to read them. */

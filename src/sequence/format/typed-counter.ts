@@ -22,8 +22,8 @@ export interface TypedCounter {
   readonly slot?: NumberSlot;
 }
 
-/** `problem` continues a sentence that starts with the field's name. */
-export type CounterReading = TypedCounter | { readonly problem: string };
+/** `problem` continues a sentence that starts with the field's name. `period` is set for a number of another period. */
+export type CounterReading = TypedCounter | { readonly problem: string; readonly period?: string };
 
 /** The value of plain digits; undefined for any other text, and for digits that exceed every counter. */
 export function plainCounter(text: string): number | undefined {
@@ -67,12 +67,12 @@ function readText(definition: Definition, text: string, target: TargetSeries): C
     };
   }
   const { period = slot.period, scopeKey = slot.scopeKey } = target;
-  if (period !== slot.period) return otherSeries(text, "period", slot.period, period);
+  if (period !== slot.period) return { ...otherSeries(text, "period", slot.period, period), period: slot.period };
   const [shown = "", wanted = ""] = [slot.scopeKey, scopeKey].map((key) => key.slice(scope.length + 1).normalize());
   return shown === wanted ? { counter: slot.counter, slot } : otherSeries(text, scope.replace("_", " "), shown, wanted);
 }
 
-function otherSeries(text: string, kind: string, shown: string, wanted: string): CounterReading {
+function otherSeries(text: string, kind: string, shown: string, wanted: string) {
   const why = wanted === "" ? `but it applies to every ${kind}: give only the counter` : `not to ${wanted}`;
   return { problem: `is ${text}, which belongs to the ${kind} ${shown}, ${why}` };
 }
