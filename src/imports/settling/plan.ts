@@ -153,8 +153,9 @@ function judge(action: Action, rows: NumberRows, current: Use, earlier: readonly
   // An earlier run may have released the number, which is why another document has it now.
   if (mismatch !== undefined) return action === "release" && namesReleasedDocument ? ALREADY : mismatch;
   if (current.state === target) return ALREADY;
-  // The list of an imported number may be another cluster's export, with that cluster's message ids.
-  if (rows.messageIds.length > 0 && !namesCurrent && !current.imported) {
+  // An id that names none of the number's draws is ignored: the application may have its own column of that name. The
+  // list of an imported number may be another cluster's export, whose ids can match by chance.
+  if (!namesCurrent && !current.imported && earlier.some((use) => namesDraw(rows, use))) {
     if (action === "release" && released.some((use) => namesDraw(rows, use))) return ALREADY;
     return reject(`belongs to the draw ${current.message_id}, but the list names ${rows.messageIds[0]}`);
   }

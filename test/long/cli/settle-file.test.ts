@@ -203,6 +203,7 @@ t.test("repeating a release leaves a number that the same document has drawn aga
   for (const rows of [
     ["number,document_ref", "INV-1,order-1"],
     ["number,document_ref,message_id", "INV-1,order-1,01-Feb"],
+    ["number,document_ref,message_id", "INV-1,order-1,1798912345678-0"],
   ]) {
     t.match(await run(release, rows), { code: 4, stderr: /column named message_id.*folio find NUMBER --in INV/ });
   }
@@ -221,8 +222,12 @@ t.test("a message_id may be that of a later record, and another program's is ign
   t.match(await run(line, [(await command("gaps INV -o csv")).stdout]), { code: 0 });
   t.match(await run(`${line} --only kind=confirmed`, [(await command("audit INV -o csv")).stdout]), { code: 0 });
   t.match(await run(line, ["number,document_ref,Message ID", "INV-3,order-3,<a1@example.com>"]), { code: 0 });
-  t.match(await run(line, ["number,Message ID", "INV-4,999-0"]), { code: 4 });
-  t.equal(await states(), "void void void issued issued");
+  t.match(await run(line, ["number,Message ID", "INV-4,999-0"]), { code: 0 });
+  // The id of an entry in a Redis stream.
+  const own = ["number,message_id", "INV-5,1798912345678-0"];
+  for (const more of ["", " --no-documents"]) t.match(await run(`confirm INV${more}`, own), { code: 0 });
+  t.match(await run("confirm INV --write", own), { code: 0 });
+  t.equal(await states(), "void void void void confirmed");
 });
 
 t.test("an application's ids aren't compared with attempts, and a reused number needs its draw", async (t) => {
