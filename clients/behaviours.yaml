@@ -52,13 +52,17 @@
     - next: { prefix: "${prefix}" }
       gives: { full_number: "${prefix}000001", prefix: "${prefix}", counter: 1, period: "", replayed: false }
     - next: { prefix: "${prefix}" }
-      gives: { full_number: "${prefix}000002", generated_at: "/^20.*Z$/", message_id: /./ }
+      gives: { full_number: "${prefix}000002", generated_at: "/^20.*Z$/", message_id: /./, dated: /^20..-..-..$/ }
 
-- name: a retry that names another date is told the date of its number
+- name: a retry is told the date of its number
   steps:
     - client: {}
     - next: { prefix: "${prefix}", document_ref: one, document_date: "2026-10-31" }
-      gives: { counter: 1 }
+      gives: { counter: 1, dated: "2026-10-31" }
+    - next: { prefix: "${prefix}", document_ref: one }
+      gives: { counter: 1, replayed: true, dated: "2026-10-31" }
+    - number_documents: { prefix: "${prefix}", documents: [{ document_ref: one }] }
+      gives: [{ counter: 1, replayed: true, dated: "2026-10-31" }]
     - next: { prefix: "${prefix}", document_ref: one, document_date: "2026-11-02" }
       gives: { counter: 1, replayed: true, document_date: "2026-10-31" }
     - next_batch: { prefix: "${prefix}", count: 2, document_ref: two, document_date: "2026-10-30" }

@@ -14,13 +14,15 @@ names:
 
 # Result types. `of` names the protocol's message, and `fields` defaults to all its fields. `later` lists fields that
 # were added after a release: they have defaults, so that existing code that constructs the record keeps working.
+# TypeScript has no defaults, so a later field must also be `omittable` for a program's test doubles to compile without it.
 records:
   DrawnNumber:
     {
       of: GetNextResponse,
-      fields: full_number prefix counter period generated_at message_id replayed remaining created document_date,
-      later: created document_date,
-      absent: document_date,
+      fields: full_number prefix counter period generated_at message_id replayed remaining created document_date dated,
+      later: created document_date dated,
+      absent: document_date dated,
+      omittable: dated,
     }
   DrawnRange: { of: NumberRange }
   DrawnBatch:

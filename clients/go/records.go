@@ -24,6 +24,8 @@ type DrawnNumber struct {
 	Created bool
 	// Only set if a retry names a different date than its number has: the number's date, counting corrections.
 	DocumentDate string
+	// The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it.
+	Dated string
 }
 
 func drawnNumberOf(message *sequentialid.GetNextResponse) DrawnNumber {
@@ -38,6 +40,7 @@ func drawnNumberOf(message *sequentialid.GetNextResponse) DrawnNumber {
 		Remaining:    message.Remaining,
 		Created:      message.GetCreated(),
 		DocumentDate: message.GetDocumentDate(),
+		Dated:        message.GetDated(),
 	}
 }
 

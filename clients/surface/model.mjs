@@ -89,7 +89,7 @@ function pick(message, names) {
 /** The result types in a language. */
 export function records(language) {
   return Object.entries(table.records).map(([name, entry]) => {
-    const { of, fields, presets, absent = "", always = "", later = "", else: others = {} } = entry;
+    const { of, fields, presets, absent = "", always = "", later = "", omittable = "", else: others = {} } = entry;
     const own = fields === undefined ? messages.get(of).fields : pick(of, namesIn(fields));
     const inherited = entry.extends && messages.get(table.records[entry.extends].of).fields.map((field) => field.name);
     return {
@@ -107,6 +107,7 @@ export function records(language) {
         isAbsentIfEmpty: absent.split(" ").includes(field.name),
         isAlways: always.split(" ").includes(field.name),
         isLater: later.split(" ").includes(field.name),
+        isOmittable: omittable.split(" ").includes(field.name),
         fallback: others[field.name],
       })),
     };

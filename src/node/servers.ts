@@ -113,7 +113,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   });
   const { nodeId } = config;
   const { requests: requestMetrics } = metrics;
-  // Handles workers' draws. If a retry names the wrong document date, `withRetryDates` adds the real one to its result.
+  // Handles workers' draws. Workers can't read the state, so `withRetryDates` looks up the dates of retries here.
   const admission = new Admission({ access, backend: withRetryDates(backend), logger, crash: fatal });
   return {
     rest,

@@ -1,5 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import { instantText } from "../../lib/time.js";
+import { type CivilDate, formatCivilDate, isSameDay } from "../../sequence/definition/civil-date.js";
 import { fewLeft } from "../../sequence/public/advice.js";
 import { NumberRenderers, type RenderNumber } from "../../sequence/public/formats.js";
 import type { Drawn, FormattedNumber, NumberRange } from "../../sequence/public/requests.js";
@@ -54,6 +55,8 @@ export class NumberFormatter {
   readonly #renderers = new NumberRenderers();
   #time = 0;
   #timeText = instantText(0);
+  #date: CivilDate | undefined;
+  #dateText = "";
 
   /** The number of a single draw. */
   number(drawn: Drawn): FormattedNumber {
@@ -104,6 +107,15 @@ export class NumberFormatter {
       this.#timeText = instantText(drawn.time);
     }
     return this.#timeText;
+  }
+
+  /** The date that the numbers were drawn with. Nearly all draws are for today, so the last text is cached. */
+  date({ date }: Drawn): string {
+    if (!isSameDay(date, this.#date)) {
+      this.#date = date;
+      this.#dateText = formatCivilDate(date);
+    }
+    return this.#dateText;
   }
 
   #renderer(drawn: FormattableNumbers): RenderNumber {

@@ -59,6 +59,11 @@ export const drawResponse = Type.Object(
     period: seriesPeriod,
     generated_at: instant,
     message_id: Type.String({ description: "The draw's id in the audit trail" }),
+    dated: Type.String({
+      description:
+        "The date under which reports list the number, YYYY-MM-DD: the request's document_date, or else the day of " +
+        "the draw in the sequence's time zone. A retry gets the number's date, counting corrections",
+    }),
     created: createdSchema,
     remaining: remainingSchema,
     document_date: otherDateSchema,

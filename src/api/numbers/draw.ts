@@ -155,6 +155,7 @@ export function nextBody(drawn: DatedDraw, formatter: NumberFormatter): Static<t
     period: drawn.period,
     generated_at: formatter.generatedAt(drawn),
     message_id: drawn.messageId,
+    dated: drawn.currentDate ?? formatter.date(drawn),
     ...remainingField(drawn),
     ...createdField(drawn),
     ...(drawn.otherDate !== undefined && { document_date: drawn.otherDate }),
@@ -210,6 +211,7 @@ export function nextMessage(drawn: DatedDraw, formatter: NumberFormatter, atLead
     remaining: remainingInt64(drawn),
     created: hasCreated(drawn),
     documentDate: drawn.otherDate ?? "",
+    dated: drawn.currentDate ?? formatter.date(drawn),
   };
 }
 

@@ -31,6 +31,7 @@ export const drawnExample = {
   period: "2026",
   generated_at: TIME,
   message_id: "12-0",
+  dated: "2026-12-18",
 };
 
 export const batchDrawnExample = {

@@ -58,7 +58,7 @@ const DRAW_EFFECT: Effect = {
 
 const DRAWN_CSV = [
   ...["full_number", "counter", "prefix", "period", "generated_at", "message_id"],
-  ...["created", "remaining", "replayed", "document_date"],
+  ...["created", "remaining", "replayed", "document_date", "dated"],
 ];
 
 export function nextCommand() {

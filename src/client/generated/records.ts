@@ -19,6 +19,8 @@ export interface DrawnNumber {
   readonly created: boolean;
   /** Only set if a retry names a different date than its number has: the number's date, counting corrections. */
   readonly documentDate: string | undefined;
+  /** The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it. */
+  readonly dated?: string | undefined;
 }
 
 export function drawnNumberOf(message: wire.GetNextResponse): DrawnNumber {
@@ -26,6 +28,7 @@ export function drawnNumberOf(message: wire.GetNextResponse): DrawnNumber {
   return {
     ...fields,
     documentDate: fields.documentDate || undefined,
+    dated: fields.dated || undefined,
   };
 }
 

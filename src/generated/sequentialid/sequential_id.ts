@@ -65,6 +65,8 @@ export interface GetNextResponse {
     | undefined;
   /** Only set if a retry names a different date than its number has: the number's date, counting corrections. */
   documentDate: string;
+  /** The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it. */
+  dated: string;
 }
 
 export interface StreamNextRequest {
@@ -1381,6 +1383,7 @@ function createBaseGetNextResponse(): GetNextResponse {
     created: false,
     remaining: undefined,
     documentDate: "",
+    dated: "",
   };
 }
 
@@ -1424,6 +1427,9 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
     }
     if (message.documentDate !== "") {
       writer.uint32(258).string(message.documentDate);
+    }
+    if (message.dated !== "") {
+      writer.uint32(266).string(message.dated);
     }
     return writer;
   },
@@ -1529,6 +1535,14 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
             message.documentDate = reader.string();
             continue;
           }
+          case 33: {
+            if (tag !== 266) {
+              break;
+            }
+
+            message.dated = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1559,6 +1573,7 @@ export const GetNextResponse: MessageFns<GetNextResponse> = {
       ? BigInt(object.remaining)
       : undefined;
     message.documentDate = object.documentDate ?? "";
+    message.dated = object.dated ?? "";
     return message;
   },
 };

@@ -44,6 +44,7 @@ t.test("GetNext draws one number and returns all its fields", async (t) => {
     prefix: "SG",
     counter: 42n,
     generatedAt: "2026-11-20T08:30:00.000Z",
+    dated: "2026-11-20",
     messageId: "17-0",
     period: "2026",
     replayed: true,

@@ -30,6 +30,7 @@ t.test("POST /next draws one number and returns every documented field", async (
     period: "",
     generated_at: "2026-11-20T08:30:00.000Z",
     message_id: "17-0",
+    dated: "2026-11-20",
   });
   t.equal(answer.headers["cache-control"], "no-store");
   t.notOk("idempotency-replayed" in answer.headers);

@@ -19,7 +19,7 @@ async function startWithInvoices(t: Test) {
       payload,
       headers: { ...ADMIN, ...headers },
     });
-    if (status !== 200) throw new Error(JSON.stringify(body));
+    if (status >= 300) throw new Error(JSON.stringify(body));
     return body;
   };
   const correct = (full_number: string, document_date: string) =>
@@ -36,11 +36,71 @@ t.test("a retry returns the number's current document date only if the request n
   t.strictSame(await next(), first);
   t.strictSame(await next("2027-01-02"), { ...first, document_date: "2026-12-31" });
   await correct("INV2026-1", "2026-12-30");
-  t.strictSame(await next("2026-12-30"), first);
-  t.strictSame(await next("2026-12-31"), { ...first, document_date: "2026-12-30" });
+  const corrected = { ...first, dated: "2026-12-30" };
+  t.strictSame(await next(), corrected);
+  t.strictSame(await next("2026-12-30"), corrected);
+  t.strictSame(await next("2026-12-31"), { ...corrected, document_date: "2026-12-30" });
   await post("void", { prefix: "INV", full_number: "INV2026-1", reason: "redated" });
   const again = await next("2027-01-02");
   t.same([again["full_number"], "document_date" in again], ["INV2027-1", false]);
+  t.same([first["dated"], again["dated"]], ["2026-12-31", "2027-01-02"]);
+});
+
+t.test("a retry with only an idempotency key is dated as its number is, counting corrections", async (t) => {
+  const { post, correct } = await startWithInvoices(t);
+  const next = () => post("next", { prefix: "INV" }, { "idempotency-key": "k" });
+  const first = await next();
+  t.equal(first["dated"], "2026-11-20");
+  await correct("INV2026-1", "2026-11-03");
+  t.strictSame(await next(), { ...first, dated: "2026-11-03" });
+});
+
+t.test("each document of a list has its own date, whether it is new, corrected, reserved or imported", async (t) => {
+  const { post, correct } = await startWithInvoices(t);
+  const numbers = [
+    { full_number: "INV2025-1", document_ref: "imported", document_date: "2025-03-04" },
+    { full_number: "INV2025-2", document_ref: "imported without a date" },
+  ];
+  await post("import/INV", { numbers, reason: "old" });
+  await post("next", { prefix: "INV", document_ref: "corrected" });
+  await correct("INV2026-1", "2026-11-03");
+  const reserved = await post("reservations", { prefix: "INV", ttl_seconds: 60, document_date: "2026-11-05" });
+  await post(`reservations/${reserved["reservation_id"]}/confirm`, { document_ref: "reserved" });
+  const known = ["imported", "imported without a date", "corrected", "reserved"];
+  const documents = [
+    ...known.map((document_ref) => ({ document_ref })),
+    { document_ref: "new" },
+    { document_ref: "new with a date", document_date: "2026-11-07" },
+  ];
+  const results = (await post("documents", { prefix: "INV", documents }))["results"] as Record<string, unknown>[];
+  t.same(
+    results.map(({ dated }) => dated),
+    ["2025-03-04", "2025-12-31", "2026-11-03", "2026-11-05", "2026-11-20", "2026-11-07"],
+  );
+  t.notOk(results.some((result) => "document_date" in result));
+});
+
+t.test("a reused number has the date of its new document, not the corrected date of the old one", async (t) => {
+  const { world, post, correct } = await startWithInvoices(t);
+  world.configured("INV", { gapPolicy: "reuse" });
+  await post("next", { prefix: "INV", document_ref: "old" });
+  await correct("INV2026-1", "2026-11-03");
+  await post("release", { prefix: "INV", full_number: "INV2026-1", reason: "not needed" });
+  const next = () => post("next", { prefix: "INV", document_ref: "new" });
+  const reused = { full_number: "INV2026-1", dated: "2026-11-20" };
+  t.has([await next(), await next()], [reused, reused]);
+});
+
+t.test("only a retry looks up its date, and a batch has none", async (t) => {
+  const { backend, post } = await startWithInvoices(t);
+  const batch = () => post("batch", { prefix: "INV", count: 1, document_ref: "batch" });
+  const next = () => post("next", { prefix: "INV", document_ref: "7" });
+  const lookups = t.capture(backend, "query", backend.query);
+  t.notOk("dated" in (await batch()) || "dated" in (await batch()));
+  await next();
+  t.equal(lookups().length, 0);
+  await next();
+  t.equal(lookups().length, 1);
 });
 
 t.test(
@@ -60,7 +120,7 @@ t.test("a retry with an idempotency key returns the corrected document date", as
   const next = () => post("next", { prefix: "INV", document_date: "2026-11-02" }, { "idempotency-key": "k" });
   const first = await next();
   await correct("INV2026-1", "2026-11-03");
-  t.strictSame(await next(), { ...first, document_date: "2026-11-03" });
+  t.strictSame(await next(), { ...first, dated: "2026-11-03", document_date: "2026-11-03" });
 });
 
 t.test("a retried batch returns the first of its numbers' dates that differs from the requested one", async (t) => {
@@ -81,11 +141,11 @@ t.test("a retry over gRPC returns the differing date, both in unary calls and on
   const client = new FolioClient({ addresses: [server.address] });
   t.teardown(() => client.close());
   const [first, later] = ["2026-11-02", "2026-11-03"].map((documentDate) => ({ documentRef: "7", documentDate }));
-  t.equal((await client.next("INV", first)).documentDate, undefined);
-  t.equal((await client.next("INV", later)).documentDate, "2026-11-02");
+  t.hasStrict(await client.next("INV", first), { dated: "2026-11-02", documentDate: undefined });
+  t.hasStrict(await client.next("INV", later), { dated: "2026-11-02", documentDate: "2026-11-02" });
   t.equal((await client.nextBatch("INV", 1, later)).documentDate, "2026-11-02");
   const stream = server.client.streamNext();
   stream.end(StreamNextRequest.fromPartial({ draws: [{ requestId: "r", request: { prefix: "INV", ...later } }] }));
   const [{ answers }] = (await once(stream, "data")) as [StreamNextResponse];
-  t.equal(answers[0]?.number?.documentDate, "2026-11-02");
+  t.has(answers[0]?.number, { dated: "2026-11-02", documentDate: "2026-11-02" });
 });

@@ -121,6 +121,8 @@ t.test(
       const redated = await client.next("DATED", { documentRef: "7", documentDate: "2026-11-02" });
       const { body } = await callRest("/api/v1/next/DATED?document_ref=7&document_date=2026-11-02");
       t.same([redated.documentDate, body["document_date"]], ["2026-10-31", "2026-10-31"]);
+      const undated = await client.next("DATED", { documentRef: "7" });
+      t.strictSame([undated.dated, undated.documentDate, body["dated"]], ["2026-10-31", undefined, "2026-10-31"]);
     });
     await t.test("a worker process that exits is replaced, and clients keep working", async (t) => {
       const front = lines().find((line) => line["msg"] === "answered" && line["pid"] !== node.pid)?.["pid"];

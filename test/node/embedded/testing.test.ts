@@ -16,6 +16,21 @@ t.test("a test can simulate the year rollover in one line", async (t) => {
   }, /can't go back/);
 });
 
+t.test("a draw is dated in its sequence's time zone, and a retry keeps that date", async (t) => {
+  const folio = new TestFolio({ now: "2026-12-31T23:30:00Z" });
+  const yearly = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
+  await folio.updateConfig("DE", { ...yearly, timeZone: "Europe/Berlin" });
+  await folio.updateConfig("US", { ...yearly, timeZone: "America/New_York" });
+  const invoice = { documentRef: "invoice-1" };
+  t.has(await folio.next("DE", invoice), { fullNumber: "DE2027-0001", dated: "2027-01-01" });
+  t.has(await folio.next("US", invoice), { fullNumber: "US2026-0001", dated: "2026-12-31" });
+  folio.now = "2027-01-05T12:00:00Z";
+  await folio.updateConfig("DE", { timeZone: "Europe/London" });
+  t.hasStrict(await folio.next("DE", invoice), { dated: "2027-01-01", documentDate: undefined });
+  const listed = await folio.numberDocuments("US", [invoice, { documentRef: "invoice-2" }]);
+  t.has(listed, [{ dated: "2026-12-31" }, { dated: "2027-01-05" }]);
+});
+
 t.test("every call to the test instance returns the same results and errors as a real cluster", async (t) => {
   const folio = new TestFolio({ now: "2026-11-20T08:00:00Z" });
   const batch = await folio.nextBatch("SG", 3);

@@ -28,6 +28,8 @@ class DrawnNumber:
     created: bool = False
     #: Only set if a retry names a different date than its number has: the number's date, counting corrections.
     document_date: Optional[str] = None
+    #: The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it.
+    dated: Optional[str] = None
 
 
 def drawn_number_of(message: wire.GetNextResponse) -> DrawnNumber:
@@ -42,6 +44,7 @@ def drawn_number_of(message: wire.GetNextResponse) -> DrawnNumber:
         remaining=message.remaining if message.HasField("remaining") else None,
         created=message.created,
         document_date=message.document_date or None,
+        dated=message.dated or None,
     )
 
 

@@ -644,10 +644,11 @@ class GetNextRequest(_message.Message):
     def __init__(self, prefix: _Optional[str] = ..., client_id: _Optional[str] = ..., correlation_id: _Optional[str] = ..., idempotency_key: _Optional[str] = ..., generated_by: _Optional[str] = ..., site: _Optional[str] = ..., partition: _Optional[str] = ..., document_type: _Optional[str] = ..., document_date: _Optional[str] = ..., document_ref: _Optional[str] = ...) -> None: ...
 
 class GetNextResponse(_message.Message):
-    __slots__ = ["at_leader", "counter", "created", "document_date", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
+    __slots__ = ["at_leader", "counter", "created", "dated", "document_date", "full_number", "generated_at", "message_id", "period", "prefix", "remaining", "replayed"]
     AT_LEADER_FIELD_NUMBER: _ClassVar[int]
     COUNTER_FIELD_NUMBER: _ClassVar[int]
     CREATED_FIELD_NUMBER: _ClassVar[int]
+    DATED_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_DATE_FIELD_NUMBER: _ClassVar[int]
     FULL_NUMBER_FIELD_NUMBER: _ClassVar[int]
     GENERATED_AT_FIELD_NUMBER: _ClassVar[int]
@@ -659,6 +660,7 @@ class GetNextResponse(_message.Message):
     at_leader: bool
     counter: int
     created: bool
+    dated: str
     document_date: str
     full_number: str
     generated_at: str
@@ -667,7 +669,7 @@ class GetNextResponse(_message.Message):
     prefix: str
     remaining: int
     replayed: bool
-    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ..., document_date: _Optional[str] = ...) -> None: ...
+    def __init__(self, full_number: _Optional[str] = ..., prefix: _Optional[str] = ..., counter: _Optional[int] = ..., generated_at: _Optional[str] = ..., message_id: _Optional[str] = ..., period: _Optional[str] = ..., replayed: bool = ..., at_leader: bool = ..., created: bool = ..., remaining: _Optional[int] = ..., document_date: _Optional[str] = ..., dated: _Optional[str] = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = ["consistency", "document_type", "partition", "prefix", "site"]
