@@ -176,7 +176,7 @@ function restName(setting: string): string {
 }
 
 /** A command that the app proposed, and its result. */
-export type Proposal = Pick<Call, "command" | "result" | "numbers" | "id">;
+export type Proposal = Pick<Call, "command" | "result" | "numbers" | "dated" | "id">;
 
 /** One app serves all lives, because building it takes longer than playing one. */
 export class RestDriver {
@@ -210,7 +210,7 @@ export class RestDriver {
     const shown = texts ?? (own.numbers.length === 1 && body.full_number ? [body.full_number] : undefined);
     if (shown !== undefined) same("numbers in the response", shown.length, own.numbers.length);
     const numbers = own.numbers.map(({ counter, text }, index) => ({ counter, text: shown?.[index] ?? text }));
-    return [...this.#proposals, { ...own, command, numbers }];
+    return [...this.#proposals, { ...own, command, numbers, dated: body.dated }];
   }
 
   async summary(world: NumberingWorld, prefix: string): Promise<readonly SummaryLine[]> {

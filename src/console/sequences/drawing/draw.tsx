@@ -39,6 +39,13 @@ export function DrawButton({ definition, onDrawn }: DrawProps) {
   );
 }
 
+/** The date can differ from the day of the draw as the browser shows it, if only because of the sequence's time zone. */
+function numberDate(drawn: Drawn): string {
+  // Nodes before 0.20.0 send no `dated`, and a load balancer may route the draw to one during an upgrade.
+  const date = drawn.document_date ?? drawn.dated;
+  return date ? `, with the document date ${date}` : "";
+}
+
 /** Draws real numbers, and releases those that aren't needed. */
 function Draw({ definition, onDrawn }: DrawProps) {
   const { prefix, document_required: isRequired = false } = definition;
@@ -89,7 +96,7 @@ function Draw({ definition, onDrawn }: DrawProps) {
             <span class="aside">
               {drawn.replayed ? "Already issued for this document on " : ""}
               {instant(drawn.generated_at)}
-              {drawn.document_date !== undefined && `, with the document date ${drawn.document_date}`}
+              {numberDate(drawn)}
             </span>
             {!drawn.replayed && (
               <NumberAction

@@ -272,6 +272,8 @@ export interface Call<Request extends Command = Command> {
   readonly result: CommandResult;
   /** The numbers in the result. `text` is "" if the result doesn't format them. */
   readonly numbers: readonly { readonly counter: number; readonly text: string }[];
+  /** The date in the REST response of a single draw. */
+  readonly dated?: string;
   /** The command's message id. */
   readonly id: string;
   readonly time: number;

@@ -186,6 +186,12 @@ function checkReplay<One extends Pick<Grant, "holdings">>(
   return grant;
 }
 
+/** Over REST, a single draw returns the date that the reference's reports use for its number. */
+function checkDated(call: Call<Draw>, grant: Grant | undefined): void {
+  if (call.rest === undefined || call.command.batch) return;
+  expectSame(call, "date in the response", call.dated, grant?.holdings[0]?.date);
+}
+
 export function judgeDraw(books: Books, call: Call<Draw>): void {
   const { command } = call;
   const { prefix, count, batch, contiguous, documentDate } = command;
@@ -200,6 +206,7 @@ export function judgeDraw(books: Books, call: Call<Draw>): void {
     const target = admit(books, call, command, must, key.doubts);
     if (target === undefined) return;
     const grant = { holdings: issueNext(books, call, target, command, { state: "issued", expiresAt: 0 }), scope };
+    checkDated(call, grant);
     key.store({ grant });
     books.giveToDocument(prefix, documentRef, grant);
     return;
@@ -217,6 +224,7 @@ export function judgeDraw(books: Books, call: Call<Draw>): void {
   // Below level 12, a UUID could draw once in each letter case. The key then decides which numbers are replayed.
   const isKeyed = documentRef === "" || (use !== undefined && spellings(documentRef, call.level).length > 1);
   const grant = checkReplay(books, call, isKeyed ? keyed : [document]) ?? document;
+  checkDated(call, grant);
   if (use === undefined && documentRef !== "" && !key.isLane) key.store({ grant }, true);
 }
 
