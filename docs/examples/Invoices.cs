@@ -1,11 +1,11 @@
 // Numbers a committed invoice over REST. Needs .NET 8 or later. Use it as Program.cs of a new console project.
-// Usage: dotnet run -- INVOICE_UUID YYYY-MM-DD
+// Usage: dotnet run -- INVOICE_UUID [YYYY-MM-DD]
 
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 
-public record DrawnNumber(string FullNumber, string? DocumentDate);
+public record DrawnNumber(string FullNumber, string? Dated);
 
 public static class Invoices
 {
@@ -24,20 +24,22 @@ public static class Invoices
 
     public static async Task Main(string[] args)
     {
-        if (args.Length != 2)
+        if (args.Length is < 1 or > 2)
         {
-            throw new ArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
+            throw new ArgumentException("expected: INVOICE_UUID [YYYY-MM-DD]");
         }
-        var date = DateOnly.ParseExact(args[1], "yyyy-MM-dd", CultureInfo.InvariantCulture);
+        DateOnly? date = args.Length == 2 ? DateOnly.ParseExact(args[1], "yyyy-MM-dd", CultureInfo.InvariantCulture) : null;
         var number = await DrawAsync(args[0], date);
-        // A retry on a later day gets the first draw's date.
-        var dated = number.DocumentDate ?? args[1];
+        if (number.Dated is null)
+        {
+            throw new InvalidOperationException("Folio returned no date: every node needs version 0.20.0 or later");
+        }
         // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
-        Console.WriteLine($"{number.FullNumber} {dated}");
+        Console.WriteLine($"{number.FullNumber} {number.Dated}");
     }
 
-    // Returns the invoice's number. The same id gets the same number, and the date selects the year.
-    public static async Task<DrawnNumber> DrawAsync(string invoiceId, DateOnly date)
+    // Returns the invoice's number and date, which a retry gets too. With a null date, Folio chooses it.
+    public static async Task<DrawnNumber> DrawAsync(string invoiceId, DateOnly? date)
     {
         if (string.IsNullOrWhiteSpace(invoiceId))
         {
@@ -47,8 +49,11 @@ public static class Invoices
         {
             ["prefix"] = "INV",
             ["document_ref"] = invoiceId,
-            ["document_date"] = date,
         };
+        if (date.HasValue)
+        {
+            body["document_date"] = date.Value;
+        }
         return JsonSerializer.Deserialize<DrawnNumber>(await PostAsync("next", body), Json)!;
     }
 

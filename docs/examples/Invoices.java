@@ -1,5 +1,5 @@
 // Numbers a committed invoice over REST. Needs Java 11 or later, and Gson.
-// Usage: java -cp gson.jar Invoices.java INVOICE_UUID YYYY-MM-DD
+// Usage: java -cp gson.jar Invoices.java INVOICE_UUID [YYYY-MM-DD]
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -28,18 +28,18 @@ public class Invoices {
     private static volatile int preferredNode;
 
     public static void main(String[] args) throws IOException, InterruptedException {
-        if (args.length != 2) {
-            throw new IllegalArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
+        if (args.length < 1 || args.length > 2) {
+            throw new IllegalArgumentException("expected: INVOICE_UUID [YYYY-MM-DD]");
         }
-        JsonObject number = draw(args[0], LocalDate.parse(args[1]));
-        String fullNumber = number.get("full_number").getAsString();
-        // A retry on a later day gets the first draw's date.
-        String date = number.has("document_date") ? number.get("document_date").getAsString() : args[1];
+        JsonObject number = draw(args[0], args.length == 2 ? LocalDate.parse(args[1]) : null);
+        if (!number.has("dated")) {
+            throw new IOException("Folio returned no date: every node needs version 0.20.0 or later");
+        }
         // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
-        System.out.println(fullNumber + " " + date);
+        System.out.println(number.get("full_number").getAsString() + " " + number.get("dated").getAsString());
     }
 
-    /** Returns the invoice's number. The same id gets the same number, and the date selects the year. */
+    /** Returns the invoice's number and date, which a retry gets too. With a null date, Folio chooses it. */
     static JsonObject draw(String invoiceId, LocalDate date) throws IOException, InterruptedException {
         if (invoiceId.isBlank()) {
             throw new IllegalArgumentException("a retry needs the document's id");
@@ -47,7 +47,9 @@ public class Invoices {
         var body = new JsonObject();
         body.addProperty("prefix", "INV");
         body.addProperty("document_ref", invoiceId);
-        body.addProperty("document_date", date.toString());
+        if (date != null) {
+            body.addProperty("document_date", date.toString());
+        }
         return post("next", body);
     }
 

@@ -1,7 +1,7 @@
 <?php
 
 // Numbers a committed invoice over REST. Needs PHP 7.4 or later, with the curl extension.
-// Usage: php invoices.php INVOICE_UUID YYYY-MM-DD
+// Usage: php invoices.php INVOICE_UUID [YYYY-MM-DD]
 
 declare(strict_types=1);
 
@@ -9,17 +9,20 @@ const NODES = ["http://127.0.0.1:8080", "http://127.0.0.1:8081", "http://127.0.0
 const ATTEMPT_TIMEOUT_SECONDS = 5;
 const CALL_TIMEOUT_SECONDS = 30;
 
-/** Returns the invoice's number. The same id gets the same number, and the date selects the year. */
-function draw(string $invoiceId, DateTimeInterface $date): array
+/** Returns the invoice's number and date, which a retry gets too. With a null date, Folio chooses it. */
+function draw(string $invoiceId, ?DateTimeInterface $date): array
 {
     if (trim($invoiceId) === "") {
         throw new InvalidArgumentException("a retry needs the document's id");
     }
-    return post("next", [
+    $body = [
         "prefix" => "INV",
         "document_ref" => $invoiceId,
-        "document_date" => $date->format("Y-m-d"),
-    ]);
+    ];
+    if ($date !== null) {
+        $body["document_date"] = $date->format("Y-m-d");
+    }
+    return post("next", $body);
 }
 
 /** Tries the nodes in turn until one accepts or rejects the request. */
@@ -58,14 +61,15 @@ function post(string $path, array $body): array
     }
 }
 
-$date = DateTimeImmutable::createFromFormat("Y-m-d", $argv[2] ?? "");
+$date = isset($argv[2]) ? DateTimeImmutable::createFromFormat("Y-m-d", $argv[2]) : null;
 // PHP would turn 30 February into a day in March.
-$isValidDate = $date !== false && $date->format("Y-m-d") === $argv[2];
-if (!$isValidDate || $argc !== 3) {
-    throw new InvalidArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
+$isValidDate = $date === null || ($date !== false && $date->format("Y-m-d") === $argv[2]);
+if (!$isValidDate || $argc < 2 || $argc > 3) {
+    throw new InvalidArgumentException("expected: INVOICE_UUID [YYYY-MM-DD]");
 }
 $number = draw($argv[1], $date);
-// A retry on a later day gets the first draw's date.
-$dated = $number["document_date"] ?? $argv[2];
+if (!isset($number["dated"])) {
+    throw new RuntimeException("Folio returned no date: every node needs version 0.20.0 or later");
+}
 // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
-echo $number["full_number"], " ", $dated, "\n";
+echo $number["full_number"], " ", $number["dated"], "\n";

@@ -75,10 +75,11 @@ t.test("the Java, C#, PHP and gRPC examples give each document one number", asyn
     for (const example of examples) {
       // The subtest's end kills the process.
       await t.test("the first process draws", (t) => issue(t, example.start(t), 33, 33));
-      t.equal(
-        await example.start(t).main(documentId(33), `${YEAR + 1}-01-01`),
-        `${fullNumber(example.prefix, 33)} ${DATE}`,
-      );
+      const { main, prefix } = example.start(t);
+      const first = `${fullNumber(prefix, 33)} ${DATE}`;
+      t.equal(await main(documentId(33), `${YEAR + 1}-01-01`), first);
+      t.equal(await main(documentId(33)), first, "also without a date");
+      t.match(await main(documentId(34)), /\\(\d{4})-1 \1-\d\d-\d\d$/, "Folio dates a new invoice in the current year");
     }
   });
 });

@@ -1,6 +1,6 @@
 // Numbers a committed invoice over gRPC. Needs Java 11 or later, grpc-java, Gson, and stubs generated from
 // proto/sequentialid/sequential_id.proto. Put service-config.json on the class path.
-// Usage: java Invoices INVOICE_UUID YYYY-MM-DD
+// Usage: java Invoices INVOICE_UUID [YYYY-MM-DD]
 
 import com.google.gson.Gson;
 import com.google.gson.reflect.TypeToken;
@@ -42,17 +42,18 @@ public class Invoices {
     private static final SequentialIDServiceBlockingStub FOLIO = connect();
 
     public static void main(String[] args) throws InterruptedException {
-        if (args.length != 2) {
-            throw new IllegalArgumentException("expected: INVOICE_UUID YYYY-MM-DD");
+        if (args.length < 1 || args.length > 2) {
+            throw new IllegalArgumentException("expected: INVOICE_UUID [YYYY-MM-DD]");
         }
-        GetNextResponse number = draw(args[0], LocalDate.parse(args[1]));
-        // A retry on a later day gets the first draw's date.
-        String date = number.getDocumentDate().isEmpty() ? args[1] : number.getDocumentDate();
+        GetNextResponse number = draw(args[0], args.length == 2 ? LocalDate.parse(args[1]) : null);
+        if (number.getDated().isEmpty()) {
+            throw new IllegalStateException("Folio returned no date: every node needs version 0.20.0 or later");
+        }
         // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
-        System.out.println(number.getFullNumber() + " " + date);
+        System.out.println(number.getFullNumber() + " " + number.getDated());
     }
 
-    /** Returns the invoice's number. The same id gets the same number, and the date selects the year. */
+    /** Returns the invoice's number and date, which a retry gets too. With a null date, Folio chooses it. */
     static GetNextResponse draw(String invoiceId, LocalDate date) throws InterruptedException {
         if (invoiceId.isBlank()) {
             throw new IllegalArgumentException("a retry needs the document's id");
@@ -60,7 +61,7 @@ public class Invoices {
         var request = GetNextRequest.newBuilder()
                 .setPrefix("INV")
                 .setDocumentRef(invoiceId)
-                .setDocumentDate(date.toString())
+                .setDocumentDate(date == null ? "" : date.toString())
                 .build();
         return retry("GetNext", () -> FOLIO.getNext(request));
     }

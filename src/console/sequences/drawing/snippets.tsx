@@ -26,8 +26,9 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
       <summary>Draw from your program</summary>
       <p class="hint">
         Send your document's UUID. If you send it again, you get the same number, so a retry never uses up a second one.
-        An auto-increment key isn't enough: it can recur after your database is restored. Send its date too, so that a
-        document that you post late is numbered in its own period.
+        An auto-increment key isn't enough: it can recur after your database is restored. If the document has a date,
+        send that too, so that it is numbered in its own period. Otherwise leave the date out, and store the one that
+        Folio returns.
       </p>
       <Failure error={error ?? today.error} />
       <fieldset class="tokens">
