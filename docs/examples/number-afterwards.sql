@@ -1,14 +1,15 @@
 -- The columns that numbering needs, for PostgreSQL 13 or later. Add your own, such as the date of supply.
 CREATE TABLE invoices (
-  id       uuid PRIMARY KEY DEFAULT gen_random_uuid(), -- never a serial, which recurs after a restore
-  prefix   text NOT NULL, -- its sequence, such as INV or acme:CN
-  final_at timestamptz,   -- NULL: a draft
-  dated    date,          -- NULL: the day on which it is numbered. Leave it NULL in a chronological sequence
-  number   text,
-  UNIQUE (prefix, number)
+  id        uuid PRIMARY KEY DEFAULT gen_random_uuid(), -- never a serial, which recurs after a restore
+  prefix    text NOT NULL, -- its sequence, such as INV or acme:CN
+  final_at  timestamptz,   -- NULL: a draft
+  dated     date,          -- NULL: the day on which it is numbered. Leave it NULL in a chronological sequence
+  number    text,
+  voided_at timestamptz    -- set it if you cancel the invoice by voiding its number
 );
 
-CREATE INDEX invoices_waiting ON invoices (final_at) WHERE number IS NULL;
+CREATE UNIQUE INDEX invoices_numbered ON invoices (prefix, number) WHERE number IS NOT NULL;
+CREATE INDEX invoices_waiting ON invoices (final_at, id) WHERE number IS NULL;
 
 -- A final invoice may already have a number in Folio, so deleting or reopening it would leave a gap.
 -- The trigger also rejects an ORM's save() of a stale object, which would erase the number.

@@ -1,10 +1,12 @@
 // Package invoices commits first and numbers afterwards, with database/sql and the table of number-afterwards.sql.
 // Your own transaction saves the invoice as final, and never calls Folio. docs/documents.md has the rules.
+// This timer numbers one invoice at a time. For a busy application, number-afterwards.mts has a faster one.
 package invoices
 
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"log"
 	"time"
@@ -17,8 +19,6 @@ type Numbering struct {
 	// DB is never a transaction, which would see an invoice that can still roll back.
 	DB    *sql.DB
 	Folio *folio.Client
-	// Zone is the sequence's time zone.
-	Zone *time.Location
 }
 
 // NumberInvoice is safe to repeat. Call it after your commit. If it fails, the invoice is still saved: show "number
@@ -28,32 +28,31 @@ func (n Numbering) NumberInvoice(ctx context.Context, id string) (string, error)
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 
-	const query = `SELECT id, prefix, number, coalesce(dated, $2)::text FROM invoices
+	const query = `SELECT id, prefix, number, coalesce(dated::text, '') FROM invoices
 		WHERE id = $1 AND final_at IS NOT NULL`
-	today := time.Now().In(n.Zone).Format("2006-01-02")
 	var storedID, prefix, date string
 	var number sql.NullString
-	if err := n.DB.QueryRowContext(ctx, query, id, today).Scan(&storedID, &prefix, &number, &date); err != nil {
+	if err := n.DB.QueryRowContext(ctx, query, id).Scan(&storedID, &prefix, &number, &date); err != nil {
 		return "", fmt.Errorf("reading the final invoice %s: %w", id, err)
 	}
 	if number.Valid {
 		return number.String, nil
 	}
 
+	// Every call for this id gets the same number and date. Folio chooses the date, unless the invoice has one.
 	drawn, err := n.Folio.Next(ctx, prefix, folio.DrawOptions{DocumentRef: storedID, DocumentDate: date})
 	if err != nil {
 		return "", err
 	}
-	// A retry on a later day gets the first draw's date.
-	if drawn.DocumentDate != "" {
-		date = drawn.DocumentDate
+	if drawn.Dated == "" {
+		return "", errors.New("Folio returned no date: every node needs version 0.20.0 or later")
 	}
 
-	const update = `UPDATE invoices SET number = $2, dated = $3
-		WHERE id = $1 AND coalesce(number, $2) = $2 AND coalesce(dated, $3) = $3 RETURNING number`
-	err = n.DB.QueryRowContext(ctx, update, id, drawn.FullNumber, date).Scan(&number)
+	const update = `UPDATE invoices SET number = $3, dated = $4
+		WHERE id = $1 AND prefix = $2 AND coalesce(number, $3) = $3 AND coalesce(dated, $4) = $4 RETURNING number`
+	err = n.DB.QueryRowContext(ctx, update, id, prefix, drawn.FullNumber, drawn.Dated).Scan(&number)
 	if err == sql.ErrNoRows {
-		return "", fmt.Errorf("invoice %s was changed after it drew %s, dated %s", id, drawn.FullNumber, date)
+		return "", fmt.Errorf("invoice %s was changed after it drew %s, dated %s", id, drawn.FullNumber, drawn.Dated)
 	}
 	return number.String, err
 }

@@ -1,14 +1,13 @@
 """Commit first, number afterwards, with Django 3.2 or later on PostgreSQL. docs/documents.md has the rules.
 
-Put it in your app's models.py, and add the index and the trigger of number-afterwards.sql to its migration.
+Put it in your app's models.py, and add the index invoices_waiting and the trigger of number-afterwards.sql to its
+migration. This timer numbers one invoice at a time. For a busy application, number-afterwards.mts has a faster one.
 """
 
-import datetime
 import logging
 import os
 import time
 import uuid
-from zoneinfo import ZoneInfo
 
 from django.db import close_old_connections, connection, models, transaction
 from django.db.models import Q
@@ -16,7 +15,6 @@ from django.utils import timezone
 from folio_numbers import FolioClient, FolioError
 
 ADDRESSES = ["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"]
-SEQUENCE_TIME_ZONE = ZoneInfo("UTC")
 
 # It connects on first use, so it is safe in servers that fork.
 folio = FolioClient(ADDRESSES, api_key=os.environ.get("FOLIO_API_KEY"), deadline_ms=3000)
@@ -32,6 +30,8 @@ class Invoice(models.Model):
     # None: the day on which it is numbered. Leave it None in a chronological sequence.
     dated = models.DateField(null=True, blank=True)
     number = models.TextField(null=True, editable=False)
+    # Set it if you cancel the invoice by voiding its number.
+    voided_at = models.DateTimeField(null=True, editable=False)
 
     class Meta:
         db_table = "invoices"
@@ -39,7 +39,7 @@ class Invoice(models.Model):
 
 
 def finalise(invoice):
-    """Call it in your transaction. After the commit, `invoice.refresh_from_db()` loads the number, if it has one."""
+    """Saves the invoice as final, in your transaction. After the commit, `refresh_from_db()` loads its number."""
 
     def after_commit():
         try:
@@ -49,7 +49,7 @@ def finalise(invoice):
             logger.exception("invoice %s is left to the timer", invoice.id)
 
     invoice.final_at = timezone.now()
-    invoice.save(update_fields=["final_at"])
+    invoice.save()
     transaction.on_commit(after_commit)
 
 
@@ -61,12 +61,14 @@ def number_invoice(invoice_id):
     if invoice.number is not None:
         return invoice.number
 
-    date = invoice.dated or datetime.datetime.now(SEQUENCE_TIME_ZONE).date()
-    drawn = folio.next(invoice.prefix, document_ref=invoice.id, document_date=date)
-    # A retry on a later day gets the first draw's date.
-    number, date = drawn.full_number, drawn.document_date or date
+    # Every call for this id gets the same number and date. Folio chooses the date, unless the invoice has one.
+    drawn = folio.next(invoice.prefix, document_ref=invoice.id, document_date=invoice.dated)
+    if not drawn.dated:
+        raise RuntimeError("Folio returned no date: every node needs version 0.20.0 or later")
+    number, date = drawn.full_number, drawn.dated
 
-    row = Invoice.objects.filter(Q(number=None) | Q(number=number), Q(dated=None) | Q(dated=date), id=invoice.id)
+    row = Invoice.objects.filter(id=invoice.id, prefix=invoice.prefix)
+    row = row.filter(Q(number=None) | Q(number=number), Q(dated=None) | Q(dated=date))
     with transaction.atomic(), connection.cursor() as cursor:
         # A row that another transaction holds must not stop the timer.
         cursor.execute("SET LOCAL lock_timeout = '1s'")
@@ -85,7 +87,7 @@ def number_waiting():
             # Folio is down, so each of the others would only wait for its deadline too.
             if isinstance(error, FolioError) and error.code in ("NOT_EXECUTED", "OUTCOME_UNKNOWN"):
                 raise
-            logger.exception("invoice %s is still waiting", invoice_id)
+            logger.error("invoice %s is still waiting: %s", invoice_id, str(error).replace("\n", " "))
 
 
 def run_timer():

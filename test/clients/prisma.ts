@@ -3,15 +3,17 @@ import { join } from "node:path";
 import t from "tap";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { Books } from "../docs/afterwards/books.js";
-import { skipsStuckInvoices, survivesCrash, timerOf } from "../docs/afterwards/contract.js";
-import { exampleOf, root } from "../docs/page.js";
-import { withoutPostgres } from "../support/postgres.js";
+import { datesInSequenceZone, skipsStuckInvoices, survivesCrash, timerOf } from "../docs/afterwards/contract.js";
+import { blocksOf, exampleOf, root } from "../docs/page.js";
+import { environmentOf, pgBouncer, withoutPgBouncer, withoutPostgres } from "../support/postgres.js";
 import { outputOf } from "./language.js";
 
 // Not part of `npm test`, because Prisma is a large download.
 const PACKAGES = "prisma@7.10.1 @prisma/client@7.10.1 @prisma/adapter-pg@7.10.1 @types/node@20.19.43";
 
-t.test("the example for Prisma survives a crash, and skips stuck invoices", { skip: withoutPostgres() }, async (t) => {
+const skip = withoutPostgres() || withoutPgBouncer();
+
+t.test("behind PgBouncer, the example for Prisma survives a crash and skips stuck invoices", { skip }, async (t) => {
   const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
   const cwd = books.folder;
   const env = {
@@ -31,7 +33,23 @@ t.test("the example for Prisma survives a crash, and skips stuck invoices", { sk
   await shell('node_modules/.bin/prisma generate && node "$TSC"');
 
   // With an empty URL, pg reads PGHOST and so on.
-  const timer = { ...timerOf("./example.mjs"), cwd, env: { DATABASE_URL: "" } };
+  const timer = {
+    ...timerOf("./example.mjs"),
+    cwd,
+    env: { ...environmentOf(await pgBouncer(t, books.server)), DATABASE_URL: "" },
+  };
   await survivesCrash(t, books, timer);
   await skipsStuckInvoices(t, books, timer);
+  await datesInSequenceZone(t, books, timer);
+
+  await books.db.query("TRUNCATE invoices; ALTER DATABASE postgres SET timezone = 'America/New_York'");
+  await books.db.query(String(/ALTER ROLE .*/.exec(source)).replace("your_role", books.server.user));
+  const sale = `import { PrismaPg } from "@prisma/adapter-pg";
+    import { PrismaClient } from "./generated/client.js";
+    const prisma = new PrismaClient({ adapter: new PrismaPg({}) });
+    await prisma.invoice.create({ data: { prefix: "INV", finalAt: new Date(Date.now() - 3_600_000) } });
+    await prisma.$disconnect();`;
+  await outputOf({ program: process.execPath, parameters: ["--input-type=module", "--eval", sale], cwd });
+  const [overdue = ""] = blocksOf("docs/documents.md", "sql");
+  t.same((await books.db.query(overdue)).rows, [{ count: "1" }], "with the role in UTC, an overdue invoice is counted");
 });

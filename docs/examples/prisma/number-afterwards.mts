@@ -1,5 +1,6 @@
 // Commit first, number afterwards, with Prisma 7 and schema.prisma. docs/documents.md has the rules.
 // Your own transaction sets the invoice's `finalAt`, and never calls Folio.
+// This timer numbers one invoice at a time. For a busy application, ../number-afterwards.mts has a faster one.
 import { setTimeout as sleep } from "node:timers/promises";
 import { PrismaPg } from "@prisma/adapter-pg";
 import { FolioClient } from "folio-numbers";
@@ -7,8 +8,8 @@ import { PrismaClient } from "./generated/client.js";
 
 const addresses = ["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"];
 export const folio = new FolioClient({ addresses, apiKey: process.env.FOLIO_API_KEY, deadlineMs: 3000 });
-// With the lock timeout, a row that another transaction holds doesn't stop the timer.
-const adapter = new PrismaPg({ connectionString: process.env.DATABASE_URL, lock_timeout: 1000 });
+// Prisma writes times without an offset, so run this once: ALTER ROLE your_role SET timezone = 'UTC'
+const adapter = new PrismaPg({ connectionString: process.env.DATABASE_URL });
 // Never use a transaction's `tx` here: it would see an invoice that can still roll back.
 const prisma = new PrismaClient({ adapter });
 
@@ -17,18 +18,23 @@ export async function numberInvoice(id: string): Promise<string> {
   const invoice = await prisma.invoice.findUniqueOrThrow({ where: { id, finalAt: { not: null } } });
   if (invoice.number !== null) return invoice.number;
 
-  const today = new Date().toLocaleDateString("sv", { timeZone: "UTC" }); // YYYY-MM-DD in the sequence's time zone
-  const documentDate = invoice.dated?.toISOString().slice(0, 10) ?? today;
-  const drawn = await folio.next(invoice.prefix, { documentRef: invoice.id, documentDate });
-  const date = drawn.documentDate ?? documentDate; // a retry on a later day gets the first draw's date
+  // Every call for this id gets the same number and date. Folio chooses the date, unless the invoice has one.
+  const { prefix } = invoice;
+  const documentDate = invoice.dated?.toISOString().slice(0, 10);
+  const drawn = await folio.next(prefix, { documentRef: invoice.id, documentDate });
+  if (drawn.dated === undefined) throw new Error("Folio returned no date: every node needs version 0.20.0 or later");
 
   const number = drawn.fullNumber;
-  const dated = new Date(date);
-  const { count } = await prisma.invoice.updateMany({
-    where: { id, AND: [{ OR: [{ number: null }, { number }] }, { OR: [{ dated: null }, { dated }] }] },
-    data: { number, dated },
-  });
-  if (count === 0) throw new Error(`invoice ${id} was changed after it drew ${number}, dated ${date}`);
+  const dated = new Date(drawn.dated);
+  const [, { count }] = await prisma.$transaction([
+    // A row that another transaction holds must not stop the timer.
+    prisma.$executeRaw`SET LOCAL lock_timeout = '1s'`,
+    prisma.invoice.updateMany({
+      where: { id, prefix, AND: [{ OR: [{ number: null }, { number }] }, { OR: [{ dated: null }, { dated }] }] },
+      data: { number, dated },
+    }),
+  ]);
+  if (count === 0) throw new Error(`invoice ${id} was changed after it drew ${number}, dated ${drawn.dated}`);
   return number;
 }
 
@@ -43,7 +49,8 @@ export async function numberWaiting(): Promise<void> {
     await numberInvoice(id).catch((error) => {
       // Folio is down, so each of the others would only wait for its deadline too.
       if (error.code === "NOT_EXECUTED" || error.code === "OUTCOME_UNKNOWN") throw error;
-      console.error(id, error);
+      // Prisma's own messages have several lines.
+      console.error(`invoice ${id} is still waiting: ${error.message.replaceAll("\n", " ")}`);
     });
   }
 }

@@ -7,7 +7,7 @@ import { Random } from "../../simulation/engine/random.js";
 import type { Recipe } from "./books.js";
 import type { Step } from "./seeded.js";
 
-const [program = "", seed, fatalStep] = process.argv.slice(2);
+const [program = "", seed, fatalStep, ...prefixes] = process.argv.slice(2);
 const { db, folio, numberInvoice, runTimer } = (await import(program)) as Recipe;
 const random = new Random(Number(seed), "application");
 let safeSales = random.integer(2, 12);
@@ -20,7 +20,8 @@ db.query = new Proxy(db.query, {
   async apply(query, self, [sql, values]: [string, unknown]) {
     const result = await Reflect.apply(query, self, [sql, values]);
     if (sql.startsWith("UPDATE")) reach("after the write");
-    else reach(values === undefined ? "after the timer's query" : "after the read");
+    else if (sql.startsWith("WITH")) reach("after the page's write");
+    else reach(sql.includes("LIMIT") ? "after the timer's query" : "after the read");
     return result;
   },
 });
@@ -35,10 +36,11 @@ folio.next = async (...call) => {
 
 async function sell(): Promise<void> {
   const id = randomUUID();
+  const prefix = prefixes[random.integer(0, prefixes.length - 1)];
   const rollsBack = random.chance(0.2);
   const transaction = await db.connect();
   await transaction.query("BEGIN");
-  await transaction.query("INSERT INTO invoices (id, prefix, final_at) VALUES ($1, 'INV', now())", [id]);
+  await transaction.query("INSERT INTO invoices (id, prefix, final_at) VALUES ($1, $2, now())", [id, prefix]);
   // A call that comes too early must not draw.
   if (random.chance(0.3)) await numberInvoice(id).catch(() => undefined);
   reach("before the commit");
@@ -47,11 +49,13 @@ async function sell(): Promise<void> {
   if (rollsBack) return;
   writeSync(1, `${id}\n`);
   reach("after the commit");
+  // A busy application leaves its invoices to the timer.
+  if (random.chance(0.5)) return;
   const number = await numberInvoice(id).catch(() => undefined);
   if (number !== undefined) writeSync(1, `${id} ${number}\n`);
 }
 
-void runTimer(undefined, 100);
+void runTimer(undefined, 50);
 for (; ; safeSales--) {
   await sell();
   await pause(random.integer(0, 100));

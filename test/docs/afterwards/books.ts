@@ -1,16 +1,18 @@
+import { randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import type { Test } from "tap";
+import type { PostgresqlAddress } from "../../../bench/systems/postgresql-server.js";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { folio as commandLine } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 import { openClient } from "../../support/client.js";
-import { postgres } from "../../support/postgres.js";
+import { environmentOf, postgres } from "../../support/postgres.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
-import { exampleOf, programOf } from "../page.js";
+import { compiledProgram, exampleOf } from "../page.js";
 
 export const RECIPE = exampleOf("number-afterwards.mts");
 export const FORMAT = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" };
@@ -34,6 +36,7 @@ export interface Invoice {
 /** A PostgreSQL server with the recipe's table, and a cluster with the sequence INV. */
 export class Books {
   readonly cluster: LocalCluster;
+  readonly server: PostgresqlAddress;
   readonly db: pg.Pool;
   readonly folio: FolioClient;
   /** Replacements for the three addresses of `npm start`. */
@@ -43,15 +46,16 @@ export class Books {
   /** Also points this process's environment at the database, for the examples. */
   static async open(t: Test, cluster: LocalCluster): Promise<Books> {
     const server = await postgres(t);
-    for (const [name, value] of Object.entries(server)) process.env[`PG${name.toUpperCase()}`] = String(value);
-    const books = new Books(t, cluster);
+    Object.assign(process.env, environmentOf(server));
+    const books = new Books(t, cluster, server);
     await books.db.query(exampleOf("number-afterwards.sql"));
     await books.folio.updateConfig("INV", FORMAT);
     return books;
   }
 
-  private constructor(t: Test, cluster: LocalCluster) {
+  private constructor(t: Test, cluster: LocalCluster, server: PostgresqlAddress) {
     this.cluster = cluster;
+    this.server = server;
     this.addresses = [0, 1, 2].map((place) => cluster.grpc((place % cluster.ids.length) + 1));
     this.folio = openClient(t, { addresses: this.addresses, apiKey: ADMIN_KEY });
     this.folder = temporaryFolder(t);
@@ -61,7 +65,12 @@ export class Books {
 
   /** Loads the recipe into this process. */
   async load(t: Test, source = RECIPE): Promise<Recipe> {
-    const recipe = (await programOf(t, source, this.addresses)) as Recipe;
+    return this.loadCompiled(t, await compiledProgram(t, source, this.addresses));
+  }
+
+  /** Loads another instance of a compiled recipe, with its own connections. */
+  async loadCompiled(t: Test, program: string): Promise<Recipe> {
+    const recipe = (await import(`${program}?${randomUUID()}`)) as Recipe;
     t.teardown(async () => {
       recipe.folio.close();
       await recipe.db.end();
@@ -79,12 +88,16 @@ export class Books {
     return (await this.db.query("SELECT id, prefix, number, dated::text FROM invoices ORDER BY number")).rows;
   }
 
+  untilNumbered(id: string): Promise<void> {
+    return until(async () => (await this.invoice(id))?.number !== null, { what: () => `${id} to have a number` });
+  }
+
   async invoice(id: string): Promise<Invoice | undefined> {
     return (await this.invoices()).find((invoice) => invoice.id === id);
   }
 
   /** Commits a final invoice and locks its row, so that it can draw a number but not save it. */
-  async commitLocked(t: Test) {
+  async commitLocked(t: Test, prefix = "INV") {
     const holder = new pg.Client().on("error", () => undefined);
     await holder.connect();
     t.teardown(() => holder.end());
@@ -92,7 +105,7 @@ export class Books {
     const lock = "SELECT id, pg_backend_pid() AS pid FROM invoices WHERE id = $1 AND number IS NULL FOR UPDATE";
     let locked: { id: string; pid: number } | undefined;
     // A running timer may number the invoice first.
-    while (locked === undefined) [locked] = (await holder.query(lock, [await this.commit()])).rows;
+    while (locked === undefined) [locked] = (await holder.query(lock, [await this.commit(prefix)])).rows;
     const { id, pid } = locked;
     const blocked = `FROM pg_stat_activity WHERE ${pid} = ANY (pg_blocking_pids(pid))`;
     return {

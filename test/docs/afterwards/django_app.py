@@ -1,12 +1,15 @@
 """Runs docs/examples/number_afterwards.py, installed as the app `shop`: its timer with `timer`, or else these tests."""
 
+import dataclasses
 import os
 import sys
 import unittest
+from unittest import mock
 
 import django
 from django.conf import settings
 from django.db import transaction
+from django.utils import timezone
 
 database = {"ENGINE": "django.db.backends.postgresql", "NAME": os.environ["PGDATABASE"]}
 settings.configure(INSTALLED_APPS=["shop"], DATABASES={"default": database}, USE_TZ=True)
@@ -38,6 +41,22 @@ class Finalise(unittest.TestCase):
         with self.assertLogs("shop.models"), transaction.atomic():
             finalise(invoice)
         self.assertIsNotNone(Invoice.objects.get(id=invoice.id, number=None).final_at)
+
+    def test_saves_the_last_edits(self):
+        invoice = Invoice.objects.create()
+        invoice.prefix = "EDITED"
+        with transaction.atomic():
+            finalise(invoice)
+        invoice.refresh_from_db()
+        self.assertEqual(invoice.prefix, "EDITED")
+        self.assertRegex(invoice.number, "^EDITED")
+
+    def test_writes_nothing_with_an_older_node(self):
+        invoice = Invoice.objects.create(final_at=timezone.now())
+        undated = dataclasses.replace(folio.next("INV", document_ref=invoice.id), dated=None)
+        with mock.patch.object(folio, "next", return_value=undated):
+            self.assertRaisesRegex(RuntimeError, "needs version 0.20.0", number_invoice, invoice.id)
+        self.assertIsNone(Invoice.objects.get(id=invoice.id).number)
 
 
 if sys.argv[1:] == ["timer"]:

@@ -12,11 +12,18 @@ import { Random } from "../../simulation/engine/random.js";
 import { yearsAgo } from "../../support/clock.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { compiledProgram } from "../page.js";
-import { Books, RECIPE } from "./books.js";
-import { startTimer, timerOf } from "./contract.js";
+import { Books, FORMAT, RECIPE } from "./books.js";
+import { dayIn, startTimer, timerOf } from "./contract.js";
 
-// Three processes number a chronological series with the shipped recipe, from 30 December to 1 January. A seed fixes
-// their rollbacks and deaths, and the order of the cluster's faults. How they interleave is up to the machine.
+// Three processes, each with its own timer, number two chronological series with the shipped recipe. New Year comes
+// first to the series east of UTC, and then to the one west of it. A seed fixes the processes' rollbacks and deaths,
+// and the order of the cluster's faults. How they interleave is up to the machine.
+
+const SERIES = [
+  { prefix: "DE", timeZone: "Europe/Berlin", newYear: Date.parse(`${yearsAgo(1)}-01-01T00:00:00+01:00`) },
+  { prefix: "US", timeZone: "America/New_York", newYear: Date.parse(`${yearsAgo(1)}-01-01T00:00:00-05:00`) },
+] as const;
+type Series = (typeof SERIES)[number];
 
 const STEPS = [
   "before the commit",
@@ -26,6 +33,7 @@ const STEPS = [
   "during the draw",
   "after the draw",
   "after the write",
+  "after the page's write",
 ] as const;
 export type Step = (typeof STEPS)[number];
 
@@ -38,24 +46,26 @@ const WITH_CLOCK = `--import=${new URL("../../../bench/chaos/systems/preload.js"
 export async function playSeed(t: Test, seed: number, source = RECIPE): Promise<readonly string[]> {
   const random = new Random(seed, "afterwards");
   const setClock = shareClock(t);
-  setClock(Date.parse(`${yearsAgo(2)}-12-30T22:00:00Z`));
+  setClock(Date.parse(`${yearsAgo(2)}-12-31T21:00:00Z`));
   const books = await Books.open(t, await realCluster(t, { command: () => [WITH_CLOCK, ...nodeCommand()] }));
-  await books.folio.updateConfig("INV", { chronological: true, daysAhead: 0 });
+  for (const { prefix, timeZone } of SERIES) {
+    await books.folio.updateConfig(prefix, { ...FORMAT, timeZone, chronological: true });
+  }
   const program = await compiledProgram(t, source, books.addresses);
   const application = startApplication(program, new Random(seed, "processes"));
   const faults = random.chance(0.5) ? [killLeader, stopAllNodes] : [stopAllNodes, killLeader];
   try {
-    for (const tomorrow of [`${yearsAgo(2)}-12-31`, `${yearsAgo(1)}-01-01`]) {
+    for (const { prefix, newYear } of SERIES) {
       await untilMore(books, "number", random.integer(5, 15));
       await faults.pop()?.(books);
       // This invoice draws before midnight, and is written after it.
-      const overnight = await books.commitLocked(t);
-      await overnight.untilWriteWaits();
-      setClock(Date.parse(tomorrow) - random.integer(100, 500));
-      await until(async () => (await books.invoices()).some(({ dated }) => dated === tomorrow));
-      await overnight.dropWrites();
+      const overnight = await books.commitLocked(t, prefix);
+      // The timers take the invoices in order, so they have passed it once a later one has its number.
+      await books.untilNumbered(await books.commit(prefix));
+      setClock(newYear - random.integer(100, 500));
+      await until(async () => [...(await drawTimes(books, prefix)).values()].some((time) => time.getTime() >= newYear));
       await overnight.unlock();
-      await until(async () => (await books.invoice(overnight.id))?.number !== null);
+      await books.untilNumbered(overnight.id);
     }
     await until(() => STEPS.every((step) => application.deaths.includes(step)));
   } finally {
@@ -107,12 +117,20 @@ function startApplication(program: string, random: Random) {
   const told: string[] = [];
   const stopping = new AbortController();
   const { signal } = stopping;
+  const prefixes = SERIES.map(({ prefix }) => prefix);
   let turn = random.integer(1, STEPS.length);
 
   const keepRunning = async () => {
     while (!signal.aborted) {
       const step = STEPS[turn++ % STEPS.length] as Step;
-      const child = spawn(process.execPath, [WITH_CLOCK, APPLICATION, program, String(random.uint32()), step]);
+      const child = spawn(process.execPath, [
+        WITH_CLOCK,
+        APPLICATION,
+        program,
+        String(random.uint32()),
+        step,
+        ...prefixes,
+      ]);
       const kill = () => child.kill("SIGKILL");
       signal.addEventListener("abort", kill);
       const closed = new Promise((resolve) => child.once("close", resolve));
@@ -131,21 +149,42 @@ function startApplication(program: string, random: Random) {
   return { deaths, failures, told, stop };
 }
 
+/** When Folio drew each number. Nothing is confirmed, so all of them are listed. */
+async function drawTimes({ folio }: Books, prefix: string): Promise<ReadonlyMap<string | null, Date>> {
+  const times = new Map<string, Date>();
+  let after: string | undefined;
+  do {
+    const page = await folio.unconfirmed(prefix, { drawnBefore: new Date().toISOString(), ...(after && { after }) });
+    for (const { firstFullNumber, generatedAt } of page.numbers) times.set(firstFullNumber, new Date(generatedAt));
+    after = page.next;
+  } while (after);
+  return times;
+}
+
 async function judge(books: Books, told: readonly string[]): Promise<readonly string[]> {
+  const saved = new Set((await books.invoices()).flatMap(({ id, number }) => [id, `${id} ${number}`]));
+  const faults = told.filter((line) => !saved.has(line)).map((line) => `no row has ${line}`);
+  for (const series of SERIES) faults.push(...(await judgeSeries(books, series)));
+  return faults;
+}
+
+async function judgeSeries(books: Books, { prefix, timeZone }: Series): Promise<readonly string[]> {
   const faults: string[] = [];
-  const invoices = await books.invoices();
+  const invoices = (await books.invoices()).filter((invoice) => invoice.prefix === prefix);
   for (const year of [yearsAgo(2), yearsAgo(1)]) {
-    const series = invoices.filter(({ number }) => number?.startsWith(`INV${year}-`));
-    const afterGap = series.find(({ number }, place) => Number(number?.split("-")[1]) !== place + 1);
+    const ofYear = invoices.filter(({ number }) => number?.startsWith(`${prefix}${year}-`));
+    if (ofYear.length === 0) faults.push(`${prefix} has no invoice in ${year}`);
+    const afterGap = ofYear.find(({ number }, place) => Number(number?.split("-")[1]) !== place + 1);
     if (afterGap !== undefined) faults.push(`there is a gap before ${afterGap.number}`);
   }
+  const times = await drawTimes(books, prefix);
   for (const [place, { number, dated }] of invoices.entries()) {
-    if (!number?.startsWith(`INV${dated?.slice(0, 4)}-`)) faults.push(`${number} has the wrong date, ${dated}`);
+    const isRight =
+      dated === dayIn(timeZone, times.get(number) ?? "") && number?.startsWith(prefix + dated.slice(0, 4));
+    if (!isRight) faults.push(`${number} has the wrong date, ${dated}`);
     if ((dated ?? "") < (invoices[place - 1]?.dated ?? "")) faults.push(`${number} is out of date order`);
   }
-  const saved = new Set(invoices.flatMap(({ id, number }) => [id, `${id} ${number}`]));
-  faults.push(...told.filter((line) => !saved.has(line)).map((line) => `no row has ${line}`));
-  const { code, stdout, stderr } = await books.reconcile("INV");
+  const { code, stdout, stderr } = await books.reconcile(prefix);
   if (code !== 0) faults.push(`reconcile disagrees: ${stdout}${stderr}`);
   return faults;
 }

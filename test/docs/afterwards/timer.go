@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"log"
 	"os"
-	"time"
 
 	"folio-numbers/folio"
 	_ "github.com/lib/pq"
@@ -22,5 +21,5 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	invoices.Numbering{DB: db, Folio: client, Zone: time.UTC}.RunTimer(context.Background())
+	invoices.Numbering{DB: db, Folio: client}.RunTimer(context.Background())
 }

@@ -4,6 +4,7 @@ import { FolioTransactions, type UnsettledNumber } from "../../../src/client/ind
 import { ANY_TIME } from "../../client/transactions/desk.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { Books, FORMAT, RECIPE, type Recipe } from "../../docs/afterwards/books.js";
+import { exportsList, survivesFailover } from "../../docs/afterwards/routine.js";
 import { yearsAgo } from "../../support/clock.js";
 import { withoutPostgres } from "../../support/postgres.js";
 
@@ -89,7 +90,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
 
   await t.test("in a series that it shares with a system that confirms", async (t) => {
     await folio.updateConfig("BOTH", { ...FORMAT, gapPolicy: "reuse" });
-    const confirming = await books.load(t, RECIPE.replace("const update", "await folio.confirm(drawn);\n$&"));
+    const confirming = await books.load(t, RECIPE.replace("if (drawn.dated", "await folio.confirm(drawn);\n$&"));
     const other = transactions.begin();
     await other.next("BOTH", { documentDate: `${JUNE}-01` });
     await other.committed();
@@ -98,4 +99,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     t.equal(await confirming.numberInvoice(id), `BOTH${yearsAgo(1)}-0002`);
     await closesCleanly(t, books, "BOTH", 2);
   });
+
+  await t.test("with the manual's export, which an import reads too", (t) => exportsList(t, books, recipe));
+  await t.test("after a failover lost commits of one of two services", (t) => survivesFailover(t, books, recipe));
 });
