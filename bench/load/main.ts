@@ -2,6 +2,7 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { freePorts } from "../../cluster/free-ports.js";
+import { initialMemberIds } from "../../src/cli/launcher/control.js";
 import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { nodeCommand } from "../../src/cli/launcher/node-process.js";
@@ -24,6 +25,7 @@ import { postgresql } from "../systems/postgresql.js";
 import { postgresqlPrograms } from "../systems/postgresql-server.js";
 import { redis } from "../systems/redis.js";
 import { type Compared, type Contender, compare, Others } from "./comparison.js";
+import { DelayedLinks } from "./delayed-links.js";
 import { type Build, measureInvoices } from "./invoices.js";
 import { type Kill, killLeader } from "./leader-kills.js";
 import { drawFromMany, type Spread } from "./many-sequences.js";
@@ -202,15 +204,27 @@ function show(results: Results, { json, page, ...run }: BenchOptions): void {
 }
 
 /** Starts a cluster that archives to a folder, as the one in docker-compose.yml does. */
-async function startFolio(folder: string, { nodes }: BenchOptions, checkout?: string): Promise<LocalCluster> {
+/** @param links if given, the nodes reach each other through them */
+async function startFolio(
+  folder: string,
+  { nodes }: BenchOptions,
+  checkout?: string,
+  links?: DelayedLinks,
+): Promise<LocalCluster> {
+  const ports = await freePorts(nodes, host);
+  const peers: string[] = [];
+  for (const id of initialMemberIds(nodes)) {
+    const { peer } = ports(id);
+    peers.push(`${id}=${host}:${(await links?.toPort(peer)) ?? peer}`);
+  }
   const archive = join(folder, "archive");
   mkdirSync(archive);
   const cluster = new LocalCluster({
     nodes,
     dataDir: join(folder, "data"),
-    ports: await freePorts(nodes, host),
+    ports,
     command: nodeCommand(checkout && builtProgram(checkout)),
-    env: { LOG_LEVEL: "warn", ADMIN_API_KEYS: STOCK_KEY, BACKUP_TO: archive },
+    env: { LOG_LEVEL: "warn", ADMIN_API_KEYS: STOCK_KEY, BACKUP_TO: archive, PEERS: peers.join(",") },
   });
   await cluster.start().catch(async (error: unknown) => {
     await cluster.stop();
@@ -300,14 +314,19 @@ async function measureWholeInvoices(options: BenchOptions): Promise<Results> {
   if (postgresqlPrograms() === undefined) throw new UsageError("--invoices needs PostgreSQL (Debian: postgresql)");
   const top = mkdtempSync(join(tmpdir(), "folio-bench-"));
   const builds: Build[] = [];
+  const links = options.standby ? new DelayedLinks() : undefined;
   try {
+    if (links !== undefined)
+      say(`a round trip over a delayed link takes ${(await links.measureRoundTripMs()).toFixed(1)} ms`);
     for (const checkout of new Set([undefined, options.baseline])) {
-      builds.push({ checkout, cluster: await startFolio(mkdtempSync(join(top, "cluster-")), options, checkout) });
+      const cluster = await startFolio(mkdtempSync(join(top, "cluster-")), options, checkout, links);
+      builds.push({ checkout, cluster });
     }
-    const workloads = await measureInvoices(builds, { ...options, warmUpSeconds: FIRST_WARM_UP_SECONDS, say });
+    const workloads = await measureInvoices(builds, { ...options, warmUpSeconds: FIRST_WARM_UP_SECONDS, links, say });
     return { ...NO_RESULTS, workloads };
   } finally {
     await Promise.all(builds.map(({ cluster }) => cluster.stop()));
+    await links?.close();
     rmSync(top, { recursive: true, force: true });
   }
 }

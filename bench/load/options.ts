@@ -40,6 +40,10 @@ export interface BenchOptions {
   readonly workloads: readonly WorkloadName[];
   /** If there are any, only whole invoices are measured, numbered in these ways. */
   readonly invoices: readonly InvoiceWay[];
+  /** Whether the invoices' database has a synchronous standby. Its link and Folio's peer links are then delayed. */
+  readonly standby: boolean;
+  /** If above 0, the timer numbers this many waiting invoices instead of keeping up with workers. */
+  readonly backlog: number;
   /** Another built checkout that runs the workloads or invoices too. */
   readonly baseline: string | undefined;
   /** Where to write the results as JSON. */
@@ -67,8 +71,20 @@ export const WORKLOAD_NAMES = [
   "daily-status",
 ] as const;
 export type WorkloadName = (typeof WORKLOAD_NAMES)[number];
-const INVOICE_OPTIONS = ["invoices", "baseline", "quick", "seconds", "runs", "nodes", "in-flight", "page", "json"];
-export const INVOICE_WAYS = ["unnumbered", "row-first", "row-last", "afterwards", "transactions"] as const;
+const INVOICE_OPTIONS = [
+  "invoices",
+  "standby",
+  "backlog",
+  "baseline",
+  "quick",
+  "seconds",
+  "runs",
+  "nodes",
+  "in-flight",
+  "page",
+  "json",
+];
+export const INVOICE_WAYS = ["unnumbered", "row-first", "row-last", "afterwards", "timer", "transactions"] as const;
 export type InvoiceWay = (typeof INVOICE_WAYS)[number];
 const LOADS = [...PROTOCOLS, "go"] as const;
 
@@ -86,6 +102,9 @@ Options:
                        ${WORKLOAD_NAMES.join(",")}, or all
   --invoices LIST      measure whole invoices in PostgreSQL instead, numbered in these ways:
                        ${INVOICE_WAYS.join(",")}, or all
+  --standby            with --invoices: PostgreSQL has a synchronous standby. Its link and the links between Folio's
+                       nodes take 1 to 2 ms for a round trip
+  --backlog N          with --invoices timer: number N waiting invoices instead, for at most --seconds
   --baseline FOLDER    with --workloads or --invoices: take turns with another built checkout, such as the last release
   --quick              one short run per load, and no draws from many sequences unless you ask for them
   --seconds N          seconds per run (default 10, and 30 for --rates)
@@ -130,6 +149,7 @@ function requireOneMode(given: readonly string[]): void {
   }
   if (given.includes("baseline") && !given.includes("workloads") && !given.includes("invoices"))
     throw new UsageError("--baseline needs --workloads or --invoices");
+  if (given.includes("standby") && !given.includes("invoices")) throw new UsageError("--standby needs --invoices");
 }
 
 /** @returns undefined when only help was asked for; @throws UsageError */
@@ -142,6 +162,8 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
   const given = tokens.flatMap((token) => (token.kind === "option" ? token.name : []));
   requireOneMode(given);
   const invoices = someOf("invoices", values.invoices, INVOICE_WAYS);
+  if (values.backlog !== undefined && values.invoices !== "timer")
+    throw new UsageError("--backlog needs --invoices timer");
   const inFlight = values["in-flight"] ?? (invoices.length > 0 ? "1,16,64" : "1,64,256");
   if (values.kills !== undefined && values.nodes === "1") throw new UsageError("--kills needs 3 or 5 nodes");
   return {
@@ -165,6 +187,8 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     stock: values["no-stock"] !== true,
     workloads: someOf("workloads", values.workloads, WORKLOAD_NAMES),
     invoices,
+    standby: values.standby === true,
+    backlog: values.backlog === undefined ? 0 : wholeNumber("backlog", values.backlog, 1_000_000),
     baseline: values.baseline,
     json: values.json,
     page: values.page,
@@ -195,6 +219,8 @@ function readParameters(parameters: readonly string[]) {
         sequences: { type: "string" },
         workloads: { type: "string" },
         invoices: { type: "string" },
+        standby: { type: "boolean" },
+        backlog: { type: "string" },
         baseline: { type: "string" },
         json: { type: "string" },
         page: { type: "string", default: "dist/bench.html" },

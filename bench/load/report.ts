@@ -230,6 +230,12 @@ function workloadTable(costs: readonly WorkloadCost[]): string {
   return plainTable(["workload", "system", "per second", "CPU µs each", "Folio's CPU ÷ this", "check"], rows);
 }
 
+function waitRows(costs: readonly WorkloadCost[]): string[][] {
+  return costs.flatMap(({ workload, system, waitForNumberMs: wait }) =>
+    wait === undefined ? [] : [[workload, system, decimal(wait.p50, 0), decimal(wait.p99, 0)]],
+  );
+}
+
 /** The tables of what was measured. */
 export function formatTables({
   rows,
@@ -255,6 +261,7 @@ export function formatTables({
     shown(stock, listingTable),
     shown(kills, killTable),
     shown(workloads, workloadTable),
+    shown(waitRows(workloads), (waits) => plainTable(["from commit to number", "system", "p50 ms", "p99 ms"], waits)),
   ].flat();
 }
 

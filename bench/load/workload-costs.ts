@@ -23,6 +23,8 @@ export interface WorkloadCost {
   readonly ratio: number;
   /** The failure's description, or "" after a success. */
   readonly disagreement: string;
+  /** For invoices that are numbered after their commit: how long after. */
+  readonly waitForNumberMs?: { readonly p50: number; readonly p99: number } | undefined;
 }
 
 export interface WorkloadSystem {

@@ -3,9 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
+import { DelayedLinks } from "../../../bench/load/delayed-links.js";
 import { measureInvoices } from "../../../bench/load/invoices.js";
 import { INVOICE_WAYS, WORKLOAD_NAMES } from "../../../bench/load/options.js";
-import { folioSystem } from "../../../bench/load/workload-costs.js";
+import { folioSystem, type WorkloadCost } from "../../../bench/load/workload-costs.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { compiledOf } from "../../runner/files.js";
 import { openClient } from "../../support/client.js";
@@ -51,18 +52,37 @@ t.test("every workload runs, and a number that stays unconfirmed fails its check
 
 const skip = withoutPostgres();
 
+const SHORT_PLAN = {
+  invoices: INVOICE_WAYS,
+  backlog: 0,
+  links: undefined,
+  inFlight: [4],
+  runs: 1,
+  seconds: 0.05,
+  warmUpSeconds: 0,
+  say: () => undefined,
+};
+
+const hasPassed = ({ perSecond, disagreement }: WorkloadCost) => perSecond > 0 && disagreement === "";
+
 t.test("invoices are saved in every way, and a number without an invoice fails the check", { skip }, async (t) => {
   const builds = [{ cluster: await inProcessCluster(t, { nodes: 1 }), checkout: undefined }];
-  const plan = {
-    invoices: INVOICE_WAYS,
-    inFlight: [4],
-    runs: 1,
-    seconds: 0.05,
-    warmUpSeconds: 0,
-    say: () => undefined,
-  };
-  const passed = async () =>
-    (await measureInvoices(builds, plan)).map(({ perSecond, disagreement }) => perSecond > 0 && disagreement === "");
-  t.same(await passed(), [true, true, true, true, true]);
-  t.same(await passed(), [true, true, true, false, false], "a new database lacks the first run's numbers");
+  const links = new DelayedLinks();
+  t.teardown(() => links.close());
+  const withStandby = await measureInvoices(builds, { ...SHORT_PLAN, links });
+  t.same(withStandby.map(hasPassed), [true, true, true, true, true, true]);
+  t.same(
+    withStandby.flatMap(({ workload, waitForNumberMs }) => ((waitForNumberMs?.p50 ?? 0) > 0 ? workload : [])),
+    ["afterwards, 4 workers", "timer, 4 workers"],
+    "the wait for a number is reported where it follows the commit",
+  );
+  t.ok((await links.measureRoundTripMs()) >= 0.5, "the link holds data back");
+  const again = await measureInvoices(builds, SHORT_PLAN);
+  t.same(again.map(hasPassed), [true, true, true, false, false, false], "a new database lacks the first run's numbers");
+});
+
+t.test("the timer clears a backlog with fresh and with stale statistics", { skip }, async (t) => {
+  const builds = [{ cluster: await inProcessCluster(t, { nodes: 1 }), checkout: undefined }];
+  const costs = await measureInvoices(builds, { ...SHORT_PLAN, invoices: ["timer"], backlog: 300, seconds: 60 });
+  t.same(costs.map(hasPassed), [true, true]);
 });
