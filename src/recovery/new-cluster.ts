@@ -1,4 +1,5 @@
 import { isUrl } from "../config/parsers.js";
+import { RESTORE_RULE, RESTORE_STEPS } from "../lib/restore-rule.js";
 import { shellWord } from "../lib/shell-word.js";
 import { instantText } from "../lib/time.js";
 import type { NodeFolder } from "../raft/offline.js";
@@ -58,6 +59,7 @@ function describeCluster({
   end,
   clusterTime,
   series,
+  safetyDistance,
   firstUseDistance,
   revoked,
   lastCursor,
@@ -73,7 +75,7 @@ function describeCluster({
     ...(lastCursor === undefined ? {} : { last_event: lastCursor }),
     series: series.map(describeSeries),
     revoked_keys: revoked,
-    ...(firstUseDistance !== undefined && { reminder: skippingReminder(firstUseDistance) }),
+    reminder: reminder(safetyDistance, firstUseDistance),
     ...(shopWarning !== undefined && { shop_warning: shopWarning }),
   };
 }
@@ -93,15 +95,23 @@ function describeSeries({ prefix, period, scopeKey, isKnown, outcome }: SkippedS
   }
 }
 
-/** Tells the operator that series still skip numbers at their first draw, and how to end that safely. */
-function skippingReminder(distance: number): string {
-  return (
-    `New sequences, sites and periods skip ${distance > 0 ? distance : "the lost"} numbers at their first draw, because the lost data may have used them. ` +
-    "First redo any lost changes to your sequences, in their order. " +
-    "Import each application's list of numbers, starting a day before the restored time, and run `folio reconcile <prefix> <list>`. " +
-    "Then run `folio end-skipping --reason <text>`, or next year starts with a gap. A series that is missing from those lists can then repeat numbers. " +
-    "A program that embeds Folio calls importNumbers and endSkipping instead (docs/embedding.md#restore-an-embedded-node)."
-  );
+/**
+ * What the operator must do before clients draw again.
+ * @param firstUseDistance what new counters skip; undefined if the cluster isn't skipping
+ */
+function reminder(safetyDistance: number, firstUseDistance: number | undefined): string {
+  const rule =
+    `So that no number repeats, ${RESTORE_RULE}. The steps are in ${RESTORE_STEPS}, ` +
+    "or for a program that embeds Folio in docs/embedding.md#restore-an-embedded-node.";
+  if (firstUseDistance !== undefined) {
+    const count = firstUseDistance > 0 ? firstUseDistance : "the lost";
+    return (
+      `${rule} New sequences, sites and periods skip ${count} numbers at their first draw, because the lost data may have used them. ` +
+      "After the import, run `folio end-skipping --reason <text>`, or next year starts with a gap."
+    );
+  }
+  if (safetyDistance > 0) return rule;
+  return `${rule} That import needs a safety distance of at least 1: if any numbers were lost, run this command again with --safety-distance before you start the node.`;
 }
 
 /** The cluster's time never goes back by itself, so a fast clock here would date every later number. */
@@ -120,7 +130,7 @@ function keysNote({ revoked }: Report): string {
   const [first] = revoked;
   if (first === undefined) return "";
   return `The API keys of ${revoked.join(", ")} were revoked. Otherwise, the restore could reactivate keys that you revoked after taking the backup.
-To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=<admin-key>. Then give each caller a new key:
+To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=<admin-key>. Once the lost numbers are imported, give each caller a new key:
   folio keys rotate ${shellWord(first)} --api-key <admin-key>`;
 }
 

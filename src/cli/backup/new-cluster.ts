@@ -35,5 +35,5 @@ function writeSeries(report: NewClusterReport["cluster"]): void {
 }
 
 export function writeAdvice({ cluster: { reminder }, notes }: NewClusterReport): void {
-  for (const paragraph of reminder === undefined ? notes : [reminder, ...notes]) writeLine(`\n${paragraph}`);
+  for (const paragraph of [reminder, ...notes]) writeLine(`\n${paragraph}`);
 }

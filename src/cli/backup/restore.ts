@@ -106,7 +106,7 @@ folders are unchanged. If it is interrupted, no node starts a cluster there unti
 before-restore-*. Every restore also skips the numbers in BACKUP_TO, if that is set. A dry run of an archive, and --until, build a trial copy in TMPDIR.
 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
-ADMIN_API_KEYS and create new ones. If no key has been revoked since, use --keep-keys instead.
+ADMIN_API_KEYS, and create new ones once the lost numbers are imported. If no key has been revoked since, you can use --keep-keys.
 
 Examples:
   $ folio restore s3://backups/folio --dry-run
@@ -131,7 +131,7 @@ function untilTime(text: string): number {
 async function confirmNoDistance({ safetyDistance, drill, yes }: RestoreOptions): Promise<void> {
   if (safetyDistance !== undefined || drill || yes || !isInteractive()) return;
   await requireYes(
-    "Warning: without --safety-distance, the numbers drawn since this backup can be issued again.\nRestore it anyway?",
+    "Warning: without --safety-distance, the numbers drawn since this backup can be issued again, and importing them needs a distance of at least 1.\nRestore it anyway?",
     "nothing was changed: add --safety-distance with more than any sequence has drawn since the backup",
   );
 }

@@ -45,6 +45,7 @@ export interface RecoveryReport {
   readonly end: Position;
   /** The new cluster's time, in ms since the epoch. This machine's clock moves it forward. */
   readonly clusterTime: number;
+  readonly safetyDistance: number;
   /** One per series; empty without a safety distance. */
   readonly series: readonly SkippedSeries[];
   /** The slots that any other series skips at its first draw; undefined if none skips. */
@@ -191,6 +192,7 @@ export async function continueAlone(
     configuration,
     end: node.end,
     clusterTime: node.time,
+    safetyDistance,
     series,
     firstUseDistance,
     revoked,

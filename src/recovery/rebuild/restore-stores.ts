@@ -32,7 +32,6 @@ export interface RestoreReport extends Omit<RecoveryReport, "before"> {
   readonly proposal: Proposal | undefined;
   /** Why no distance can be proposed, worded as part of a sentence. */
   readonly obstacle: string | undefined;
-  readonly safetyDistance: number;
 }
 
 export interface RestoreSource {
@@ -149,7 +148,6 @@ export async function restoreStores(
     rate,
     proposal,
     obstacle,
-    safetyDistance,
     ...done,
   };
 }

@@ -1,6 +1,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
+import { RESTORE_RULE } from "../../../src/lib/restore-rule.js";
 import { shellWord } from "../../../src/lib/shell-word.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { backUp, createDataDir, draw, soloNode } from "../../cli/harness/single-node.js";
@@ -53,6 +54,8 @@ t.test("restore advances every counter by a safety distance, and prints it and t
     `NODE_ID=1 PEERS=1=127.0.0.1:7070 ADVERTISE_ADDRESS=127.0.0.1 PEER_PORT=7070 DATA_DIR=${shellWord(dataDir)}`,
   );
   t.match(stdout, "JOIN=127.0.0.1:7070");
+  t.match(stdout, RESTORE_RULE);
+  t.notMatch(stdout, "at least 1");
   t.match(stdout, /\n\nStop all nodes of the old cluster .*: both would issue the same numbers\. .* more than 100\.\n/);
   t.match(
     stdout,
@@ -83,6 +86,28 @@ t.test(
     t.match(await folio(["verify", records]), { code: 0 });
   },
 );
+
+t.test("without a safety distance, a restore or recovery says what the import needs, and that works", async (t) => {
+  const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
+  const list = join(folder, "erp.csv");
+  writeFileSync(list, "number\nSG000004\nSG000005");
+  const commands = [
+    ["restore", file, "--replace", "--address", "127.0.0.1:7070", "--data-dir", dataDir],
+    ["recover", "--new-cluster", "--yes", "--data-dir", join(folder, "old")],
+  ];
+  for (const command of commands) {
+    const words = [...command, "--node-id", "1", "-o", "table"];
+    const { stdout } = await folio(words);
+    t.match(stdout, RESTORE_RULE);
+    t.match(stdout, /needs a safety distance of at least 1: .* run this command again with --safety-distance/);
+    t.match(await folio([...words, "--safety-distance", "1"]), { code: 0 });
+    const { node, restPort } = await soloNode(command.at(-1) ?? "", 1, "admin-key");
+    const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
+    t.match(await folio(["import", "SG", list, "--write", "--reason", "restore"], env), { code: 0 }, command[0] ?? "");
+    t.same(await draw(node, "SG", 1), [6]);
+    await node.stop(1000);
+  }
+});
 
 t.test("restore rejects a non-empty folder and leaves it unchanged", async (t) => {
   const { file, folder } = await backupOf(t, { SG: 1 });

@@ -1,7 +1,9 @@
 import t from "tap";
+import { testBillingHistories } from "../../recovery/operators/billing-histories.js";
 import { testRandomHistories } from "../../recovery/operators/random-histories.js";
 
 // Continues ../simulated/operators.test.ts.
 
 testRandomHistories(t, { nodes: 1, first: 11, last: 100 });
 testRandomHistories(t, { nodes: 3, first: 3, last: 20 });
+testBillingHistories(t, 7, 60);

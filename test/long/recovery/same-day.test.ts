@@ -2,6 +2,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
+import { folio as commandLine } from "../../cli/harness/command-line.js";
+import { fetch } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 import { archiveWorld } from "../../recovery/archive/archived-node.js";
 
@@ -12,13 +14,12 @@ const TODAY = new Date().toISOString().slice(0, 10);
 const LONG_AGO = new Date(Date.now() - 40 * DAY_MS).toISOString().slice(0, 10);
 const FORMAT = ["--template", "INV-{SEQ:5}", "--reset-rule", "never"];
 
-/** Extracts the page's commands as argument lists, replacing its example file and month with `file` and this month. */
+/** Extracts the page's commands as argument lists, replacing its example file with `file`. */
 async function finalSteps(file: string): Promise<readonly string[][]> {
   const page = await readFile(join(root, "docs/operations/disasters.md"), "utf8");
   const lines = page.split("## After a restore")[1]?.match(/(?<=^folio ).+/gm) ?? [];
-  const replacements: Readonly<Record<string, string>> = { "invoices.csv": file, "2026-12": TODAY.slice(0, 7) };
   return lines.map((line) =>
-    [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? replacements[word] ?? word),
+    [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? (word === "invoices.csv" ? file : word)),
   );
 }
 
@@ -51,13 +52,11 @@ async function office(t: Test) {
       await writeFile(world.path("list.csv"), content);
       return world.path("list.csv");
     },
-    /** Exports today's invoices. @returns the page's commands for that file */
+    /** Exports all invoices. @returns the page's commands for that file */
     async exportList() {
-      const rows = invoices
-        .filter(({ date }) => date === TODAY)
-        .map(({ prefix, counter, date, order }) =>
-          [prefix.split(":")[0], `INV-${String(counter).padStart(5, "0")}`, date, order].join(),
-        );
+      const rows = invoices.map(({ prefix, counter, date, order }) =>
+        [prefix.split(":")[0], `INV-${String(counter).padStart(5, "0")}`, date, order].join(),
+      );
       await writeFile(world.path("invoices.csv"), ["Company,Invoice no.,Date,Order", ...rows].join("\n"));
       return finalSteps(world.path("invoices.csv"));
     },
@@ -142,3 +141,35 @@ t.test(
     t.equal(await bill("FE"), 503);
   },
 );
+
+t.test("a client whose key is revoked, or whose port has moved, can't draw before the import", async (t) => {
+  const world = await archiveWorld(t);
+  const ports = await freePorts(2, "127.0.0.1");
+  const [usual, other] = [{ PORT: String(ports(1).rest) }, { PORT: String(ports(2).rest) }];
+  const settings = { BACKUP_TO: "", API_KEYS: "erp: key-from-the-settings" };
+  const retry = (key: string) =>
+    commandLine("next INV --document-ref order-1 --plain --deadline 5000", {
+      FOLIO_SERVER: `127.0.0.1:${usual.PORT}`,
+      FOLIO_API_KEY: key,
+    });
+  const keyIn = ({ stdout }: { readonly stdout: string }): string => JSON.parse(stdout).key;
+  let node = await world.start("old", { ...settings, ...usual });
+  await node.folio("config", "set", "INV", ...FORMAT);
+  const key = keyIn(await node.folio("keys", "create", "shop", "--role", "drawer"));
+  t.match(await node.folio("backup", world.path("folio.backup")), { code: 0 });
+  t.match(await retry(key), { stdout: "INV-00001" });
+  await node.stop();
+  t.match(await world.restore(world.path("folio.backup"), "new", "--safety-distance", "100"), { code: 0 });
+
+  node = await world.start("new", { ...settings, ...other });
+  await t.rejects(fetch(`http://127.0.0.1:${usual.PORT}/ready`), "no client reaches the node");
+  await writeFile(world.path("list.csv"), "Number,Order\nINV-00001,order-1");
+  t.match(await node.folio("import", "INV", world.path("list.csv"), "--write", "--reason", "lost"), { code: 0 });
+  t.match(await node.folio("end-skipping", "--reason", "imported"), { code: 0 });
+  await node.stop();
+
+  node = await world.start("new", { ...settings, ...usual });
+  t.match(await retry("key-from-the-settings"), { stdout: "INV-00001" });
+  t.match(await retry(key), { code: 5 }, "the old key stays out");
+  t.match(await retry(keyIn(await node.folio("keys", "rotate", "shop"))), { stdout: "INV-00001" });
+});

@@ -1,4 +1,5 @@
 import t from "tap";
+import { testBillingHistories } from "../../recovery/operators/billing-histories.js";
 import { testRandomHistories } from "../../recovery/operators/random-histories.js";
 import { RARE_HISTORIES } from "../../recovery/operators/rare-histories.js";
 import { playHistory } from "../../recovery/operators/run.js";
@@ -8,6 +9,7 @@ import { playHistory } from "../../recovery/operators/run.js";
 
 testRandomHistories(t, { nodes: 1, first: 1, last: 10 });
 testRandomHistories(t, { nodes: 3, first: 1, last: 2 });
+testBillingHistories(t, 1, 6);
 
 for (const { title, script } of RARE_HISTORIES) {
   t.test(title, async (t) => {

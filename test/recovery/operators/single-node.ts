@@ -8,6 +8,8 @@ import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import type { ArchivedReplica } from "../../../src/recovery/archive/archiver.js";
 import { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
 import type { Command } from "../../../src/sequence/command.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import type { Query, QueryAnswer, QueryKind } from "../../../src/sequence/query.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { NO_PEERS } from "../archive/scripted-node.js";
 import type { Block, Facts } from "./blocks.js";
@@ -83,6 +85,12 @@ export class SingleNode implements Cluster {
     if (result === undefined) throw new Error("a command must have a result");
     this.#site.oracle.issue(this.#record(factsOf(result)), (draw) => this.#archive.ignorance(draw));
     return result;
+  }
+
+  query<Kind extends QueryKind>(query: Query<Kind>): Promise<QueryAnswer<Kind>> {
+    const { machine, end } = this.#offline;
+    const host = { pause: () => Promise.resolve(), appliedIndex: () => end.index, setBackMs: () => 0 };
+    return new SequenceQueries(this.#stores.state, machine, host).run(query, this.#site.time.wall(), NEWEST_LEVEL);
   }
 
   async snapshot(): Promise<Uint8Array[]> {

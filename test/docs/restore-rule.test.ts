@@ -1,0 +1,10 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { RESTORE_RULE } from "../../src/lib/restore-rule.js";
+import { root } from "./page.js";
+
+t.test("the manual has the rule that doctor and a restore print, in the same words", async (t) => {
+  const page = readFileSync(join(root, "docs/operations/disasters.md"), "utf8");
+  t.match(page.split("## After a restore or recovery")[1], RESTORE_RULE);
+});
