@@ -130,7 +130,8 @@ func (c *Client) UpdateConfig(ctx context.Context, prefix string, change ConfigC
 	})
 }
 
-// Reset moves a counter (operators). The next number is new_value + step.
+// Reset moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after a
+// restore or an unfinished import.
 func (c *Client) Reset(ctx context.Context, prefix string, newValue int64, options ResetOptions) (ResetOutcome, error) {
 	request := resetRequest(prefix, newValue, options)
 	return run(ctx, c, call{repeatability: once}, request, sequentialid.SequentialIDServiceClient.ResetCounter, resetOutcomeOf)

@@ -52,7 +52,8 @@ type SequentialIDServiceClient interface {
 	FindDocument(ctx context.Context, in *FindDocumentRequest, opts ...grpc.CallOption) (*FindDocumentResponse, error)
 	// Checks that every number is accounted for, in one sequence or in all of them.
 	Validate(ctx context.Context, in *ValidateRequest, opts ...grpc.CallOption) (*ValidateResponse, error)
-	// Moves a counter (operators). The next number is new_value + step.
+	// Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after
+	// a restore or an unfinished import.
 	ResetCounter(ctx context.Context, in *ResetCounterRequest, opts ...grpc.CallOption) (*ResetCounterResponse, error)
 	// Returns the status of a sequence. NOT_FOUND if the prefix was never used.
 	GetStatus(ctx context.Context, in *GetStatusRequest, opts ...grpc.CallOption) (*GetStatusResponse, error)
@@ -552,7 +553,8 @@ type SequentialIDServiceServer interface {
 	FindDocument(context.Context, *FindDocumentRequest) (*FindDocumentResponse, error)
 	// Checks that every number is accounted for, in one sequence or in all of them.
 	Validate(context.Context, *ValidateRequest) (*ValidateResponse, error)
-	// Moves a counter (operators). The next number is new_value + step.
+	// Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after
+	// a restore or an unfinished import.
 	ResetCounter(context.Context, *ResetCounterRequest) (*ResetCounterResponse, error)
 	// Returns the status of a sequence. NOT_FOUND if the prefix was never used.
 	GetStatus(context.Context, *GetStatusRequest) (*GetStatusResponse, error)

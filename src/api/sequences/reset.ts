@@ -36,7 +36,7 @@ const request = {
   new_value: optional(
     counterField,
     "The new counter value; required unless set_to is sent. The next new number is this value plus the sequence's " +
-      "step, but released numbers may be reused first",
+      "step, unless the counter still has to skip after a restore or an unfinished import. Released numbers may be reused first",
   ),
   set_to: optional(deprecated(counterField), "The older name of new_value"),
   reason: reasonField,
@@ -54,7 +54,7 @@ const request = {
 const route = {
   access: "operator",
   tag: "administration",
-  summary: "Set a counter to a new value; the next new number is new_value + step",
+  summary: "Set a counter to a new value, from which it continues",
   request,
   response: Type.Object({
     success: Type.Boolean(),

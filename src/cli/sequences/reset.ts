@@ -38,7 +38,9 @@ function declareReset() {
       4: "it needs --force, a profile or a permanent close forbids it, the version differs, or the key was used for a different reset",
     },
   })
-    .description("set a counter (operators); the next number is NEW_VALUE + step")
+    .description(
+      "set a counter (operators); it continues with NEW_VALUE + step, or higher if it still has to skip after a restore or an unfinished import",
+    )
     .argument("<prefix>", "the sequence")
     .argument("<new-value>", `the last used number: ${COUNTER_HELP}`, counterOrText)
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")

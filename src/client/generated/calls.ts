@@ -221,7 +221,10 @@ export class PlainCalls<Caller extends Omit<Transport, "open"> = Transport> {
     return sequenceConfigOf(present(response.config, "config"));
   }
 
-  /** Moves a counter (operators). The next number is new_value + step. */
+  /**
+   * Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after a restore or an
+   * unfinished import.
+   */
   async reset(prefix: string, newValue: number, options: ResetOptions): Promise<ResetOutcome> {
     prefix = checkText(prefix);
     newValue = checkValue(newValue, "number!", "newValue");

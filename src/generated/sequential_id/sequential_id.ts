@@ -1746,7 +1746,10 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: GetStatusResponse): Buffer => Buffer.from(GetStatusResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetStatusResponse => GetStatusResponse.decode(value),
   },
-  /** Moves a counter (administrators). The next number is set_to + step. */
+  /**
+   * Moves a counter (administrators). It continues with set_to + step, or higher if it still has to skip after
+   * a restore or an unfinished import.
+   */
   resetCounter: {
     path: "/sequential_id.SequentialIDService/ResetCounter" as const,
     requestStream: false as const,
@@ -1801,7 +1804,10 @@ export const SequentialIDServiceService = {
 export interface SequentialIDServiceServer extends UntypedServiceImplementation {
   getNext: handleUnaryCall<GetNextRequest, GetNextResponse>;
   getStatus: handleUnaryCall<GetStatusRequest, GetStatusResponse>;
-  /** Moves a counter (administrators). The next number is set_to + step. */
+  /**
+   * Moves a counter (administrators). It continues with set_to + step, or higher if it still has to skip after
+   * a restore or an unfinished import.
+   */
   resetCounter: handleUnaryCall<ResetCounterRequest, ResetCounterResponse>;
   /** Changes a definition (administrators). Omitted fields are unchanged. */
   updateConfig: handleUnaryCall<UpdateConfigRequest, UpdateConfigResponse>;
@@ -1841,7 +1847,10 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetStatusResponse) => void,
   ): ClientUnaryCall;
-  /** Moves a counter (administrators). The next number is set_to + step. */
+  /**
+   * Moves a counter (administrators). It continues with set_to + step, or higher if it still has to skip after
+   * a restore or an unfinished import.
+   */
   resetCounter(
     request: ResetCounterRequest,
     callback: (error: ServiceError | null, response: ResetCounterResponse) => void,

@@ -12691,7 +12691,10 @@ export const SequentialIDServiceService = {
     responseSerialize: (value: ValidateResponse): Buffer => Buffer.from(ValidateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ValidateResponse => ValidateResponse.decode(value),
   },
-  /** Moves a counter (operators). The next number is new_value + step. */
+  /**
+   * Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after
+   * a restore or an unfinished import.
+   */
   resetCounter: {
     path: "/sequentialid.SequentialIDService/ResetCounter" as const,
     requestStream: false as const,
@@ -12987,7 +12990,10 @@ export interface SequentialIDServiceServer extends UntypedServiceImplementation 
   findDocument: handleUnaryCall<FindDocumentRequest, FindDocumentResponse>;
   /** Checks that every number is accounted for, in one sequence or in all of them. */
   validate: handleUnaryCall<ValidateRequest, ValidateResponse>;
-  /** Moves a counter (operators). The next number is new_value + step. */
+  /**
+   * Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after
+   * a restore or an unfinished import.
+   */
   resetCounter: handleUnaryCall<ResetCounterRequest, ResetCounterResponse>;
   /** Returns the status of a sequence. NOT_FOUND if the prefix was never used. */
   getStatus: handleUnaryCall<GetStatusRequest, GetStatusResponse>;
@@ -13296,7 +13302,10 @@ export interface SequentialIDServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ValidateResponse) => void,
   ): ClientUnaryCall;
-  /** Moves a counter (operators). The next number is new_value + step. */
+  /**
+   * Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after
+   * a restore or an unfinished import.
+   */
   resetCounter(
     request: ResetCounterRequest,
     callback: (error: ServiceError | null, response: ResetCounterResponse) => void,

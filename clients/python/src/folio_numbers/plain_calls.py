@@ -132,7 +132,9 @@ class PlainCalls:
     def reset(
         self, prefix: str, new_value: int, *, reason: str, **given: Unpack[options.ResetOptions]
     ) -> records.ResetOutcome:
-        """Moves a counter (operators). The next number is new_value + step."""
+        """Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after a
+        restore or an unfinished import.
+        """
         return self._run(calls.reset(prefix, new_value, reason, given, records.reset_outcome_of))
 
     def delete_sequence(
@@ -341,7 +343,9 @@ class AsyncPlainCalls:
     async def reset(
         self, prefix: str, new_value: int, *, reason: str, **given: Unpack[options.ResetOptions]
     ) -> records.ResetOutcome:
-        """Moves a counter (operators). The next number is new_value + step."""
+        """Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after a
+        restore or an unfinished import.
+        """
         return await self._run(calls.reset(prefix, new_value, reason, given, records.reset_outcome_of))
 
     async def delete_sequence(

@@ -315,7 +315,8 @@ class SequentialIDServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ResetCounter(self, request, context):
-        """Moves a counter (operators). The next number is new_value + step.
+        """Moves a counter (operators). It continues with new_value + step, or higher if it still has to skip after
+        a restore or an unfinished import.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
