@@ -8,6 +8,7 @@ const REPORT = {
   end: { index: 1, term: 1 },
   clusterTime: 0,
   series: [],
+  safetyDistance: 0,
   firstUseDistance: undefined,
   lastCursor: undefined,
   revoked: [],
