@@ -84,6 +84,8 @@ export interface ClusterView {
   readonly reason: string;
   /** How far the cluster's time, by which numbers are dated, is ahead of this node's clock. */
   readonly timeAheadMs: number;
+  /** How far this node's clock is ahead of the other voters' clocks; negative if it is behind. */
+  readonly clockSkewMs?: number | undefined;
   /** How many elections there were in the last ten minutes, not counting leadership transfers. */
   readonly recentElections?: number | undefined;
   /** A problem that doesn't stop requests yet, in a sentence; "": none. */

@@ -286,6 +286,7 @@ export class NodeBackend implements Backend {
       reason: view.ready && this.#isSeeding ? SEEDING : view.reason,
       recentElections: view.recentElections,
       timeAheadMs: view.timeAheadMs,
+      clockSkewMs: view.clockSkewMs,
       warning: view.warning,
       timeZone: this.#clusterFacts.timeZone,
       lastBackup: this.#clusterFacts.lastBackup,

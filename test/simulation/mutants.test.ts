@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import t from "tap";
 import { RULE_MUTANTS } from "../sequence/model/mutants.js";
 import { MUTANTS } from "./mutants/catalogue.js";
+import { CLOCK_MUTANTS } from "./mutants/clock-mutants.js";
 import { FLOW_MUTANTS } from "./mutants/flow-mutants.js";
 import { replacedOnce } from "./mutants/mirror.js";
 import { QUICK } from "./mutants/quick.js";
@@ -11,7 +12,7 @@ import { QUICK } from "./mutants/quick.js";
 const COMPILED = join(dirname(fileURLToPath(import.meta.url)), "../..");
 
 t.test("every mutant's patch still applies to its source file", async (t) => {
-  for (const { name, patches } of [...MUTANTS, ...RULE_MUTANTS, ...Object.values(FLOW_MUTANTS)]) {
+  for (const { name, patches } of [...MUTANTS, ...RULE_MUTANTS, ...Object.values(FLOW_MUTANTS), ...CLOCK_MUTANTS]) {
     for (const { file, find, replace } of patches) {
       const text = readFileSync(join(COMPILED, file), "utf8");
       t.doesNotThrow(() => replacedOnce(text, { find, replace, where: `${name}, ${file}` }), `${name}: ${file}`);

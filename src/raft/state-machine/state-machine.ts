@@ -17,7 +17,7 @@ export interface CommandContext extends CommandPlace {
   /** Like `time`, but it never goes back. Idempotency keys, stock holds and reservations expire by it. */
   readonly steadyTime: number;
   /**
-   * The leader's wall clock when it built the entry. It is less than `time` if an earlier entry had a later timestamp.
+   * The timestamp that the leader gave the entry. It is less than `time` if an earlier entry had a later one.
    */
   readonly stamp: number;
   /** The outputs of a transaction's earlier parts, in order (PrepareResult); absent outside a transaction. */

@@ -1,7 +1,6 @@
 import { explain, joinReasons, NO_REASON, type Reason, reasonFor, reasonWith } from "../../causes.js";
 import { isVoter, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
-import { shortTimeoutMs } from "../../core/state.js";
 import type { Configuration, LogIndex, NodeId } from "../../core/types.js";
 import { StorageFailure } from "../../storage/log-store.js";
 import type { PeerStatus } from "../../transport/transport.js";
@@ -72,8 +71,9 @@ export class Health implements ApplyObserver {
     this.#membership = membership;
     this.#check = this.#newCheck();
     this.#rows = new RowsDigest(context, (digest) => this.#check.rowsHashed(digest));
-    this.#skew = new ClockSkewWatchdog({ nodeId, skewMaxMs, windowMs: 8 * shortTimeoutMs(context.options), observer });
-    this.#clockAhead = new ClockAhead({ skewMaxMs, stampedAt: () => context.replicated.time, clock, observer });
+    const stampedAt = () => context.replicated.time;
+    this.#skew = new ClockSkewWatchdog({ nodeId, skewMaxMs, clocks: peers.clocks, stampedAt, observer });
+    this.#clockAhead = new ClockAhead({ skewMaxMs, stampedAt, clock, observer });
     this.#slowDisk = new SlowDiskWatchdog({ peers, observer, maxLagMs: 2 * electionTimeoutMs });
     this.#stalledDisk = new DiskStall(observer, context.gate);
     this.#stalledReplication = new ReplicationStall(observer);
@@ -152,7 +152,7 @@ export class Health implements ApplyObserver {
 
   heardFrame(peer: NodeId, now: number, peerWall: number): void {
     this.#membership.peers.links.heardFrame(peer, now);
-    this.#skew.heard(peer, now, peerWall);
+    this.#membership.peers.clocks.sample(peer, now, peerWall);
   }
 
   heardPiece(from: NodeId, offset: number, now: number): void {
@@ -180,6 +180,13 @@ export class Health implements ApplyObserver {
   /** Whether this leader's clock is too skewed to stamp an entry. */
   forbidsStamp(core: RaftCore, now: number): boolean {
     return this.#skew.forbidsStamp(core, { now, wall: this.#context.ports.clock.wall() });
+  }
+
+  /** The timestamp for this leader's next entry, in ms since the epoch. */
+  timeToStamp(core: RaftCore): number {
+    // The turn's `now` may be older than the wall clock, which would make the peers' clocks look late.
+    const { clock } = this.#context.ports;
+    return this.#skew.timeToStamp(core, clock.monotonic(), clock.wall());
   }
 
   /** Called periodically, even while this node isn't a member and so has no Raft core. */
@@ -255,7 +262,8 @@ export class Health implements ApplyObserver {
     const membership = this.#membership;
     const timeAheadMs = this.#clockAhead.aheadMs;
     const { clock } = this.#context.ports;
-    const skew = membership.core && this.#skew.warning(membership.core, { now: clock.monotonic(), wall: clock.wall() });
+    const at = { now: clock.monotonic(), wall: clock.wall() };
+    const skew = membership.core && this.#skew.warning(membership.core, at);
     const current = this.#clockAhead.warning || membership.warning || skew;
     // A dropped end's warning lasts until the next start, so it must not hide another.
     const warning = [current, this.droppedEnd?.warning].filter(Boolean).join(" ");
@@ -266,6 +274,7 @@ export class Health implements ApplyObserver {
       remedy: this.#remedy,
       level: membership.level.current,
       timeAheadMs,
+      clockSkewMs: membership.core && membership.peers.clocks.ownSkew(voterIds(membership.core.configuration), at),
       syncMs: progress.syncMs,
       recentElections: this.#elections.count(clock.monotonic()),
       warning,

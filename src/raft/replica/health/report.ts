@@ -60,6 +60,8 @@ export interface ReplicaView {
   readonly reason: string;
   /** How far the cluster's time is ahead of this node's clock. */
   readonly timeAheadMs: number;
+  /** How far this node's clock is ahead of the other voters' clocks; negative if it is behind. */
+  readonly clockSkewMs?: number | undefined;
   /** The elections of the last ten minutes, without handovers. */
   readonly recentElections?: number | undefined;
   /** A problem that doesn't stop requests yet; "": none. */
@@ -109,7 +111,7 @@ export function buildStatus(
 /** The node's own status, with fields that peers don't get. */
 type OwnView = SelfReport &
   Pick<MemberReport, "syncMs"> &
-  Pick<ReplicaView, "level" | "recentElections" | "timeAheadMs" | "warning"> & {
+  Pick<ReplicaView, "level" | "recentElections" | "timeAheadMs" | "clockSkewMs" | "warning"> & {
     readonly refusal: Reason;
     readonly remedy: Reason;
   };
@@ -191,6 +193,7 @@ export function buildView(
     ready: self.reason.text === "",
     ...reasonFields(self),
     timeAheadMs: self.timeAheadMs,
+    clockSkewMs: self.clockSkewMs,
     recentElections: self.recentElections,
     warning: self.warning,
   };

@@ -5,6 +5,7 @@ import { majority, voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import { shortTimeoutMs } from "../../core/state.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
+import type { ClockOffsets, Moment } from "../membership/clock-offsets.js";
 import type { PeerStatuses } from "../membership/peers.js";
 import { LIMITS } from "../options.js";
 import type { ReplicaObserver } from "../ports.js";
@@ -13,50 +14,51 @@ import type { Gate } from "../requests/gate.js";
 // Checks that notice a wrong clock, a slow or hanging disk, and a leader that can't commit or shouldn't lead.
 
 /**
- * The smallest clock difference that causes a warning. Network delay makes a peer's clock look late, but not by this
- * much.
+ * Two clocks that differ by more than this clearly disagree. Network delay makes a peer's clock look late, but not by
+ * this much.
  */
-const WARNED_SKEW_MIN_MS = 30_000;
+const CLEAR_SKEW_MIN_MS = 30_000;
 
 interface ClockSkewWatchdogOptions {
   readonly nodeId: NodeId;
   readonly skewMaxMs: number;
-  readonly windowMs: number;
+  readonly clocks: ClockOffsets;
+  /** Effective time of the newest applied entry, ms since the epoch. */
+  readonly stampedAt: () => number;
   readonly observer: ReplicaObserver;
 }
 
 /**
  * Detects that the leader's clock is far from the other voters'. The leader then transfers leadership, and appends no
- * commands meanwhile, because their entries would carry its wrong time.
+ * commands meanwhile, because their entries would carry its wrong time. That takes three clocks. With two, the leader
+ * stays and `timeToStamp` chooses between them.
  */
 export class ClockSkewWatchdog {
   readonly #options: ClockSkewWatchdogOptions;
   readonly #clocks: ClockOffsets;
+  readonly #clearSkewMs: number;
   #isSkewed = false;
   /**
    * Transfer attempts per voter since another node last led. If a target starts a term but wins no votes, this node is
    * re-elected and tries the next one.
    */
   readonly #attempts = new Map<NodeId, number>();
-  /** The term and the local clock offset (wall minus monotonic) at the last check. */
+  /** The term that this node led at the last check; 0 if it didn't lead. */
   #watchedTerm = 0;
+  /** The local clock offset (wall minus monotonic) at the last check. */
   #watchedWallMs = 0;
   /** The local clock offset when a majority of the voters' clocks last agreed with it. */
   #agreedWallMs = Number.POSITIVE_INFINITY;
 
   constructor(options: ClockSkewWatchdogOptions) {
     this.#options = options;
-    this.#clocks = new ClockOffsets({ windowMs: options.windowMs });
+    this.#clocks = options.clocks;
+    this.#clearSkewMs = Math.max(CLEAR_SKEW_MIN_MS, options.skewMaxMs);
   }
 
   /** Whether the last call of `forbidsStamp` or `watch` found the clock skewed. */
   get isSkewed(): boolean {
     return this.#isSkewed;
-  }
-
-  /** @param peerWall the wall clock in the peer's frame */
-  heard(peer: NodeId, now: number, peerWall: number): void {
-    this.#clocks.sample(peer, now, peerWall);
   }
 
   /**
@@ -70,14 +72,29 @@ export class ClockSkewWatchdog {
     return this.#isSkewed;
   }
 
+  /**
+   * The timestamp for the leader's next entry. That is its own clock, unless it is clearly ahead of every other voter's.
+   * Two clocks can't show which one is wrong, and only the later one can do lasting harm. Rejecting commands or handing
+   * over instead could stop the cluster, because the other voter may be unable to lead.
+   */
+  timeToStamp(core: RaftCore, now: number, wall: number): number {
+    const others = this.#clocks.latestWall(core.configuration.members, now) ?? wall;
+    if (wall - others <= this.#clearSkewMs) return wall;
+    // A clock that is behind the log is the wrong one. But a leader's clock that drifts ahead has taken the log with it
+    // by the time the two clearly disagree, so allow for twice that difference.
+    const isBehindLog = this.#options.stampedAt() - others > 2 * this.#clearSkewMs;
+    return isBehindLog ? wall : others;
+  }
+
   /** Checks the clocks. Called periodically. */
   watch(core: RaftCore, at: Moment): void {
-    this.#watchedTerm = core.term;
+    // Only a leader is checked, so a candidate's call must not count for the leadership that follows in the same term.
+    this.#watchedTerm = core.roleName === "leader" ? core.term : 0;
     this.#watchedWallMs = at.wall - at.now;
     if (core.leader !== undefined && core.leader !== this.#options.nodeId) this.#attempts.clear();
     const voters = voterIds(core.configuration);
     if (this.#isAgreed(voters, at)) this.#agreedWallMs = this.#watchedWallMs;
-    const offsetMs = core.roleName === "leader" ? this.#offsetOfOthers(voters, at) : 0;
+    const offsetMs = core.roleName === "leader" ? this.#offsetOfOthers(core, voters, at) : 0;
     const isSkewed = Math.abs(offsetMs) > this.#options.skewMaxMs;
     if (isSkewed !== this.#isSkewed) {
       this.#isSkewed = isSkewed;
@@ -112,14 +129,15 @@ export class ClockSkewWatchdog {
    * How far the other voters' clocks are from this leader's, in ms. That is normally the median. If only one other
    * clock is known, the median can't tell which of the two is wrong, and gives 0.
    *
-   * The exception is a leader whose clock has jumped ahead while a majority still agrees with its old time: then the
-   * jump is the offset. A backward jump needs no exception, as it causes no future timestamps.
+   * The exception is a jump ahead that `timeToStamp` would put into the log, while a majority still agrees with the old
+   * time: then the jump is the offset. A backward jump needs no exception, as it causes no future timestamps.
    */
-  #offsetOfOthers(voters: readonly NodeId[], at: Moment): number {
+  #offsetOfOthers(core: RaftCore, voters: readonly NodeId[], at: Moment): number {
     const { nodeId, skewMaxMs } = this.#options;
     const jumpMs = at.wall - at.now - this.#agreedWallMs;
     const hasJumped = jumpMs > skewMaxMs && this.#isAgreed(voters, { now: at.now, wall: at.wall - jumpMs });
-    return hasJumped ? -jumpMs : this.#clocks.medianOffset(nodeId, voters, at);
+    const stampsJump = hasJumped && this.timeToStamp(core, at.now, at.wall) === at.wall;
+    return stampsJump ? -jumpMs : this.#clocks.medianOffset(nodeId, voters, at);
   }
 
   /** On the leader, a warning about a member whose clock is clearly wrong; otherwise "". */
@@ -127,7 +145,7 @@ export class ClockSkewWatchdog {
     if (core.roleName !== "leader") return "";
     for (const { id } of core.configuration.members) {
       const offsetMs = this.#clocks.offsetOf(id, at) ?? 0;
-      if (Math.abs(offsetMs) <= Math.max(WARNED_SKEW_MIN_MS, this.#options.skewMaxMs)) continue;
+      if (Math.abs(offsetMs) <= this.#clearSkewMs) continue;
       const side = offsetMs > 0 ? "ahead of" : "behind";
       return `Node ${id}'s clock is ${describeSpan(Math.abs(offsetMs))} ${side} the leader's. Correct the one that is wrong.`;
     }
@@ -137,78 +155,6 @@ export class ClockSkewWatchdog {
 
 function describeSpan(ms: number): string {
   return ms >= 2 * DAY_MS ? `${Math.round(ms / DAY_MS)} days` : `${Math.round(ms / 1000)} s`;
-}
-
-interface Sample {
-  readonly at: number;
-  /** The peer's wall clock minus our monotonic one, in ms, less the time the frame took. */
-  readonly offsetMs: number;
-}
-
-/** The same instant on this node's monotonic and wall clocks, in ms. */
-export interface Moment {
-  readonly now: number;
-  readonly wall: number;
-}
-
-const SAMPLES_PER_PEER_MAX = 16;
-
-/**
- * Estimates how far the peers' wall clocks are from this node's. Every frame carries its sender's clock. Delays and
- * local pauses only make a clock look late, so the highest recent sample is the best. Samples are stored relative to
- * the monotonic clock, so a jump of the local wall clock shows at once.
- */
-export class ClockOffsets {
-  readonly #windowMs: number;
-  readonly #samples = new Map<NodeId, Sample[]>();
-
-  constructor(options: { readonly windowMs: number }) {
-    this.#windowMs = options.windowMs;
-  }
-
-  /**
-   * @param now monotonic ms
-   * @param peerWall the sender's wall clock as the frame carried it
-   */
-  sample(peer: NodeId, now: number, peerWall: number): void {
-    const offsetMs = peerWall - now;
-    const samples = this.#samples.get(peer) ?? [];
-    const newest = samples.at(-1);
-    // One sample per sixteenth of the window is enough, so keep the highest.
-    if (newest !== undefined && now - newest.at < this.#windowMs / SAMPLES_PER_PEER_MAX) {
-      if (offsetMs > newest.offsetMs) samples[samples.length - 1] = { at: newest.at, offsetMs };
-    } else {
-      samples.push({ at: now, offsetMs });
-      if (samples.length > SAMPLES_PER_PEER_MAX) samples.shift();
-    }
-    this.#samples.set(peer, samples);
-  }
-
-  /** The peer's wall clock minus ours, in ms; undefined without a recent sample. */
-  offsetOf(peer: NodeId, { now, wall }: Moment): number | undefined {
-    const recent = (this.#samples.get(peer) ?? []).filter((sample) => now - sample.at <= this.#windowMs);
-    if (recent.length === 0) return undefined;
-    return Math.max(...recent.map((sample) => sample.offsetMs)) - (wall - now);
-  }
-
-  /**
-   * The median offset of the voters' clocks from ours in ms, counting ours as 0. Returns 0 without recent samples from
-   * a majority.
-   */
-  medianOffset(self: NodeId, voters: readonly NodeId[], at: Moment): number {
-    const offsets: number[] = [];
-    for (const voter of voters) {
-      const offset = voter === self ? 0 : this.offsetOf(voter, at);
-      if (offset !== undefined) offsets.push(offset);
-    }
-    if (offsets.length * 2 <= voters.length) return 0;
-    offsets.sort((a, b) => a - b);
-    const middle = Math.floor((offsets.length - 1) / 2);
-    const low = offsets[middle] ?? 0;
-    const high = offsets[offsets.length - 1 - middle] ?? 0;
-    // With an even count, use the middle clock nearer to ours, in the leader's favour.
-    return Math.abs(low) < Math.abs(high) ? low : high;
-  }
 }
 
 interface ClockAheadOptions {

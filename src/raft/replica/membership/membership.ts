@@ -15,10 +15,7 @@ import { PeerStatuses } from "./peers.js";
 /** This node's membership: whether it is a member, its core once it is, the peers it connects to, and changes of members. */
 export class Membership {
   readonly silence = new MemberSilence((peer) => this.#identities.connectedStore(peer));
-  readonly peers = new PeerStatuses(
-    (peer) => this.maySendTo(peer),
-    () => this.#context.ports.clock.monotonic(),
-  );
+  readonly peers: PeerStatuses;
   readonly level: ClusterLevel;
   readonly changes: MemberChanges;
   readonly #context: ReplicaContext;
@@ -57,7 +54,8 @@ export class Membership {
     });
     this.#context = context;
     this.level = level;
-    const { peers } = this;
+    const peers = new PeerStatuses((peer) => this.maySendTo(peer), clock, options);
+    this.peers = peers;
     this.changes = new MemberChanges({
       ...options,
       membership: this,

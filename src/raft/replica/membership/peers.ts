@@ -1,22 +1,35 @@
+import type { Clock } from "../../../lib/clock.js";
 import { isFarther, Topology } from "../../../lib/topology.js";
 import { voterIds } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
+import { shortTimeoutMs } from "../../core/state.js";
 import type { NodeId } from "../../core/types.js";
 import type { PeerStatus } from "../../transport/transport.js";
+import type { ReplicaOptions } from "../options.js";
+import { ClockOffsets } from "./clock-offsets.js";
 import { Links } from "./links.js";
 
 /** The peers' last status messages, which let any node show the whole cluster. */
 export class PeerStatuses {
   readonly links: Links;
+  readonly clocks: ClockOffsets;
   /** This node was told to stop, although it may still serve. */
   isStopAnnounced = false;
   readonly #statuses = new Map<NodeId, PeerStatus>();
   readonly #connected = new Set<NodeId>();
   /** False if the peer's stream leads to another store than the member's. */
   readonly #isOwnStore: (peer: NodeId) => boolean;
+  readonly #clock: Clock;
+  readonly #skewMaxMs: number;
 
-  constructor(isOwnStore: (peer: NodeId) => boolean, now: () => number) {
-    this.links = new Links(now, (peer) => this.isReachable(peer));
+  constructor(isOwnStore: (peer: NodeId) => boolean, clock: Clock, options: ReplicaOptions) {
+    this.links = new Links(
+      () => clock.monotonic(),
+      (peer) => this.isReachable(peer),
+    );
+    this.clocks = new ClockOffsets({ windowMs: 8 * shortTimeoutMs(options) });
+    this.#clock = clock;
+    this.#skewMaxMs = options.maxClockSkewMs;
     this.#isOwnStore = isOwnStore;
   }
 
@@ -63,7 +76,8 @@ export class PeerStatuses {
 
   /**
    * The reachable voters that could take over leadership, best first. In order of importance, a good successor isn't
-   * stopping and can reach a majority, has all committed entries, is ready, and has short round trips to a majority.
+   * stopping and can reach a majority, has a clock that lets it lead, has all committed entries, is ready, and has short
+   * round trips to a majority.
    */
   successors(leader: RaftCore): readonly NodeId[] {
     const { topology, staying } = this.#survey(leader);
@@ -71,6 +85,8 @@ export class PeerStatuses {
     const matchOf = (id: NodeId) => leader.matchIndexOf(id) ?? 0;
     const committedAt = (id: NodeId) => Math.min(matchOf(id), leader.commitIndex);
     const couldLead = (id: NodeId) => Number(topology.couldLead(id, staying));
+    const skewed = this.#skewedVoters(leader);
+    const isSkewed = (id: NodeId) => Number(skewed.includes(id));
     const isReady = (id: NodeId) => Number(this.statusOf(id)?.ready === true);
     // Older versions report no round trips. NaN makes such a voter neither nearer nor farther than any other.
     const distanceOf = (id: NodeId) => topology.roundTripToMajority(id) ?? Number.NaN;
@@ -79,11 +95,20 @@ export class PeerStatuses {
     return candidates.toSorted(
       (a, b) =>
         couldLead(b) - couldLead(a) ||
+        isSkewed(a) - isSkewed(b) ||
         committedAt(b) - committedAt(a) ||
         isReady(b) - isReady(a) ||
         nearerThan(a) - nearerThan(b) ||
         matchOf(b) - matchOf(a),
     );
+  }
+
+  /** The other voters whose clocks are so far from the median that they would hand leadership on at once. */
+  #skewedVoters(core: RaftCore): readonly NodeId[] {
+    const voters = voterIds(core.configuration);
+    const at = { now: this.#clock.monotonic(), wall: this.#clock.wall() };
+    const medianMs = this.clocks.medianOffset(core.id, voters, at);
+    return voters.filter((id) => Math.abs((this.clocks.offsetOf(id, at) ?? medianMs) - medianMs) > this.#skewMaxMs);
   }
 
   /**

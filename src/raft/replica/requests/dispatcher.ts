@@ -1,7 +1,7 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Batch, Group, SessionCommand } from "../../../generated/folio/log/v1/log.js";
 import { invariant } from "../../../lib/assert.js";
-import type { Clock, Timers } from "../../../lib/clock.js";
+import type { Timers } from "../../../lib/clock.js";
 import { explain } from "../../causes.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { NodeId, Position } from "../../core/types.js";
@@ -26,7 +26,8 @@ interface DispatcherOptions {
   readonly gate: Gate;
   readonly sessions: SessionKeeper;
   readonly transport: Pick<FlowControl, "send" | "hasBacklog">;
-  readonly clock: Clock;
+  /** The timestamp for the next entry, in ms since the epoch. */
+  readonly timeToStamp: (core: RaftCore) => number;
   readonly timers: Timers;
   /** Requests a turn. */
   readonly wake: () => void;
@@ -185,7 +186,7 @@ export class Dispatcher {
       }
     }
     if (packed.length === 0) return;
-    const payload = Batch.encode({ time: this.#options.clock.wall(), groups: packed }, this.#writer).finish();
+    const payload = Batch.encode({ time: this.#options.timeToStamp(core), groups: packed }, this.#writer).finish();
     const position = core.propose([payload], now, new Set(groups.map(({ from }) => from)));
     invariant(position !== undefined, "a leader that accepts proposals must append them");
     this.#pacer.packed({ index: position.index, commands: expected }, now);
@@ -206,7 +207,10 @@ export class Dispatcher {
   #raiseLevel(core: RaftCore, now: number): void {
     const raise = this.#options.level.raiseDue(core);
     if (raise === undefined) return;
-    const payload = Batch.encode({ time: this.#options.clock.wall(), groups: [raise.group] }, this.#writer).finish();
+    const payload = Batch.encode(
+      { time: this.#options.timeToStamp(core), groups: [raise.group] },
+      this.#writer,
+    ).finish();
     const position = core.propose([payload], now);
     invariant(position !== undefined, "a leader that accepts proposals must append them");
     this.#options.level.proposed(position, raise.level);

@@ -18,7 +18,7 @@ import { Reads, type ReadWaiter } from "./reads.js";
  */
 const CONGESTION_MS = 300;
 
-type HealthChecks = Pick<Health, "commandFailed" | "digestRequestDue" | "forbidsStamp">;
+type HealthChecks = Pick<Health, "commandFailed" | "digestRequestDue" | "forbidsStamp" | "timeToStamp">;
 
 /** Carries commands and reads from their callers to the log and back, as far as the gate allows. */
 export class Requests {
@@ -37,7 +37,7 @@ export class Requests {
   constructor(context: ReplicaContext, membership: Membership, health: HealthChecks) {
     const { gate, options, ports, scheduler } = context;
     const { nodeId, electionTimeoutMs, heartbeatMs } = options;
-    const { log, transport, clock, timers, observer, randomness } = ports;
+    const { log, transport, timers, observer, randomness } = ports;
     const { level } = membership;
     // Ids count up from a random start, so that a late reply to an earlier process matches no request.
     const firstId = randomness.uint32() * 2 ** 20 + 1;
@@ -56,7 +56,7 @@ export class Requests {
       proposals,
       sessions,
       transport,
-      clock,
+      timeToStamp: (core) => health.timeToStamp(core),
       timers,
       wake: scheduler.wake,
       observer,

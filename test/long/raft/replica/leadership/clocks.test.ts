@@ -1,5 +1,5 @@
 import t from "tap";
-import { ClockOffsets } from "../../../../../src/raft/replica/health/watchdogs.js";
+import { ClockOffsets } from "../../../../../src/raft/replica/membership/clock-offsets.js";
 import {
   type Answer,
   readyCluster,
@@ -26,6 +26,11 @@ function newestTime(cluster: VirtualCluster): number {
 /** The correct time: the node's wall clock without the error that the test gave it. */
 function trueTime(node: VirtualNode): number {
   return node.time.wall() - node.time.wallOffsetMs;
+}
+
+/** How far the newest entry's time is behind the correct time. */
+function secondsEarly(cluster: VirtualCluster): number {
+  return Math.round((trueTime(cluster.leader) - newestTime(cluster)) / 1000);
 }
 
 t.test("a new leader whose clock is ahead doesn't use that clock to timestamp entries", async (t) => {
@@ -103,17 +108,120 @@ async function twoOfThree() {
 }
 
 t.test(
-  "with one follower down, a leader whose clock jumps ahead hands over before it timestamps an entry",
+  "with one follower down, a leader whose clock jumps ahead stays, and stamps the other clock's time",
   async (t) => {
-    const { cluster, leader, follower, failures } = await twoOfThree();
+    const { cluster, leader, failures } = await twoOfThree();
     leader.time.wallOffsetMs = 40 * 24 * HOUR_MS;
-    failures();
-    cluster.time.advance(3000);
-    t.equal(cluster.leader, follower);
     t.same(failures(), []);
-    t.ok(newestTime(cluster) <= trueTime(leader), "no entry has a future timestamp");
+    cluster.time.advance(3000);
+    t.same(failures(), []);
+    t.equal(cluster.leader, leader);
+    t.equal(secondsEarly(cluster), 0);
   },
 );
+
+for (const [what, logAheadMs, jumpMs] of [
+  ["by a few seconds", 0, 10_000],
+  ["while the log is ahead of both clocks", HOUR_MS, 40 * 24 * HOUR_MS],
+] as const) {
+  t.test(`with one follower down, a leader whose clock jumps ahead ${what} hands over`, async (t) => {
+    const { cluster, leader, follower, failures } = await twoOfThree();
+    for (const offsetMs of [logAheadMs, 0]) {
+      for (const node of cluster.nodes) node.time.wallOffsetMs = offsetMs;
+      cluster.time.advance(5000);
+      failures();
+    }
+    const fast = cluster.leader;
+    fast.time.wallOffsetMs = jumpMs;
+    failures();
+    cluster.time.advance(3000);
+    t.equal(cluster.leader, fast === leader ? follower : leader);
+    t.same(failures(), []);
+    t.ok(newestTime(cluster) <= trueTime(fast) + logAheadMs, "the jump is in no timestamp");
+  });
+}
+
+t.test("with one follower down, a leader's clock that drifts ahead takes the log no further than 30 s", async (t) => {
+  const { cluster, leader, failures } = await twoOfThree();
+  // After a restart, the node doesn't know that its clock once agreed with the other.
+  leader.time.wallOffsetMs = 10_000;
+  await leader.restart();
+  cluster.untilReady();
+  cluster.changed({ kind: "transfer", nodeId: leader.id });
+  const failed: string[] = [];
+  for (let step = 0; step < 300; step++) {
+    leader.time.wallOffsetMs += 400;
+    failed.push(...failures());
+    cluster.time.advance(100);
+  }
+  t.same(failed, []);
+  t.equal(cluster.leader, leader);
+  t.ok(secondsEarly(cluster) >= -30, `the log is ${-secondsEarly(cluster)} s ahead`);
+});
+
+t.test("with one follower down, a slow clock dates an entry early, unless it is behind the log", async (t) => {
+  const { cluster, leader, follower, failures } = await twoOfThree();
+  follower.time.wallOffsetMs = -180_000;
+  cluster.time.advance(5000);
+  t.same(failures(), []);
+  t.equal(secondsEarly(cluster), 0, "the log shows which clock is wrong");
+  cluster.time.advance(200_000);
+  t.same(failures(), []);
+  t.equal(secondsEarly(cluster), 180, "the slow clock has passed the idle log");
+  t.equal(cluster.leader, leader);
+});
+
+t.test("a leader that has heard no clock for a while still doesn't stamp its own, if that is ahead", async (t) => {
+  const clocks = new ClockOffsets({ windowMs: 1600 });
+  const kinds = ["voter", "voter", "voter", "learner"] as const;
+  const members = kinds.map((kind, place) => ({ id: place + 1, kind, address: "", storeId: "" }));
+  t.equal(clocks.latestWall(members, 1000), undefined);
+  clocks.sample(2, 1000, 90_000);
+  clocks.sample(3, 1000, 51_000);
+  clocks.sample(4, 1000, 99_000);
+  t.equal(clocks.latestWall(members, 1000), 90_000, "a learner's clock doesn't count");
+  clocks.sample(3, 5000, 55_000);
+  t.equal(clocks.latestWall(members, 5000), 55_000, "nor does a voter that went silent before the others");
+  t.equal(clocks.latestWall(members, 65_000), 115_000, "the last clock that was heard runs on");
+});
+
+for (const offsetMs of [HOUR_MS, -HOUR_MS, 5000]) {
+  t.test(`a voter whose clock is off by ${offsetMs} ms is the last choice for a successor`, async (t) => {
+    for (const place of [0, 1]) {
+      const cluster = await readyCluster(3);
+      const { leader, followers } = cluster;
+      const [wrong, right] = [followers[place], followers[1 - place]] as [VirtualNode, VirtualNode];
+      wrong.time.wallOffsetMs = offsetMs;
+      cluster.time.advance(5000);
+      const handOver = () => {
+        leader.replica?.transferLeadership();
+        cluster.time.advance(3000);
+        return leader.transitions.findLast((one) => one.kind === "transferEnded");
+      };
+      t.match(handOver(), { target: right.id, outcome: "handedOver" });
+      cluster.changed({ kind: "transfer", nodeId: leader.id });
+      await right.crash();
+      cluster.time.advance(5000);
+      t.match(handOver(), { target: wrong.id, outcome: "handedOver" }, "it is still better than none");
+    }
+  });
+}
+
+t.test("only the node whose clock is wrong reports a skew, or both if there are just two clocks", async (t) => {
+  const cluster = await readyCluster(3);
+  const { leader } = cluster;
+  const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
+  const hoursWith = (offsetMs: number) => {
+    wrong.time.wallOffsetMs = offsetMs;
+    cluster.time.advance(5000);
+    return [leader, wrong].map(({ replica }) => Math.round((replica?.view().clockSkewMs ?? Number.NaN) / HOUR_MS) + 0);
+  };
+  t.same(hoursWith(0), [0, 0]);
+  t.same(hoursWith(HOUR_MS), [0, 1]);
+  t.same(hoursWith(-HOUR_MS), [0, -1]);
+  await third.crash();
+  t.same(hoursWith(HOUR_MS), [-1, 1]);
+});
 
 for (const [whose, jumpMs] of [
   ["leader", -HOUR_MS],

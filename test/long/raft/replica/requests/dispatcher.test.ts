@@ -155,7 +155,7 @@ function withUncertainCommand(): { readonly dispatch: Dispatcher; readonly forwa
     heartbeatMs: HEARTBEAT_MS,
     proposals,
     sessions,
-    clock: { monotonic: () => 0, wall: () => 0 },
+    timeToStamp: () => 0,
     timers: new NodeTime(new EventQueue(), { originMs: 0 }),
     wake: () => {},
     observer: { entryPacked: () => {} },
