@@ -159,6 +159,15 @@ groups:
           description: New numbers are dated with the cluster's time. See docs/operations.md#recover-after-a-clock-ran-fast
           runbook: docs/operations/alerts.md#folioclockahead
 
+      - alert: FolioClockSkewed
+        expr: max by (cluster, namespace, instance) (abs(clock_skew_seconds{job="folio"})) > 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} away from the other voters' clocks"
+          description: Synchronise the machine's clock. While a node is down, a slow clock can give numbers an earlier date.
+          runbook: docs/operations/alerts.md#folioclockskewed
+
       - alert: FolioFilesNotChecked
         expr: time() - (storage_scrub_timestamp_seconds{job="folio"} > 0) > 3 * 86400
         for: 1h

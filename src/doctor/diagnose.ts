@@ -5,6 +5,7 @@ import type { Finding } from "./finding.js";
 import { LinkSurvey } from "./links.js";
 import { describeNode, type FullReport, hasCluster, type NodeReport } from "./node-report.js";
 import { explainOutage, isArchiveExplained, issuesNumbers, mergeNodes, SEE_REASONS } from "./outage.js";
+import { checkOwnClock } from "./own-clock.js";
 import { checkScaleDown } from "./scale-down.js";
 
 export type { Finding };
@@ -14,12 +15,18 @@ const BACKUP_SECONDS_MAX = 2 * DAY_SECONDS;
 const ARCHIVE_LAG_SECONDS_MAX = 60;
 const CERTIFICATE_SECONDS_MIN = 14 * DAY_SECONDS;
 const LAG_ENTRIES_MAX = 10_000;
-const TIME_AHEAD_SECONDS_MAX = 10;
+const CLOCK_ERROR_SECONDS_MAX = 10;
 /** This and the next two are fractions: of the idempotency key limit, of the disk's size, and of the elapsed time. */
 const KEYS_USED_MAX = 0.8;
 const DISK_FREE_MIN = 0.1;
 const CPU_WAIT_MAX = 0.5;
 const CLUSTER = "the cluster";
+/** The alerts whose findings a wrong clock on this machine can cause. So can an outage, through the certificates. */
+const DEPENDS_ON_CLOCK: readonly (string | undefined)[] = [
+  "FolioCertificateEnds",
+  "FolioClockAhead",
+  "FolioClockSkewed",
+];
 
 /**
  * Finds a cluster's problems in its nodes' reports, most serious first.
@@ -27,6 +34,12 @@ const CLUSTER = "the cluster";
  * @param now ms since the epoch
  */
 export function diagnose(reports: readonly NodeReport[], now: number): readonly Finding[] {
+  const findings = diagnoseCluster(reports, now);
+  const mayMislead = !issuesNumbers(reports) || findings.some(({ alert }) => DEPENDS_ON_CLOCK.includes(alert));
+  return mayMislead ? [...checkOwnClock(reports.filter(hasCluster), now), ...findings] : findings;
+}
+
+function diagnoseCluster(reports: readonly NodeReport[], now: number): readonly Finding[] {
   const survey = surveyLinks(reports);
   const pairs = survey?.brokenPairs() ?? [];
   const isServing = issuesNumbers(reports);
@@ -425,12 +438,7 @@ function checkMetrics(report: FullReport): readonly Finding[] {
       "/ready shows which node has diverged. Stop it, keep its data directory, and replace its data with folio repair --rejoin. If no majority agrees, start the other voters, which then decide; use folio members trust only if they are lost";
     findings.push({ about, problem: "its data differs from another node's", remedy, alert: "FolioStateDiverged" });
   }
-  const ahead = maxSample(metrics, "cluster_time_ahead_seconds") ?? 0;
-  if (ahead > TIME_AHEAD_SECONDS_MAX) {
-    const remedy = "correct the clocks of all machines, then run folio clock set-back";
-    const problem = `cluster time is ${Math.round(ahead)} s ahead of this node's clock`;
-    findings.push({ about, problem, remedy, alert: "FolioClockAhead" });
-  }
+  findings.push(...checkClock(report));
   const free = maxSample(metrics, "storage_disk_free_bytes") ?? Number.POSITIVE_INFINITY;
   if (free < DISK_FREE_MIN * (maxSample(metrics, "storage_disk_size_bytes") ?? 0)) {
     const problem = `its data disk has only ${Math.floor(free / 1024 ** 2)} MiB free`;
@@ -442,6 +450,23 @@ function checkMetrics(report: FullReport): readonly Finding[] {
     findings.push({ about, problem: "some log lines were dropped", remedy, alert: "FolioLogLinesDropped" });
   }
   return findings;
+}
+
+function checkClock(report: FullReport): readonly Finding[] {
+  const about = describeNode(report);
+  const skew = maxSample(report.metrics, "clock_skew_seconds") ?? 0;
+  // This comes first, because a node whose own clock is slow also finds the cluster's time ahead.
+  if (Math.abs(skew) > CLOCK_ERROR_SECONDS_MAX) {
+    const side = skew > 0 ? "ahead of" : "behind";
+    const problem = `its clock is ${Math.round(Math.abs(skew))} s ${side} the other voters' clocks`;
+    const remedy = "check which machine's clock is wrong, and synchronise it, for example with chrony";
+    return [{ about, problem, remedy, alert: "FolioClockSkewed" }];
+  }
+  const ahead = maxSample(report.metrics, "cluster_time_ahead_seconds") ?? 0;
+  if (ahead <= CLOCK_ERROR_SECONDS_MAX) return [];
+  const remedy = "correct the clocks of all machines, then run folio clock set-back";
+  const problem = `cluster time is ${Math.round(ahead)} s ahead of this node's clock`;
+  return [{ about, problem, remedy, alert: "FolioClockAhead" }];
 }
 
 function checkStore(report: FullReport): readonly Finding[] {

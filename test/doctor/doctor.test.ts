@@ -99,6 +99,11 @@ t.test("doctor reports each problem without duplicates and suggests a fix", asyn
       /certificate for peers expires in 2 days$/,
     ],
     [reportOf(healthy, { metrics: "cluster_time_ahead_seconds 60" }), /60 s ahead of this node's clock$/],
+    [reportOf(healthy, { metrics: "clock_skew_seconds 60" }), /its clock is 60 s ahead of the other voters' clocks$/],
+    [
+      reportOf(healthy, { metrics: "clock_skew_seconds -60\ncluster_time_ahead_seconds 60" }),
+      /its clock is 60 s behind the other voters' clocks$/,
+    ],
     [
       reportOf(healthy, { metrics: "storage_disk_size_bytes 1e12\nstorage_disk_free_bytes 5e10" }),
       /^node 1 .*: its data disk has only 47683 MiB free$/,
@@ -144,6 +149,31 @@ t.test("doctor doesn't take a removed node's word that the whole cluster is down
   const removed = reportOf({ ...healthy, node_id: 4, healthy: false, ready: false, refusal: "Removed.", nodes });
   t.match(outageVerdict([removed]), "no node there is a member of a cluster");
   t.match(problems([removed]), [/^node 4 .*Removed/]);
+});
+
+t.test("doctor first doubts this machine's clock, if that could explain its other findings", async (t) => {
+  const at = (days: number, fields: object = {}) => ({
+    ...healthy,
+    time: new Date(NOW + days * DAY_MS).toISOString(),
+    ...fields,
+  });
+  const doubt = /^this machine: its clock may be wrong: it shows 2026-11-20, but the cluster's date is /;
+  const ahead = { metrics: "cluster_time_ahead_seconds 315619200" };
+  const expired = { metrics: `tls_certificate_expiry_timestamp_seconds{to="peers"} ${NOW / 1000 - 1}` };
+  t.match(problems([reportOf(at(3653), ahead)]), [doubt, /cluster time is 315619200 s ahead/]);
+  t.match(problems([reportOf(at(-3653), expired)]), [doubt, /has expired/]);
+  t.match(problems([reportOf(at(3653, { healthy: false }))]), [doubt, /no leader/]);
+  t.same(problems([reportOf(at(3653))]), [], "a healthy cluster still passes");
+  t.match(problems([reportOf(at(0.5), expired)]), [/has expired/], "a few hours explain nothing");
+  t.match(problems([reportOf(at(364), expired), reportOf(at(0))]), [/has expired/], "one node agrees with this clock");
+
+  const { backend, url } = await restNode(t);
+  const stopped = { healthy: false, ready: false, refusal: "No leader is known.", leaderId: undefined };
+  backend.view = { ...backend.view, ...stopped, timeAheadMs: 3653 * DAY_MS };
+  t.match(await folio(`doctor --server ${url} -o table`), {
+    code: 1,
+    stdout: /^this machine: its clock may be wrong: .* before you follow any other advice.*\nDraws have stopped/,
+  });
 });
 
 t.test("every doctor finding links to a runbook section that exists", async (t) => {

@@ -10,6 +10,7 @@ import { archiveNotes, diagnose, type Finding, formatFinding, slowdowns } from "
 import { unchecked } from "../../doctor/finding.js";
 import type { NodeReport } from "../../doctor/node-report.js";
 import { outageVerdict, readyAddresses } from "../../doctor/outage.js";
+import { THIS_MACHINE } from "../../doctor/own-clock.js";
 import { portalNotes } from "../../doctor/portals.js";
 import { runtimeNotes } from "../../doctor/runtime.js";
 import { recheckOutage } from "../../doctor/second-look.js";
@@ -92,8 +93,15 @@ export function doctorCommand() {
     const safety = securityReport(reports);
     const isExposed = safety?.some((line) => line.is_exposed) === true;
     writeListing(given.output, { verdict, answered, findings, safety, notes, runtime }, FINDINGS, () => {
+      // A wrong clock on this machine puts everything else in doubt, even the headline.
+      const ownClock = findings.find(({ about }) => about === THIS_MACHINE);
+      if (ownClock !== undefined) writeLine(formatFinding(ownClock));
       if (verdict !== undefined) writeLine(verdict);
-      writeFindings(answered, findings, isExposed);
+      writeFindings(
+        answered,
+        findings.filter((finding) => finding !== ownClock),
+        isExposed,
+      );
       for (const note of [...notes, ...runtime]) writeLine(`Note: ${note}`);
       // During an outage, "safe? Yes" would read as an all-clear.
       if (safety !== undefined && (verdict === undefined || isExposed)) writeLine(formatSecurityReport(safety));

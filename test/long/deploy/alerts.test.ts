@@ -29,6 +29,7 @@ const HEALTHY: Series = {
   'raft_member_lag_entries{job="folio",instance="a",member="2"}': `12x${STEPS}`,
   'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0x${STEPS}`,
   'cluster_time_ahead_seconds{job="folio",instance="a"}': `0x${STEPS}`,
+  'clock_skew_seconds{job="folio",instance="a"}': `0.2x${STEPS}`,
   'sequence_range_used_ratio{job="folio",instance="a",prefix="CL"}': `0.5x${STEPS}`,
   'sequence_valid_days_left{job="folio",instance="a",prefix="CL"}': `15x${STEPS}`,
   'log_lines_dropped_total{job="folio",instance="a"}': `3x${STEPS}`,
@@ -100,6 +101,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
   FolioValidityEnds: { series: { 'sequence_valid_days_left{job="folio",instance="a",prefix="CL"}': `14x${STEPS}` } },
   FolioClockAhead: { series: { 'cluster_time_ahead_seconds{job="folio",instance="a"}': `60x${STEPS}` } },
+  FolioClockSkewed: { series: { 'clock_skew_seconds{job="folio",instance="a"}': `3600x${STEPS}` } },
   FolioFilesNotChecked: {
     series: { 'storage_scrub_timestamp_seconds{job="folio",instance="a"}': `1x${STEPS}` },
     every: "3h",
@@ -203,6 +205,13 @@ t.test("reservations that fail or are slow alert like draws", { skip: noPromethe
   };
   const file = join(temporaryFolder(t), "reservations.yml");
   await writeFile(file, testOf({ series }, ["FolioDrawsFail", "FolioDrawsSlow"]));
+  await t.resolves(promtool("test", "rules", file));
+});
+
+t.test("a slow clock alerts like a fast one", { skip: noPrometheus }, async (t) => {
+  const series = { 'clock_skew_seconds{job="folio",instance="b"}': `-3600x${STEPS}` };
+  const file = join(temporaryFolder(t), "slow-clock.yml");
+  await writeFile(file, testOf({ series }, ["FolioClockSkewed"]));
   await t.resolves(promtool("test", "rules", file));
 });
 

@@ -38,7 +38,7 @@ async function statusesOf(t: Test, cluster: ArchivedCluster): Promise<Cluster[]>
 function diagnosisOf(statuses: readonly Cluster[]) {
   const blank = { health: {}, metrics: "", failure: "", isDiscovered: false };
   const reports = statuses.map((cluster) => ({ ...blank, address: `n${cluster.node_id}`, cluster }));
-  return { verdict: outageVerdict(reports), findings: diagnose(reports, 0) };
+  return { verdict: outageVerdict(reports), findings: diagnose(reports, Date.now()) };
 }
 
 /** The diagnosis, with each sentence that doctor quotes from a node replaced by that node's id. */

@@ -32,6 +32,10 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const ready = gauge("raft_node_ready", "1 if this node is ready to serve requests.");
   const draws = gauge("draws_possible", "1 if this node and its leader would execute a draw now.");
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
+  const skew = gauge(
+    "clock_skew_seconds",
+    "How far this node's clock is ahead of the other voters'; negative if behind.",
+  );
   const backup = gauge(
     "backup_timestamp_seconds",
     "Time of the last verified backup, in seconds since the epoch; 0 if none was reported.",
@@ -60,6 +64,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     ready.set(cluster.ready ? 1 : 0);
     draws.set(Number(cluster.refusal === ""));
     timeAhead.set(cluster.timeAheadMs / 1000);
+    skew.set((cluster.clockSkewMs ?? 0) / 1000);
     backup.set((cluster.lastBackup?.time ?? 0) / 1000);
     archiveLag.set((cluster.archive?.lagMs ?? 0) / 1000);
     archiveProblem.set(cluster.archive?.problem ? 1 : 0);
