@@ -328,6 +328,18 @@ export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
   return findMisspelt(env, variableNames, shopSettings.formerNames);
 }
 
+/** What a node and `folio cluster` say about variables that they ignore. It has no values, since one may be a key. */
+export function variableNotices(env: NodeJS.ProcessEnv): readonly { variable: string; message: string }[] {
+  const { names, why } = shopSettings.obsolete;
+  const notice = (variable: string, but: string) => ({ variable, message: `${variable} is set, but ${but}` });
+  return [
+    ...misspeltVariables(env).map(({ given, meant }) =>
+      notice(given, `is not a known setting: did you mean ${meant}?`),
+    ),
+    ...names.filter((name) => env[name]).map((name) => notice(name, `has no effect: ${why}`)),
+  ];
+}
+
 /** The ports that plugins open, by variable. */
 export const pluginPorts = shopSettings.ports;
 

@@ -45,6 +45,8 @@ export interface PluginSettings<Variables extends TProperties, Settings> {
    * Maps a variable of an older numbering service to its Folio equivalent, optionally followed by a space and advice.
    */
   readonly formerNames: Readonly<Record<string, string>>;
+  /** An older service's variables that have no equivalent, and what to tell a user who sets one. */
+  readonly obsolete: { readonly names: readonly string[]; readonly why: string };
   /** @throws ConfigError */
   read(values: Static<TObject<Variables>>): Settings;
   /** The plugin's ports, keyed by the variable that sets each. An undefined port stays closed. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig, misspeltVariables } from "../../src/config/config.js";
+import { loadConfig, misspeltVariables, variableNotices } from "../../src/config/config.js";
 
 t.test("misspelt variable names are reported, and common environment variables aren't", (t) => {
   const misspelt = (env: NodeJS.ProcessEnv) => misspeltVariables(env).map(({ given, meant }) => `${given}: ${meant}`);
@@ -118,9 +118,15 @@ t.test("setting a legacy inventory variable without its replacement produces a h
   t.match(misspeltVariables(store), [{ given: "CENTRAL_API_URL", meant: /STORE_ID.*STORE_PORT.*JOIN/ }]);
   t.equal(loadConfig(store).port, 8083, "the node still starts");
   t.same(misspeltVariables({ ...store, STORE_ID: "s1" }), []);
-  const centre = misspeltVariables({ INVENTORY_WORKER_COUNT: "4", DATA_PATH: "data/inventory.json" });
-  t.same(
-    centre.map(({ meant }) => meant),
-    ["INVENTORY_PORT", "DATA_DIR"],
+  t.same(misspeltVariables({ DATA_PATH: "data/inventory.json" }), [{ given: "DATA_PATH", meant: "DATA_DIR" }]);
+});
+
+t.test("a legacy inventory variable that has no replacement is reported as having no effect", async (t) => {
+  const env = { INVENTORY_WORKER_COUNT: "4", CENTRAL_API_KEY: "a-secret", SYNC_INTERVAL_SECONDS: "30" };
+  const notices = variableNotices({ ...env, EVENT_BATCH_LIMIT: "" });
+  t.match(
+    notices,
+    Object.keys(env).map((variable) => ({ variable, message: `${variable} is set, but has no effect` })),
   );
+  t.notMatch(JSON.stringify(notices), /did you mean|a-secret/);
 });

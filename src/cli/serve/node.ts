@@ -6,7 +6,7 @@ import closeWithGrace from "close-with-grace";
 import type { Logger } from "pino";
 import type { ClusterView } from "../../api/backend.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { type Config, loadConfig, misspeltVariables, nodeEnvironment } from "../../config/config.js";
+import { type Config, loadConfig, nodeEnvironment, variableNotices } from "../../config/config.js";
 import { ConfigError, quoted } from "../../config/parsers.js";
 import { withSecretFiles } from "../../config/secret-files.js";
 import { founderWarnings } from "../../config/single-node-check.js";
@@ -226,10 +226,7 @@ async function loadWorkerPool(config: Config, output: LineOutput, logger: Logger
 }
 
 function warnAboutSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
-  // Never log the values: one may be a key.
-  for (const { given, meant } of misspeltVariables(env)) {
-    logger.warn({ variable: given }, `${given} is set, but is not a known setting: did you mean ${meant}?`);
-  }
+  for (const { variable, message } of variableNotices(env)) logger.warn({ variable }, message);
   for (const warning of founderWarnings(config, env)) logger.warn(warning);
   if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
 }

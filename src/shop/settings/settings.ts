@@ -79,8 +79,15 @@ export const shopSettings: PluginSettings<typeof variables, ShopConfig> = {
     ORDER_SERVICE_PORT: "ORDERS_PORT",
     AUDIT_LOG_SERVICE_PORT: "AUDIT_LOGS_PORT",
     CENTRAL_API_URL: "STORE_ID and STORE_PORT, with the cluster's peer addresses in JOIN and VOTER=false",
-    INVENTORY_WORKER_COUNT: "INVENTORY_PORT",
     DATA_PATH: "DATA_DIR",
+  },
+  obsolete: {
+    names: [
+      ...["INVENTORY_WORKER_COUNT", "INVENTORY_QUEUE_BUFFER_SIZE", "ENABLE_JSON_PERSISTENCE", "MAX_EVENTS_IN_QUEUE"],
+      ...["EVENTS_FILE_PATH", "IDEMPOTENCY_CACHE_TTL", "IDEMPOTENCY_CACHE_CLEANUP_INTERVAL", "CENTRAL_API_KEY"],
+      ...["SYNC_INTERVAL_SECONDS", "SYNC_INTERVAL_MINUTES", "EVENT_WAIT_TIMEOUT_SECONDS", "EVENT_BATCH_LIMIT"],
+    ],
+    why: "Folio doesn't need this setting of the old inventory system. See docs/shop/settings.md for the valid ones.",
   },
   read: (values) => ({
     stock: stockConfig(values),
