@@ -37,7 +37,7 @@ export function securityWarnings({
   const exposure = { anyone, isOpen: access.authorise(undefined, "drawer").ok };
   // Each risk is [topic, problem, remedy].
   const risks: readonly (Risk | undefined)[] = [
-    ...withoutKey(access, exposure),
+    ...withoutKey(access, exposure, isLocal),
     ...problems
       .filter(({ cause }) => isGuessableKey(cause))
       .map(({ problem, remedy }): Risk => ["keys", problem, remedy]),
@@ -60,9 +60,16 @@ export function securityWarnings({
   });
 }
 
-function withoutKey(access: Facts["access"], { isOpen, anyone }: Exposure): readonly (Risk | undefined)[] {
+function withoutKey(
+  access: Facts["access"],
+  { isOpen, anyone }: Exposure,
+  isLocal: boolean,
+): readonly (Risk | undefined)[] {
   const isAdminKnown = access.authorise(KNOWN_ADMIN_KEY, "administrator").ok;
   const knownKey = `${anyone} can change everything with the well-known key ${KNOWN_ADMIN_KEY}`;
+  const keptLocally = isLocal
+    ? `. A local cluster from npm start or folio cluster accepts ${KNOWN_ADMIN_KEY} as well, for scripts`
+    : "";
   return [
     isOpen
       ? [
@@ -71,7 +78,7 @@ function withoutKey(access: Facts["access"], { isOpen, anyone }: Exposure): read
           "set API_KEYS, or run folio keys create",
         ]
       : undefined,
-    isAdminKnown ? ["administration", knownKey, "set ADMIN_API_KEYS to your own secret key"] : undefined,
+    isAdminKnown ? ["administration", knownKey, `set ADMIN_API_KEYS to your own secret key${keptLocally}`] : undefined,
   ];
 }
 

@@ -46,6 +46,7 @@ t.test("loopback-only listeners cause no warning", async (t) => {
     ["draws", "administration", "demonstrations", "backups"],
   );
   t.match(notes[0]?.problem, /^anyone on this machine can draw/);
+  t.match(notes[1]?.remedy, /ADMIN_API_KEYS.*npm start.*accepts admin-demo as well/);
   t.ok(notes.every(({ isExposed }) => !isExposed));
 });
 

@@ -10,7 +10,8 @@ import {
 import { exitCode } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { FolioRestClient } from "../../client/rest/client.js";
-import { misspeltVariables, nodeEnvironment, variableNames } from "../../config/config.js";
+import { nodeEnvironment, variableNames, variableNotices } from "../../config/config.js";
+import { ConfigError } from "../../config/parsers.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { byName } from "../base/connection.js";
@@ -21,6 +22,7 @@ import { stopSignals } from "../base/signals.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { LOCAL_WRITE } from "../effects.js";
 import { LOCAL_CODES } from "../exit-codes.js";
+import { type AdminKeys, adminKey, readAdminKeys } from "./admin-keys.js";
 import {
   askLauncher,
   CLUSTER_FOLDER,
@@ -46,9 +48,6 @@ import type { Absence } from "./readiness.js";
 import { LocalStores } from "./stores.js";
 import { Supervisor } from "./supervisor.js";
 
-/** Not a secret: the banner prints it, and a local cluster only listens on loopback. */
-const adminKey = "admin-demo";
-
 interface Layout {
   readonly dataDir: string;
   readonly stores: number;
@@ -61,6 +60,7 @@ interface BannerInfo {
   /** The folder with ca.crt; undefined without TLS. */
   readonly certs: string | undefined;
   readonly services: ServicePorts;
+  readonly admins: AdminKeys;
 }
 
 function formatNodeCount(nodes: number): string {
@@ -86,7 +86,8 @@ ${rows.join("")}  Sample products     ${PROGRAM_NAME} stock import --samples --s
 }
 
 /** The text that `folio cluster` prints once it is ready. */
-function banner(cluster: LocalCluster, { serving, timeZone, certs, services }: BannerInfo, options: Layout): string {
+function banner(cluster: LocalCluster, info: BannerInfo, options: Layout): string {
+  const { serving, timeZone, certs, services, admins } = info;
   const { dataDir } = options;
   const rows = serving.map((id) => row(cluster, id) + services.description(id));
   const [first, second = first] = serving.map((id) => cluster.rest(id));
@@ -104,7 +105,7 @@ Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${formatN
 ${rows.join("\n")}
 ${stockRows(options)}
   API documentation   ${first}/swagger
-  Keys                draws need ${nodeEnvironment(process.env)["API_KEYS"] ? "a key from API_KEYS" : "no key"}; administrators send X-API-Key: ${adminKey}
+  Keys                draws need ${nodeEnvironment(process.env)["API_KEYS"] ? "a key from API_KEYS" : "no key"}; ${admins.description}
   Reachable from      this machine only; to allow others, see docs/security.md
   Time zone           ${timeZone}
 
@@ -153,7 +154,7 @@ function declareCluster() {
       "after",
       "\nNode i serves REST on 8079+i, gRPC on 9089+i and peers on 7069+i, all on 127.0.0.1. Other settings of a node " +
         "\n(LOG_LEVEL, API_KEYS, ELECTION_TIMEOUT_MS, ...) are taken from the environment. The administrator's key is " +
-        `${adminKey}.\n\n` +
+        `${adminKey}.\nKeys in ADMIN_API_KEYS work as well.\n\n` +
         "With --stores, stock is on 8081 and its metrics on 9080, stores are on 8083 to 8086 and their pages on 3010 to " +
         `\n3013; the node ports then move up by ${NODES_MOVE_BY}.`,
     )
@@ -263,11 +264,12 @@ async function runCluster(chosen: ClusterOptions): Promise<number> {
   const stockOffset = chosen.portOffset;
   const options = { ...chosen, stockOffset, portOffset: stockOffset + (chosen.stores > 0 ? NODES_MOVE_BY : 0) };
   try {
+    const admins = readAdminKeys(nodeEnvironment(process.env));
     const members = await saveOrCheckLayout(options.dataDir, options);
     const certificates = options.tls === true ? await createCertificates(options.dataDir) : undefined;
-    return await new ClusterRun(options, members, certificates).untilStopped();
+    return await new ClusterRun({ ...options, admins }, members, certificates).untilStopped();
   } catch (error) {
-    const isUsage = error instanceof FolderFailure;
+    const isUsage = error instanceof FolderFailure || error instanceof ConfigError;
     if (!(error instanceof LaunchError || error instanceof FolioError || isUsage)) throw error;
     const hint = error instanceof PortTaken ? portAdvice(chosen) : "";
     process.stderr.write(`folio cluster: ${error.message}${hint}\n`);
@@ -278,7 +280,9 @@ async function runCluster(chosen: ClusterOptions): Promise<number> {
 /** Advice for a port that is in use, usually by a cluster that was started earlier. */
 function portAdvice({ portOffset, stores }: ClusterOptions): string {
   const { rest } = localPorts(1, stores > 0 ? portOffset + NODES_MOVE_BY : portOffset);
-  const other = `--port-offset ${portOffset + 100} --data-dir ./data/other`;
+  // The running cluster may have stores, and so have moved its nodes up.
+  const offset = portOffset + 2 * NODES_MOVE_BY;
+  const other = `${stores > 0 ? `--stores ${stores} ` : ""}--port-offset ${offset} --data-dir ./data/other`;
   return `.
 If a Folio cluster is already running there, use it: ${PROGRAM_NAME} members --server 127.0.0.1:${rest}
 To start a second cluster: ${PROGRAM_NAME} cluster ${other}`;
@@ -305,6 +309,7 @@ async function createCertificates(dataDir: string): Promise<Certificates> {
 /** Here `portOffset` applies to the nodes, and `stockOffset` to stock and stores. */
 interface ResolvedOptions extends ClusterOptions {
   readonly stockOffset: number;
+  readonly admins: AdminKeys;
 }
 
 /** One run of a local cluster, from starting the nodes until a signal stops them. */
@@ -348,7 +353,7 @@ class ClusterRun {
       ports: (id) => localPorts(id, options.portOffset),
       env: (id) => ({
         ...nodeSettings(),
-        ADMIN_API_KEYS: adminKey,
+        ...options.admins.variables,
         ...tlsVariables(id, certificates),
         ...this.#services.variables(id),
         ...stockVariables(id, options),
@@ -375,7 +380,7 @@ class ClusterRun {
       dataDir,
       restarts,
       ports: (index) => ({ ...localPorts(STORE_NODES + index, portOffset), ...storePorts(index, stockOffset) }),
-      env: { ...nodeSettings(), ADMIN_API_KEYS: adminKey },
+      env: { ...nodeSettings(), ...this.#options.admins.variables },
       contacts: () => this.#cluster.ids.map((id) => `127.0.0.1:${localPorts(id, portOffset).peer}`),
       say: (text) => this.#say(text),
     });
@@ -385,9 +390,8 @@ class ClusterRun {
     process.once("exit", () => this.#output.flushSync());
     for (const signal of stopSignals) process.on(signal, () => this.#onSignal());
     try {
-      for (const { given, meant } of misspeltVariables(nodeEnvironment(process.env))) {
-        this.#say(`${given} is set, but is not a known setting: did you mean ${meant}?`);
-      }
+      for (const { message } of variableNotices(nodeEnvironment(process.env))) this.#say(message);
+      for (const { problem, remedy } of this.#options.admins.problems) this.#say(`${problem}: ${remedy}.`);
       this.#say(`Starting ${formatNodeCount(this.#cluster.ids.length)}, data in ${this.#options.dataDir} ...`);
       await Promise.race([this.#serve(), this.#stopped]);
       await this.#stopped;
@@ -425,13 +429,9 @@ class ClusterRun {
       serving.map((id) => this.#cluster.rest(id)),
       this.#certificates?.ca,
     );
-    this.#say(
-      banner(
-        this.#cluster,
-        { serving, timeZone, certs: this.#certificates?.folder, services: this.#services },
-        this.#options,
-      ),
-    );
+    const { admins } = this.#options;
+    const info = { serving, timeZone, certs: this.#certificates?.folder, services: this.#services, admins };
+    this.#say(banner(this.#cluster, info, this.#options));
     // Printed last, so that it doesn't scroll away.
     for (const absence of absent) this.#say(this.#describeAbsence(absence));
     for (const exit of this.#endedEarly) {

@@ -6,8 +6,9 @@ import { join } from "node:path";
 import { makeUnsyncedDirectory, writeFileAtomic } from "../../lib/atomic-file.js";
 import { propertiesOf } from "../../lib/properties.js";
 import { errorText } from "../../lib/thrown.js";
+import { PROGRAM_NAME, shellPath } from "../base/program-name.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
-import { localPorts } from "./ports.js";
+import { localPorts, NODES_MOVE_BY } from "./ports.js";
 
 /** The requests that a running `folio cluster` accepts. */
 export type ControlRequest = { readonly kind: "add" } | { readonly kind: "remove"; readonly id: number };
@@ -227,7 +228,8 @@ function writeClusterFile(dataDir: string, shape: ClusterLayout & Partial<Member
  * @throws FolderFailure if the folder can't be created; LaunchError if the settings differ, because the nodes wouldn't
  * find each other
  */
-export async function saveOrCheckLayout(dataDir: string, { nodes, portOffset }: ClusterLayout): Promise<Members> {
+export async function saveOrCheckLayout(dataDir: string, wanted: WantedLayout): Promise<Members> {
+  const { nodes, portOffset } = wanted;
   const saved = readClusterFile(dataDir);
   if (saved === undefined) {
     makeUnsyncedDirectory(dataDir);
@@ -235,9 +237,34 @@ export async function saveOrCheckLayout(dataDir: string, { nodes, portOffset }: 
     return { ids: initialMemberIds(nodes), joined: [] };
   }
   if (saved.nodes === nodes && saved.portOffset === portOffset) return saved;
-  throw new LaunchError(
-    `${dataDir} holds a cluster of ${saved.nodes} nodes with port offset ${saved.portOffset}: ` +
-      `start it with --nodes ${saved.nodes} --port-offset ${saved.portOffset}, or choose another --data-dir`,
+  throw new LaunchError(layoutAdvice(dataDir, saved, wanted));
+}
+
+/** With stores, `portOffset` is the user's --port-offset plus NODES_MOVE_BY. */
+interface WantedLayout extends ClusterLayout {
+  readonly stores?: number;
+}
+
+function layoutAdvice(dataDir: string, saved: ClusterLayout, { nodes, portOffset, stores = 0 }: WantedLayout): string {
+  const moved = stores === 0 ? 0 : NODES_MOVE_BY;
+  if (saved.portOffset < moved) {
+    const given = [
+      nodes === 3 ? "" : ` --nodes ${nodes}`,
+      portOffset === moved ? "" : ` --port-offset ${portOffset - moved}`,
+    ];
+    const folder = shellPath(`${dataDir.replace(/[/\\]+$/, "")}-stores`);
+    return (
+      `${dataDir} holds a cluster that was created without --stores, and its nodes can't move to other ports. ` +
+      "Stop it if it is running, and start the stores with their own data:\n" +
+      `  ${PROGRAM_NAME} cluster --stores ${stores}${given.join("")} --data-dir ${folder}`
+    );
+  }
+  const flags = `--nodes ${saved.nodes} --port-offset ${saved.portOffset - moved}${stores === 0 ? "" : ` --stores ${stores}`}`;
+  const mayHaveStores = stores === 0 && saved.portOffset === portOffset + NODES_MOVE_BY;
+  return (
+    `${dataDir} holds a cluster of ${saved.nodes} nodes with port offset ${saved.portOffset - moved}: ` +
+    `start it with ${flags}, or choose another --data-dir` +
+    (mayHaveStores ? ". If you created it with --stores, pass that option again instead" : "")
   );
 }
 

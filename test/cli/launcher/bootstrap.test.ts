@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { saveMembers, saveOrCheckLayout } from "../../../src/cli/launcher/control.js";
 import { LaunchError } from "../../../src/cli/launcher/errors.js";
-import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { localPorts, NODES_MOVE_BY } from "../../../src/cli/launcher/ports.js";
 
 // A local cluster saves its layout (node count and port offset) in its folder. `ids` are its current members, and
 // `joined` those that were added after it was created.
@@ -35,6 +35,30 @@ t.test("restarting with a different node count or different ports fails with ins
   await t.rejects(saveOrCheckLayout(folder, { nodes: 5, portOffset: 10 }), refusal);
   await t.rejects(saveOrCheckLayout(folder, { nodes: 3, portOffset: 0 }), refusal);
   t.end();
+});
+
+t.test("the advice for starting stores in an existing cluster's folder works", async (t) => {
+  const parent = t.testdir();
+  /** Checks the layout as `folio cluster` does with these options. */
+  const start = (options: string) => {
+    const given = (name: string) => options.match(`--${name} ([^\\s,]+)`)?.[1];
+    const stores = Number(given("stores") ?? 0);
+    const portOffset = Number(given("port-offset") ?? 0) + (stores > 0 ? NODES_MOVE_BY : 0);
+    const folder = join(parent, given("data-dir") ?? "");
+    return saveOrCheckLayout(folder, { nodes: Number(given("nodes") ?? 3), portOffset, stores });
+  };
+  const adviceFor = (options: string) => start(options).then(String, (error: Error) => error.message);
+
+  await start("--data-dir plain");
+  const [, command = ""] = (await adviceFor("--stores 1 --data-dir plain")).split("\n");
+  t.match(command, /cluster --stores 1 --data-dir .*plain-stores/);
+  await t.resolves(start("--stores 1 --data-dir plain-stores"));
+  t.match(await adviceFor("--data-dir plain-stores"), "If you created it with --stores, pass that option again");
+
+  await start("--nodes 5 --stores 2 --port-offset 7 --data-dir shop");
+  const [, flags] = (await adviceFor("--stores 2 --data-dir shop")).split("start it with ");
+  t.match(flags, "--stores 2");
+  await t.resolves(start(`${flags?.split(",")[0]} --data-dir shop`));
 });
 
 t.test("a damaged cluster record fails startup instead of being overwritten", async (t) => {

@@ -50,8 +50,17 @@ t.test(
     t.notMatch(first.output(), '"level"', "no JSON log lines are printed");
     t.match(first.output(), /Stopped\. Your data is kept\.\n$/);
 
+    Object.assign(process.env, { ADMIN_API_KEYS: "ops: my-own-key", SYNC_INTERVAL_SECONDS: "30" });
     const second = folioCluster(t, ...parameters);
     await second.shows("Try:");
+    t.match(
+      second.output(),
+      /SYNC_INTERVAL_SECONDS is set, but has no effect.*ADMIN_API_KEYS. admin-demo still works/s,
+    );
+    t.notMatch(second.output(), "my-own-key");
+    for (const key of ["my-own-key", "admin-demo"]) {
+      t.equal((await fetch(`${two}/api/v1/keys`, { headers: { "x-api-key": key } })).status, 200, key);
+    }
     t.equal(await next(three, "SG"), "SG000003");
     const kept = (await (await fetch(`${two}/api/v1/config/QUO`)).json()) as { readonly description: string };
     t.equal(kept.description, "ours", "a changed sample is not overwritten");
@@ -64,7 +73,7 @@ t.test(
       `members --server 127.0.0.1:${localPorts(1, offset).rest}\n`,
       "the error suggests using the running cluster",
     );
-    t.match(rival.output(), `cluster --port-offset ${offset + 100} --data-dir `);
+    t.match(rival.output(), `cluster --port-offset ${offset + 200} --data-dir `);
     t.notMatch(rival.output(), /\n {4}at /, "no stack trace is printed");
 
     second.child.kill("SIGTERM");

@@ -52,6 +52,7 @@ t.test(
     const rival = start("rival");
     t.equal(await rival.exited, 1);
     t.match(rival.output(), `port ${stock} (stock) is already in use`);
+    t.match(rival.output(), `cluster --stores 1 --port-offset ${offset + 200} `, "a second cluster gets stores too");
     run.child.kill("SIGTERM");
     t.equal(await run.exited, 0, run.output());
   },
