@@ -3,7 +3,8 @@
 # One address:  docker compose --profile proxy up --build        REST at 127.0.0.1:8000, gRPC at 127.0.0.1:9000
 # Monitoring:   docker compose --profile monitoring up --build   then http://127.0.0.1:3000
 # Learners:     docker compose up --build --scale learner=2
-# Stores:       docker compose --env-file .env --env-file cluster/stores.env --profile stores up --build
+# Stores:       docker compose --env-file cluster/stores.env --profile stores up --build
+#               If you have a .env, add --env-file .env before the other --env-file.
 #
 # Put keys and settings into .env. Upgrades, backups and TLS: docs/operations/containers.md#compose
 #

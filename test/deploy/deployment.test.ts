@@ -16,6 +16,7 @@ import {
   instructions,
   read,
   root,
+  storesCommand,
 } from "./container-files.js";
 
 /** The Compose file as Docker resolves it: with its defaults (three nodes), and with the settings for five nodes. */
@@ -111,6 +112,11 @@ for (const { title, nodes, size } of clusters) {
     t.end();
   });
 }
+
+t.test("the documented command for the stores needs no file that a fresh clone lacks", async (t) => {
+  t.same(storesCommand().match(/(?<=--env-file )\S+/g), ["cluster/stores.env"]);
+  t.match(read("docs/reference/older-services.md"), `\`${storesCommand()}\``);
+});
 
 t.test(
   "the store and central inventory services are published on their legacy ports, which don't conflict with node ports",

@@ -88,16 +88,18 @@ export async function showingLogs(t: Test, terminal: Terminal, work: () => Promi
 }
 
 /**
- * Copies the files that Docker needs to a temporary folder, with a .env made of .env.example and `settings`. The
- * teardown removes the folder, the containers and the volumes.
+ * Copies the files that Docker needs to a temporary folder, with a .env made of .env.example and `settings`. Without
+ * `settings` there is no .env, as in a fresh clone. The teardown removes the folder, the containers and the volumes.
  */
-export function clonedFolder(t: Test, settings: string): string {
+export function clonedFolder(t: Test, settings?: string): string {
   const folder = mkdtempSync(join(tmpdir(), "folio-containers-"));
   const copied = readFileSync(join(root, ".dockerignore"), "utf8").match(/(?<=^!).+$/gm) ?? [];
   for (const name of [...copied, ".dockerignore", "Dockerfile", "docker-compose.yml"]) {
     cpSync(join(root, name), join(folder, name), { recursive: true });
   }
-  writeFileSync(join(folder, ".env"), readFileSync(join(root, ".env.example"), "utf8") + settings);
+  if (settings !== undefined) {
+    writeFileSync(join(folder, ".env"), readFileSync(join(root, ".env.example"), "utf8") + settings);
+  }
   t.teardown(() => {
     if (!t.passing()) keepContainerLogs();
     const all = ["--profile", "*", "down", "--volumes", "--remove-orphans", "--timeout", "1"];

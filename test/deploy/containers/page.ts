@@ -5,7 +5,8 @@ import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
-import { once, serves, within } from "../../cluster/harness/wait.js";
+import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
+import { storesCommand } from "../container-files.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { clonedFolder, imageOf, keepContainerLogs, noteVolumes, runningOf, showingLogs, skipReason } from "./engine.js";
 import { surviveDisasters } from "./production.js";
@@ -267,6 +268,27 @@ t.test("the documented Compose steps work", { skip }, async (t) => {
 t.test("a production setup survives disasters by following the printed advice", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   await surviveDisasters(t, page);
+});
+
+t.test("the stores start in a fresh clone, which has no .env", { skip }, async (t) => {
+  if (reason !== undefined) throw new Error(reason);
+  const terminal = new Terminal(t, clonedFolder(t));
+  const answers = (url: string, wanted: RegExp) =>
+    eventually(`${url} answers with ${wanted}`, async () => {
+      const body = await fetch(url, { headers: { "x-api-key": "demo" } })
+        .then((response) => response.text())
+        .catch(String);
+      return wanted.test(body);
+    });
+  await showingLogs(t, terminal, async () => {
+    // The other three stores only differ in their names and ports, and tests share the machine.
+    await terminal.type(`${storesCommand()} -d stock store-s1`);
+    noteVolumes();
+    await answers("http://127.0.0.1:8180/api/v1/next/SG", /"full_number"/);
+    await answers("http://127.0.0.1:8081/v1/inventory", /"total_count":0/);
+    await answers("http://127.0.0.1:8083/health", /"status":"healthy"/);
+    await answers("http://127.0.0.1:3010/", /store\.js/);
+  });
 });
 
 t.test("the tests ran every command on the page", { skip }, async (t) => t.same(page.unused, []));
