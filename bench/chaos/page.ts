@@ -159,8 +159,11 @@ ${lanes}</div></div>`;
 function faultCells(row: FaultSummary | undefined): Html {
   if (row === undefined) return html`<td colspan="9" class="zero">did not run</td>`;
   const { count, medianPauseMs, longestPauseMs, withRetries, withoutRetries } = row;
-  if (medianPauseMs === null || longestPauseMs === null)
-    return html`<td>${count}</td><td>${whole(row.medianDurationMs)}</td><td colspan="7" class="zero">not measured</td>`;
+  if (medianPauseMs === null || longestPauseMs === null) {
+    const bound =
+      row.medianPauseAtMostMs === null ? "" : `; the median pause was at most ${whole(row.medianPauseAtMostMs)} ms`;
+    return html`<td>${count}</td><td>${whole(row.medianDurationMs)}</td><td colspan="7" class="zero">not measured${bound}</td>`;
+  }
   const values = [
     count,
     row.medianDurationMs,

@@ -40,6 +40,8 @@ export interface FaultSummary extends Impact {
   /** Pauses, errors and elections only cover the faults that were measured. The pauses are null if none was. */
   readonly medianPauseMs: number | null;
   readonly longestPauseMs: number | null;
+  /** The median of the upper bounds of the faults that weren't measured; null if none has one. */
+  readonly medianPauseAtMostMs: number | null;
   /** From a fault's start until its nodes served again, or until a burst had all its numbers. */
   readonly medianDurationMs: number;
   readonly elections: number;
@@ -48,6 +50,8 @@ export interface FaultSummary extends Impact {
 interface MeasuredFault extends InjectedFault {
   /** The longest time in which no caller got a new number; null if it wasn't measured. */
   readonly pauseMs: number | null;
+  /** If it wasn't measured: the pause that callers saw, which the benchmark or an earlier fault may have lengthened. */
+  readonly pauseAtMostMs: number | null;
   /** Why it wasn't measured. */
   readonly notMeasured: string | undefined;
 }
@@ -127,10 +131,14 @@ function measureFaults(run: Run, issuedAtMs: readonly number[]) {
     // Such a stall also cuts every link, so subtracting it would still leave its elections and timeouts.
     if (run.stalls.some((stall) => overlapMs({ fromMs, toMs }, [stall]) >= OUTAGE_MS))
       notMeasured = "the benchmark stalled";
-    if (run.isInterrupted && fault.toMs >= run.durationMs) notMeasured = "the run was interrupted";
+    const isCutShort = run.isInterrupted && fault.toMs >= run.durationMs;
+    if (isCutShort) notMeasured = "the run was interrupted";
     const [longest] = notMeasured === undefined ? pausesIn({ fromMs, toMs }, issuedAtMs, []) : [];
+    const [seen] = notMeasured === undefined ? [] : pausesIn({ fromMs: fault.fromMs, toMs }, issuedAtMs, []);
+    // There is no bound if the pause lasted until the end of the run, or the fault was cut short.
+    const isBound = seen !== undefined && seen.toMs < run.durationMs && !isCutShort;
     return {
-      fault: { ...fault, pauseMs: longest?.pauseMs ?? null, notMeasured },
+      fault: { ...fault, pauseMs: longest?.pauseMs ?? null, pauseAtMostMs: isBound ? seen.pauseMs : null, notMeasured },
       during: run.calls.filter(({ start_us }) => start_us >= fromMs * 1000 && start_us < toMs * 1000),
       elections: electionsBetween(run.leaders, fromMs, toMs),
     };
@@ -144,6 +152,7 @@ function summarizeKinds(windows: ReturnType<typeof measureFaults>): FaultSummary
       if (alike.length === 0) return [];
       const measured = alike.filter(({ fault }) => fault.pauseMs !== null);
       const pauses = measured.flatMap(({ fault }) => fault.pauseMs ?? []);
+      const bounds = alike.flatMap(({ fault }) => fault.pauseAtMostMs ?? []);
       const during = measured.flatMap((window) => window.during);
       return {
         kind,
@@ -153,6 +162,7 @@ function summarizeKinds(windows: ReturnType<typeof measureFaults>): FaultSummary
         elections: measured.reduce((sum, window) => sum + window.elections, 0),
         medianPauseMs: pauses.length === 0 ? null : Math.round(median(pauses)),
         longestPauseMs: pauses.length === 0 ? null : Math.max(...pauses),
+        medianPauseAtMostMs: bounds.length === 0 ? null : Math.round(median(bounds)),
         withRetries: countErrors(during, true),
         withoutRetries: countErrors(during, false),
       };
@@ -320,7 +330,7 @@ export function reportText(report: SystemReport): string {
       row.count,
       row.medianDurationMs,
       ...(row.medianPauseMs === null || row.longestPauseMs === null
-        ? ["", "not measured", "", "", ""]
+        ? ["", row.medianPauseAtMostMs === null ? "not measured" : `at most ${row.medianPauseAtMostMs}`, "", "", ""]
         : [row.elections, row.medianPauseMs, row.longestPauseMs, errors(row.withRetries), errors(row.withoutRetries)]),
     ]),
   );

@@ -4,6 +4,7 @@ import t from "tap";
 import { Callers } from "../../bench/chaos/callers.js";
 import { concernsSafety } from "../../bench/chaos/checks.js";
 import { plant } from "../../bench/chaos/history.js";
+import { pauseChart } from "../../bench/chaos/pause-chart.js";
 import { watchOwnStalls } from "../../bench/chaos/pauses.js";
 import { reportText, summarize } from "../../bench/chaos/report.js";
 import type { Run } from "../../bench/chaos/run.js";
@@ -71,7 +72,10 @@ t.test("the limit on pauses spares the benchmark's own stalls, and faults that s
   ]);
   t.match(summarize({ ...run, stalls: [{ fromMs: 200, toMs: 400 }] }).faults, [{ pauseMs: 3200 }]);
   const stalled = summarize({ ...run, stalls: [{ fromMs: 200, toMs: 3200 }] });
-  t.match(reportText(stalled), /kill, leader.*not measured.*stalled once.*3000 ms.*every check passed/s);
+  t.match(reportText(stalled), /kill, leader.*at most 3200.*stalled once.*3000 ms.*every check passed/s);
+  t.match(pauseChart([stalled]).markup, /upper bound.*<b>at most 3\.20 s/s);
+  const unended = summarize({ ...run, calls: calls.slice(0, 1), stalls: stalled.stalls });
+  t.match(pauseChart([unended]).markup, "not measured", "an outage that never ended has no upper bound");
 });
 
 t.test("a stall is recorded with the calls that it skipped, and calls in flight end as unknown", async (t) => {

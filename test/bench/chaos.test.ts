@@ -176,6 +176,10 @@ t.test("an outage that lasts through several faults counts once, for the fault t
     summarize(run).faults.map(({ pauseMs }) => pauseMs),
     [4900, null, null],
   );
+  t.same(
+    summarize(run).faults.map(({ pauseAtMostMs }) => pauseAtMostMs),
+    [null, 3000, 1000],
+  );
   t.match(summarize(run).byKind, [{ count: 3, medianPauseMs: 4900 }]);
   t.match(pageWith(run.calls, run), "Not measured: kill at 2.0 s, kill at 4.0 s (it began inside an outage).");
 });
