@@ -46,8 +46,10 @@ export class RequestMetrics {
       ["edge", "reason"],
       "REST and gRPC calls that were rejected or failed, by the error code returned.",
     );
-    // Start at 0, or an alert on the increase would miss the first error.
-    for (const edge of ["rest", "grpc"]) this.#refused.series(edge, "INTERNAL_ERROR");
+    // Start at 0, or an alert or a panel on the increase would miss the first errors.
+    for (const edge of ["rest", "grpc"]) {
+      for (const reason of ["INTERNAL_ERROR", "RATE_LIMIT_EXCEEDED"]) this.#refused.series(edge, reason);
+    }
   }
 
   answered({ edge, method, route, status, problem, seconds }: FinishedRequest): void {

@@ -15,8 +15,10 @@ t.test("RPCs are counted by outcome, and logged if request logging is on", async
     'grpc_requests_total{method="GetNext",code="INVALID_ARGUMENT"} 1',
     'grpc_requests_total{method="GetNext",code="OK"} 1',
     'requests_refused_total{edge="grpc",reason="INTERNAL_ERROR"} 0',
+    'requests_refused_total{edge="grpc",reason="RATE_LIMIT_EXCEEDED"} 0',
     'requests_refused_total{edge="grpc",reason="VALIDATION_ERROR"} 1',
     'requests_refused_total{edge="rest",reason="INTERNAL_ERROR"} 0',
+    'requests_refused_total{edge="rest",reason="RATE_LIMIT_EXCEEDED"} 0',
   ]);
   t.match(log, [
     { edge: "grpc", method: "GetNext", status: "OK", ms: Number, request_id: String },

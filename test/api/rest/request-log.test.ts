@@ -34,8 +34,10 @@ t.test("requests are counted by route, and rejections by reason", async (t) => {
     'http_requests_total{method="GET",route="/api/v1/config/:prefix",status="400"} 1',
     'http_requests_total{method="GET",route="none",status="404"} 1',
     'requests_refused_total{edge="grpc",reason="INTERNAL_ERROR"} 0',
+    'requests_refused_total{edge="grpc",reason="RATE_LIMIT_EXCEEDED"} 0',
     'requests_refused_total{edge="rest",reason="INTERNAL_ERROR"} 0',
     'requests_refused_total{edge="rest",reason="NOT_FOUND"} 1',
+    'requests_refused_total{edge="rest",reason="RATE_LIMIT_EXCEEDED"} 0',
     'requests_refused_total{edge="rest",reason="VALIDATION_ERROR"} 1',
   ]);
 });
