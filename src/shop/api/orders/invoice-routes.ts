@@ -95,6 +95,12 @@ function documentPage(document: DocumentResponse): string {
   const notes = document.credit_notes?.map((note) =>
     link("credit note", `credit-notes/${note.id}`, note.void ? `${note.number} (void)` : note.number),
   );
+  // Included tax stays out of the Amount column, which has to add up to the total.
+  const taxRows = taxes.map(({ tax_rate: rate, net, tax }) =>
+    document.taxes_included
+      ? html`<tr><td colspan="6">Includes ${rate}% tax on ${money(net)}: ${money(tax)}</td></tr>`
+      : html`<tr><td colspan="5">${rate}% tax on ${money(net)}</td><td>${money(tax)}</td></tr>`,
+  );
   const { text } = html`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <title>${title}</title><style>${new Html(STYLE)}</style></head><body>
@@ -104,10 +110,9 @@ ${document.void === true ? html`<p><strong>Void</strong></p>` : ""}${reason === 
 <table><thead><tr><td colspan="6">${title}</td></tr>
 <tr><th>Item</th><th>Quantity</th><th>Price</th><th>Discount</th><th>Tax</th><th>Amount</th></tr></thead>
 <tbody>${lines.map((line) => lineRow(line, money))}</tbody>
-<tbody>${taxes.map(({ tax_rate: rate, net, tax }) => {
-    return html`<tr><td colspan="5">${rate}% tax on ${money(net)}</td><td>${money(tax)}</td></tr>`;
-  })}
-<tr><td colspan="5"><strong>Total</strong></td><td><strong>${money(total)} ${currency}</strong></td></tr></tbody></table>
+<tbody>${document.taxes_included ? "" : taxRows}
+<tr><td colspan="5"><strong>Total</strong></td><td><strong>${money(total)} ${currency}</strong></td></tr>
+${document.taxes_included ? taxRows : ""}</tbody></table>
 <p>${taxes.length === 0 ? "" : document.taxes_included ? "Prices include taxes." : "Taxes are added to the prices."}</p>
 </body></html>
 `;

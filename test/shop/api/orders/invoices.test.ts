@@ -60,3 +60,24 @@ t.test("the header repeated on each printed page shows the invoice number but no
   t.notMatch(repeated, "Total");
   t.match(text, /@page .*counter\(page\)/);
 });
+
+t.test("the Amount column adds up to the total, whether or not prices include tax", async (t) => {
+  for (const [isIncluded, amounts, taxLine] of [
+    [true, [119, 119], "Includes 19% tax on 100.00: 19.00"],
+    [false, [119, 22.61, 141.61], "19% tax on 119.00"],
+  ] as const) {
+    const { orders } = await openShop(t);
+    const lines = [{ product_id: "LAMP", quantity: 1, unit_price: 119, tax_rate: 19 }];
+    await orders("POST", "/api/v1/orders", { ...CART, lines, taxes_included: isIncluded });
+    await orders("POST", NOTES, {});
+    for (const path of [INVOICE, `${NOTES}/1`]) {
+      const { text } = await orders("GET", path, undefined, HTML);
+      const lastCells = text.matchAll(/<td>(?:<strong>)?([\d.]+)[^<]*(?:<\/strong>)?<\/td><\/tr>/g);
+      t.same(
+        [...lastCells].map(([, amount]) => Number(amount)),
+        amounts,
+      );
+      t.match(text, taxLine);
+    }
+  }
+});
