@@ -43,6 +43,7 @@ export interface Order {
 
 export interface Invoice {
   readonly void: boolean;
+  readonly seller: string;
   readonly currency: string;
   readonly billing_address: string;
   readonly taxes_included: boolean;
@@ -78,6 +79,13 @@ export interface Tax {
 }
 
 export type Product = ProductResponse;
+
+/** A store's share of a product. */
+export interface Allotment {
+  readonly store_id: string;
+  readonly product_id: string;
+  readonly quantity: number;
+}
 
 /** One line of stock's history. */
 export interface StockChange {

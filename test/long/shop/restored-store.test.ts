@@ -153,6 +153,11 @@ t.test("a store's offline sales survive a restore of the centre, and are booked 
     await page.goto(`${shop.url}/console/#/stock?key=${ADMIN_KEY}`);
     await page.getByText(/FORGOTTEN −4 sold offline on .*\(4 missing/).waitFor();
     await page.getByText(/LAMP −2 sold offline on .*\(5 in central stock\), store s1/).waitFor();
+    await page
+      .getByRole("row")
+      .filter({ hasText: "LAMP" })
+      .getByText(/\d+ for store s1/)
+      .waitFor();
     const photograph = camera(page);
     for (const width of [390, 1366]) {
       await page.setViewportSize({ width, height: 900 });

@@ -264,6 +264,11 @@ export const RESPONSES = {
     }),
   ),
   productsPut: withErrors(200, Type.Array(productResult), [400]),
+  allotments: withErrors(
+    200,
+    Type.Array(Type.Object({ store_id: Type.String(), product_id: Type.String(), quantity: Type.Integer() })),
+    [400],
+  ),
   stockChanged: withErrors(200, changedStock, [400, 404, 409, 412]),
   stockChanges: list(
     stockChange,

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { type Static, Type } from "typebox";
 import { parseTime } from "../../../api/audit/filter.js";
-import { defineEndpoint } from "../../../api/endpoint/endpoint.js";
+import { type DialectEndpoint, defineEndpoint } from "../../../api/endpoint/endpoint.js";
 import { readIdempotencyKey, untilClosed } from "../../../api/rest/request-context.js";
 import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
@@ -24,7 +24,7 @@ import { offsetProblem, type StockPort } from "../inventory/backend.js";
 import { RESPONSES } from "../orders/responses.js";
 import { ENVELOPE, Paged } from "../wire/envelope.js";
 import { accepted, badRequest } from "../wire/errors.js";
-import { described, integerParameter, keyFields, stockAuthorOf } from "../wire/field-schemas.js";
+import { described, integerParameter, keyFields, noQuery, stockAuthorOf } from "../wire/field-schemas.js";
 import { pageQuery, windowOf } from "../wire/paging.js";
 import { productEndpoints, productFields } from "./product-routes.js";
 
@@ -87,6 +87,7 @@ export function stockRoutes(app: RestApp, stock: StockPort): void {
   app.addHook("preClose", async () => closing.abort());
   addDialectRoutes(app, ENVELOPE, [
     ...productEndpoints(stock),
+    allotmentsEndpoint(stock),
     defineEndpoint({
       name: "listStockChanges",
       route: "GET /stock/changes",
@@ -249,4 +250,23 @@ function changeResponse({ offset, kind, time, product, documentNumber, movement 
     ...(moved && { moved: moved.pieces, from_store: moved.fromStore, to_store: moved.toStore }),
     ...(sold && { sold: sold.pieces, sold_at: instantText(sold.time), missing: sold.missing }),
   };
+}
+
+function allotmentsEndpoint(stock: StockPort): DialectEndpoint {
+  return defineEndpoint({
+    name: "listAllotments",
+    route: "GET /stock/allotments",
+    access: "reader",
+    tag: "orders",
+    summary: "List the stock that is set aside for each store",
+    description: "Returns up to 10,000 shares. A store's offline sales only count once it is back online.",
+    query: noQuery,
+    responses: RESPONSES.allotments,
+    handler: async () =>
+      (await stock.shares("")).map(({ storeId, productId, quantity }) => ({
+        store_id: storeId,
+        product_id: productId,
+        quantity,
+      })),
+  });
 }

@@ -244,18 +244,38 @@ function NumberHistory({ order: { id, invoice_number: invoice, updated_at: versi
   );
 }
 
-function Stock({ order: { product_id: id } }: { readonly order: Order }) {
+/** Shows what is left of each of the order's products. */
+function Stock({ order }: { readonly order: Order }) {
   const { connection } = useShared();
-  const { value, error } = useLoaded((signal) => readProduct(connection, id, signal), id, EVERY_MS);
-  const isUnknown = error instanceof CallFailure && error.status === 404;
+  const ids = [...new Set((order.lines ?? [order]).map(({ product_id: id }) => id))];
+  const read = async (id: string, signal: AbortSignal) => {
+    try {
+      return { id, product: await readProduct(connection, id, signal) };
+    } catch (error) {
+      if (error instanceof CallFailure && error.status === 404) return { id, product: undefined };
+      throw error;
+    }
+  };
+  // Each product takes a request, so a long order is polled less often.
+  const { value, error, reload } = useLoaded(
+    (signal) => Promise.all(ids.map((id) => read(id, signal))),
+    `${order.id} ${order.updated_at}`,
+    EVERY_MS * ids.length,
+  );
   return (
     <section class="card">
       <h2>Stock</h2>
-      {isUnknown && <p class="aside">{id} is not tracked in stock.</p>}
-      {value !== undefined && (
-        <p>
-          {value.name}: <strong>{count(value.available)}</strong> left
-        </p>
+      <Failure error={error} onRetry={reload} />
+      {value?.map(({ id, product }) =>
+        product === undefined ? (
+          <p key={id} class="aside">
+            {id} is not tracked in stock.
+          </p>
+        ) : (
+          <p key={id}>
+            {product.name}: <strong>{count(product.available)}</strong> left
+          </p>
+        ),
       )}
     </section>
   );

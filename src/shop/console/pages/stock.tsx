@@ -11,6 +11,7 @@ import { ImportProducts } from "../parts/import-products.js";
 import { NoProducts } from "../parts/no-products.js";
 import { ProductForm } from "../parts/product-form.js";
 import { ProductSearch } from "../parts/product-search.js";
+import { useSharesColumn } from "../parts/shares.js";
 import { type List, type One, type Product, priceText, readProduct, type StockChange, useProducts } from "../shop.js";
 
 const PAGE = 20;
@@ -117,6 +118,7 @@ function ProductTable({ products, place, onSaved }: TableProps) {
       sortKey: ({ available }) => available,
       class: "number",
     },
+    ...useSharesColumn(products),
     {
       title: "Price",
       cell: ({ price }) => priceText(price, cluster?.orders_currency),

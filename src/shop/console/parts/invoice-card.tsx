@@ -27,6 +27,12 @@ export function InvoiceCard(props: InvoiceProps) {
         <SaveDocument path={`${order.id}/invoice`} number={order.invoice_number} label="Save the invoice" />
       </div>
       {address !== "" && <p class="address aside">Billed to {address}</p>}
+      {invoice.seller === "" && (
+        <p class="hint">
+          This invoice names no seller. For future invoices, set <code>ORDERS_SELLER</code> on every node to your name,
+          address and tax number.
+        </p>
+      )}
       <Table label="Items" rows={lines} columns={columns} keyOf={({ line }) => line} />
       <ul class="points">
         {taxes.map((tax) => (
