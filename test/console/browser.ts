@@ -42,8 +42,9 @@ const HEIGHT_MAX = 1600;
 /**
  * Returns a function that saves a numbered screenshot in the folder FOLIO_SCREENSHOTS, or does nothing if that variable
  * isn't set. The manual's screenshots are made this way.
+ * @param isViewport only show what is on the screen, not the whole page
  */
-export function camera(page: Page): (name: string) => Promise<void> {
+export function camera(page: Page, { isViewport = false } = {}): (name: string) => Promise<void> {
   const folder = process.env["FOLIO_SCREENSHOTS"];
   let taken = 0;
   return async (name) => {
@@ -54,6 +55,6 @@ export function camera(page: Page): (name: string) => Promise<void> {
     const hasDialog = (await page.getByRole("dialog").count()) > 0;
     const height = Math.min(HEIGHT_MAX, await page.evaluate<number>("document.body.offsetHeight"));
     const whole = { fullPage: true, clip: { x: 0, y: 0, width: page.viewportSize()?.width ?? 0, height } };
-    await page.screenshot({ path, style, ...(!hasDialog && whole) });
+    await page.screenshot({ path, style, ...(!hasDialog && !isViewport && whole) });
   };
 }

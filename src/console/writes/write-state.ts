@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { randomHex } from "../../client/idempotency-lanes.js";
 import { propertiesOf } from "../../lib/properties.js";
 
-// The rules for retrying a write. The store's page uses them too, so nothing here needs the console's context.
+// The rules for retrying a write. Nothing here needs the console's context.
 
 export interface Attempt {
   /** The idempotency key. It stays the same for as long as the outcome is unknown. */
@@ -66,21 +66,16 @@ export function isOutcomeUnknown(error: unknown): boolean {
  * Runs a form's writes, so that a second click never repeats an effect.
  * @param onAbandoned called if an outcome is unknown, and the form is no longer there to say so. It gets the key of
  *   the request that the form would have sent again.
- * @param resumed a request from before a reload, which has its own keys and an unknown outcome
  */
-export function useWriteState(
-  options: WriteOptions,
-  onAbandoned?: (key: string | undefined) => void,
-  resumed?: Send,
-): Write {
-  const [state, setState] = useState<State>({ isBusy: false, recovery: resumed && "retry" });
+export function useWriteState(options: WriteOptions, onAbandoned?: (key: string | undefined) => void): Write {
+  const [state, setState] = useState<State>({ isBusy: false });
   // A second click can arrive before the next render.
   const current = useRef(state);
   const update = (next: State): void => {
     current.current = next;
     setState(next);
   };
-  const kept = useRef<KeptRequest | undefined>(resumed && { send: resumed, key: "" });
+  const kept = useRef<KeptRequest | undefined>(undefined);
   const isUnmounted = useRef(false);
   useEffect(
     () => () => {

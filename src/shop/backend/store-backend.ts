@@ -13,7 +13,7 @@ import {
 import { rulesAt } from "../domain/inventory/levels.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import { productAtStore, type StoreView, sellFromShare } from "../domain/inventory/share-sale.js";
-import type { Product, ProductPage } from "../domain/inventory/state.js";
+import type { Product, ProductPage, ProductWindow } from "../domain/inventory/state.js";
 import { isTaken } from "../domain/inventory/stores.js";
 import type { SalesJournal } from "./sales-journal.js";
 import type { StockBackend } from "./stock-backend.js";
@@ -233,7 +233,7 @@ export class StoreBackend implements StorePort {
     return product === undefined ? undefined : this.#shown(product);
   }
 
-  async products(page: { readonly offset: number; readonly limit: number }): Promise<ProductPage> {
+  async products(page: ProductWindow): Promise<ProductPage> {
     this.#requireTrusted();
     const { products, total } = await this.#options.stock.local.queries.products(page);
     return { products: products.map((product) => this.#shown(product)), total };

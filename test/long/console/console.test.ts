@@ -279,8 +279,8 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     // Block the page's stock updates, so that it buys with an outdated version after the other customer's purchase.
     await page.route("**/api/inventory?*", (route) => route.abort());
     t.equal((await store.sell(3, 1, "another customer's")).status, 200);
-    await page.getByRole("button", { name: "Buy for 1.00" }).click();
-    await page.getByText("Bought at attempt 2; 6 left.").waitFor();
+    await page.getByRole("button", { name: "Sell for 1.00" }).click();
+    await page.getByRole("region", { name: "Sold" }).getByText("1 × Lamp").waitFor();
     t.match(centre.inventory.tables.product("A"), { available: 6, version: 3 });
   });
 

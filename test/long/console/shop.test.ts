@@ -5,6 +5,7 @@ import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.
 import { fetch } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { lossyProxyTo } from "../../console/lossy-proxy.js";
+import { sellOnPhone } from "../../console/till.js";
 import { WOOCOMMERCE } from "../../shop/product-exports.js";
 
 t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
@@ -120,8 +121,11 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await press("Send again");
     t.match(
       await download("Save the invoice"),
-      /12 Mill Lane\nBoston.*7% tax on 10\.00.*19% tax on 100\.00.*129\.70 USD/s,
+      /12 Mill Lane\nBoston.*129\.70 USD.*Includes 7% tax on 10\.00.*Includes 19% tax on 100\.00/s,
     );
+    await see(/names no seller.*ORDERS_SELLER/);
+    await see("Desk lamp: 11 left");
+    await see(/Tea book: \d+ left/);
     t.match(await lamp(), { available: 11 });
   });
 
@@ -136,7 +140,7 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await press("Send again");
     await closed();
     await see("129.70 USD refunded");
-    t.match(await download(/^Save credit note/), /it came back.*19% tax on 100\.00.*129\.70 USD/s);
+    t.match(await download(/^Save credit note/), /it came back.*129\.70 USD.*Includes 19% tax on 100\.00/s);
     t.match(await shop.order(1), { status: "confirmed", creditNotes: [{ id: 1 }] });
     t.match(await lamp(), { available: 12 });
     await checkLayout("order");
@@ -345,6 +349,8 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     const left = warnings.filter({ hasText: "an order for Ada Lovelace (10.70 USD)" });
     t.same(await left.getByRole("button").allTextContents(), ["Dismiss"]);
   });
+
+  await step("a clerk sells at a store's till on a phone, online and offline", (t) => sellOnPhone(t, page));
 
   t.same(tooWide, [], "every page fits the screen");
 });

@@ -4,6 +4,7 @@ import { optional } from "../../../api/schema/purpose.js";
 import { lostChanges, type OlderService, withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import type { Product } from "../../domain/inventory/state.js";
+import { searchParameter } from "../products/search.js";
 import { described } from "../wire/field-schemas.js";
 
 /** Request schemas of the inventory ports, and checks that reject a request if part of it would be silently ignored. */
@@ -192,10 +193,14 @@ function query(description: string) {
   return Type.Optional(described(Type.String(), description));
 }
 
-export const pageQuery = open({
+const page = {
   offset: query("how many products to skip (default 0)"),
   limit: query("1 to 200 (default 50)"),
-});
+};
+
+export const pageQuery = open(page);
+
+export const storePageQuery = open({ ...page, search: searchParameter });
 
 export const productParams = Type.Object({ productId: Type.String() });
 

@@ -22,7 +22,7 @@ import { RESPONSES } from "../orders/responses.js";
 import { accepted } from "../wire/errors.js";
 import { described, noQuery, stockAuthorOf } from "../wire/field-schemas.js";
 import { numberedPage, pageQuery, windowOf } from "../wire/paging.js";
-import { searchProducts } from "./search.js";
+import { searchParameter, searchProducts } from "./search.js";
 
 /** The request schema of one product field. A "detail" is an optional field, such as the supplier. */
 function schemaOf({ kind, lengthMax = 200, purpose, isDetail }: ProductField): TSchema {
@@ -52,9 +52,7 @@ const newProduct = withUnknownFields(
 
 const listQuery = {
   ...pageQuery,
-  search: Type.Optional(
-    described(Type.String({ maxLength: 200 }), "at most 200 characters: words from the product's id or name"),
-  ),
+  search: searchParameter,
   cursor: Type.Optional(
     described(
       Type.String({ pattern: "^after-[\\w-]{1,1200}$" }),

@@ -1,6 +1,6 @@
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
-import type { Product, ProductPage } from "../../domain/inventory/state.js";
+import type { Product, ProductPage, ProductWindow } from "../../domain/inventory/state.js";
 import type { DrawRights } from "../inventory/backend.js";
 
 /** A store's connection to the cluster, and how stale its data may be. */
@@ -37,7 +37,7 @@ export interface StorePort {
   refresh(): Promise<boolean>;
   product(productId: string): Product | undefined;
   /** A page of products, by id. @throws OperatingFailure */
-  products(page: { readonly offset: number; readonly limit: number }): Promise<ProductPage>;
+  products(page: ProductWindow): Promise<ProductPage>;
   /**
    * Applies updates through the cluster. While the cluster is unreachable, it sells from the stock that is allocated to
    * this store instead. Returns one outcome per update, in order.

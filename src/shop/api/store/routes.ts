@@ -9,15 +9,16 @@ import type { Outcome } from "../../domain/inventory/outcome.js";
 import {
   type ChangeBody,
   NOT_UPDATED,
-  pageQuery,
   productParams,
   rejectList,
   rejectLostChanges,
   storeOfList,
+  storePageQuery,
   updateBody,
 } from "../inventory/requests.js";
 import { productResponse, sendResults } from "../inventory/responses.js";
 import { changeOf, readPage } from "../inventory/routes.js";
+import { searchProducts } from "../products/search.js";
 import { authorOf } from "../wire/field-schemas.js";
 import type { StorePort, StoreStatus } from "./backend.js";
 import { STORE_RESPONSES } from "./responses.js";
@@ -58,11 +59,12 @@ function readEndpoints(store: StorePort): readonly DialectEndpoint[] {
       access: "reader",
       summary: "List products from this store's copy, sorted by id",
       description: "The Age header gives the number of seconds since the store last heard from the cluster.",
-      query: pageQuery,
+      query: storePageQuery,
       responses: STORE_RESPONSES.page,
       handler: ({ query }, reply) => {
         reply.header("age", store.syncStatus().ageSeconds);
-        return readPage(query, (page) => store.products(page));
+        const { search } = query;
+        return readPage(query, (page) => (search ? searchProducts(store, search, page) : store.products(page)));
       },
     }),
     defineEndpoint({

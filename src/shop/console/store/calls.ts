@@ -8,6 +8,8 @@ export interface Product {
   readonly productId: string;
   readonly name: string;
   readonly available: number;
+  /** What is left of this store's share; absent if it has none. */
+  readonly setAside?: number;
   readonly version: number;
   readonly price: number;
 }
@@ -26,7 +28,6 @@ export interface SyncStatus {
 
 export interface SaleResponse {
   readonly applied?: boolean;
-  readonly newQuantity?: number;
   readonly newVersion?: number;
   readonly errorType?: string;
   readonly errorMessage?: string;
@@ -50,8 +51,8 @@ export class StoreCalls {
     this.#key = key;
   }
 
-  products(offset: number, limit: number): Promise<ProductList> {
-    return this.#call(`inventory?offset=${offset}&limit=${limit}`);
+  products(search: string, offset: number, limit: number): Promise<ProductList> {
+    return this.#call(`inventory?${new URLSearchParams({ search, offset: String(offset), limit: String(limit) })}`);
   }
 
   syncStatus(): Promise<SyncStatus> {

@@ -5,6 +5,6 @@ import { StoreApp } from "./store-app.js";
 import "../../../console/style/base.css";
 import "./store.css";
 
-/** The entry point of a store's sales page. This call makes invisible characters in users' text visible. */
+/** The entry point of a store's till. This call makes invisible characters in users' text visible. */
 escapeInvisibleText();
 render(<StoreApp calls={new StoreCalls(new URL("api/", location.href).href)} />, document.body);

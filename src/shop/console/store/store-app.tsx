@@ -1,35 +1,46 @@
-import { useCallback, useEffect, useState } from "preact/hooks";
-import { useWriteState, type Write } from "../../../console/writes/write-state.js";
+import { useEffect, useState } from "preact/hooks";
+import { count, pluralize } from "../../../console/format.js";
+import { useDebounced } from "../../../console/state.js";
 import { KeyNeeded, type Product, type ProductList, type StoreCalls, type SyncStatus } from "./calls.js";
-import { checkout, type Line, OPEN_SALES, toSale } from "./checkout.js";
+import { CartPanel } from "./cart-panel.js";
+import { money } from "./money.js";
+import { type Till, useTill } from "./till.js";
 
 const EVERY_MS = 1000;
 const PAGE = 50;
 
-type Cart = ReadonlyMap<string, Line>;
+interface Place {
+  readonly search: string;
+  readonly offset: number;
+}
 
-const money = new Intl.NumberFormat(undefined, { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+interface Live {
+  readonly list?: ProductList;
+  readonly syncStatus?: SyncStatus;
+  readonly error?: Error;
+}
 
-/** Polls the store. The last data stays on screen while there is no response. */
-function useLive(calls: StoreCalls, offset: number) {
-  const [list, setList] = useState<ProductList>();
-  const [syncStatus, setSyncStatus] = useState<SyncStatus>();
-  const [error, setError] = useState<Error>();
-  const read = useCallback(async () => {
-    try {
-      const [products, now] = await Promise.all([calls.products(offset, PAGE), calls.syncStatus()]);
-      setList(products);
-      setSyncStatus(now);
-      setError(undefined);
-    } catch (failure) {
-      setError(failure as Error);
-    }
-  }, [calls, offset]);
+/**
+ * Polls the store. The last data stays on screen while there is no response.
+ * @param isSelling the products are read again as soon as this changes
+ */
+function useLive(calls: StoreCalls, { search, offset }: Place, isSelling: boolean): Live {
+  const [live, setLive] = useState<Live>({});
   useEffect(() => {
     let timer = 0;
     let isOver = false;
+    let last: Live = {};
+    const read = async (): Promise<Live> => {
+      const syncStatus = await calls.syncStatus();
+      // A search reads all products on the node, so it is only repeated when the store goes offline or online.
+      const isKept = search !== "" && syncStatus.lastSyncSuccess === last.syncStatus?.lastSyncSuccess;
+      return { syncStatus, list: (isKept && last.list) || (await calls.products(search, offset, PAGE)) };
+    };
     const again = async () => {
-      if (!document.hidden) await read();
+      if (!document.hidden) {
+        last = await read().catch((error: Error) => ({ error }));
+        if (!isOver) setLive((before) => (last.error === undefined ? last : { ...before, ...last }));
+      }
       if (!isOver) timer = window.setTimeout(again, EVERY_MS);
     };
     void again();
@@ -37,200 +48,126 @@ function useLive(calls: StoreCalls, offset: number) {
       isOver = true;
       window.clearTimeout(timer);
     };
-  }, [read]);
-  return { list, syncStatus, error, read };
+  }, [calls, search, offset, isSelling]);
+  return live;
 }
 
-/** A store's sales page. It lists the products and buys a cart's lines one by one, even while the store is offline. */
+/** A store's till. It lists the products and sells a cart's lines one by one, even while the store is offline. */
 export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
-  const [offset, setOffset] = useState(0);
-  const [earlier] = useState(OPEN_SALES.read);
-  const [cart, setCart] = useState<Cart>(new Map(earlier.map(({ line }) => [line.product.productId, line])));
-  const { list, syncStatus, error, read } = useLive(calls, offset);
-  const put = useCallback((line: Line) => {
-    setCart((lines) => new Map(lines).set(line.product.productId, line));
-  }, []);
-  const resumed = earlier.length === 0 ? undefined : checkout(calls, earlier, put);
-  const write = useWriteState({ isRepeatable: true }, undefined, resumed);
-  const add = (product: Product) => {
-    const line = cart.get(product.productId);
-    const isNew = line === undefined || line.purchase !== undefined;
-    put({ product, quantity: isNew ? 1 : Math.min(product.available, line.quantity + 1) });
-  };
-  const checkOut = async () => {
-    const known = new Map(list?.products.map((product) => [product.productId, product]));
-    const lines = [...cart.values()]
-      .filter(({ purchase }) => purchase?.state !== "bought")
-      .map(({ product, quantity }) => ({ product: known.get(product.productId) ?? product, quantity }));
-    await write.run(checkout(calls, lines.map(toSale), put));
-    await read();
-  };
-  const empty = () => {
-    write.discard();
-    OPEN_SALES.write([]);
-    setCart(new Map());
-  };
+  const [text, setText] = useState("");
+  const search = useDebounced(text.trim());
+  const [paged, setPaged] = useState<Place>({ search, offset: 0 });
+  // A new search starts at its first page, with the first match in view.
+  const offset = paged.search === search ? paged.offset : 0;
+  useEffect(() => void window.scrollTo(0, 0), [search, offset]);
+  const till = useTill(calls);
+  const { list, syncStatus, error } = useLive(calls, { search, offset }, till.isBusy);
+  const isOffline = syncStatus?.lastSyncSuccess === false;
   return (
     <>
       <header>
         <h1>Store {syncStatus?.storeId}</h1>
-        <SyncStatusLine syncStatus={syncStatus} />
+        {error !== undefined && <ErrorNotice error={error} onKey={(key) => calls.setKey(key)} />}
+        {error === undefined && syncStatus !== undefined && <SyncStatusLine syncStatus={syncStatus} />}
       </header>
       <main>
-        <section aria-label="Products">
-          {error !== undefined && <ErrorNotice error={error} onKey={(key) => calls.setKey(key)} />}
-          <Products list={list} canAdd={!write.isBusy && !write.isLocked} onAdd={add} onPage={setOffset} />
+        <section aria-label="Products" class="products">
+          <div class="search">
+            <input
+              type="search"
+              aria-label="Search products"
+              placeholder="Search by name or ID"
+              maxLength={200}
+              value={text}
+              onInput={({ currentTarget }) => setText(currentTarget.value)}
+            />
+          </div>
+          {list?.pagination.total_count === 0 && (
+            <p class="none">{search === "" ? "There are no products yet." : "No product matches."}</p>
+          )}
+          <ul>
+            {list?.products.map((product) => (
+              <ProductRow key={product.productId} product={product} isOffline={isOffline} till={till} />
+            ))}
+          </ul>
+          {list !== undefined && <Pages list={list} onPage={(next) => setPaged({ search, offset: next })} />}
         </section>
-        <CartBox cart={cart} onChange={put} write={write} onEmpty={empty} onBuy={checkOut} />
+        <CartPanel till={till} onSell={(sales) => void till.checkOut(sales)} />
       </main>
     </>
   );
 }
 
-function SyncStatusLine({ syncStatus }: { readonly syncStatus: SyncStatus | undefined }) {
-  if (syncStatus === undefined) return null;
+function SyncStatusLine({ syncStatus }: { readonly syncStatus: SyncStatus }) {
   const { lastSyncSuccess, ageSeconds, unsettledSales } = syncStatus;
-  const unsettled = unsettledSales === 0 ? "" : ` ${unsettledSales} sales are waiting to sync.`;
+  const unsettled =
+    unsettledSales === 0 ? "" : ` ${pluralize(unsettledSales, "sale is", "sales are")} waiting to sync.`;
   if (lastSyncSuccess) return <p class="standing">Connected to central stock.{unsettled}</p>;
+  const age = ageSeconds < 120 ? `${ageSeconds} s` : `${count(Math.floor(ageSeconds / 60))} min`;
   return (
-    <p class="standing cut-off" role="status">
-      Offline for {ageSeconds} s: this store can only sell its own allotment.{unsettled}
+    <p class="standing offline">
+      Offline for {age}. You can only sell what is set aside for this store.{unsettled}
     </p>
   );
 }
 
 function ErrorNotice({ error, onKey }: { readonly error: Error; readonly onKey: (key: string) => void }) {
-  if (!(error instanceof KeyNeeded)) return <p class="trouble">Can't reach the store. Retrying …</p>;
+  if (!(error instanceof KeyNeeded)) return <p class="standing refused">Can't reach the store. Retrying …</p>;
   return (
-    <label class="trouble">
+    <label class="refused">
       {error.message}{" "}
       <input type="password" autocomplete="off" onChange={({ currentTarget }) => onKey(currentTarget.value)} />
     </label>
   );
 }
 
-function Products({
-  list,
-  canAdd,
-  onAdd,
-  onPage,
-}: {
-  readonly list: ProductList | undefined;
-  readonly canAdd: boolean;
-  readonly onAdd: (product: Product) => void;
-  readonly onPage: (offset: number) => void;
-}) {
-  if (list === undefined) return null;
-  const { products, pagination } = list;
-  const { offset, total_count: total } = pagination;
-  if (total === 0) return <p>There are no products yet.</p>;
+interface RowProps {
+  readonly product: Product;
+  readonly isOffline: boolean;
+  readonly till: Till;
+}
+
+function ProductRow({ product, isOffline, till }: RowProps) {
+  const { productId, name, price } = product;
+  // Offline, `available` is central stock's last known quantity for a product that the store has no share of.
+  const left = isOffline ? (product.setAside ?? 0) : product.available;
+  const inCart = till.cart.find(({ line }) => line.product.productId === productId);
+  const taken = inCart?.line.quantity ?? 0;
+  const none = isOffline ? "None set aside" : "Sold out";
   return (
-    <>
-      <table>
-        <thead>
-          <tr>
-            <th>Product</th>
-            <th class="number">Price</th>
-            <th class="number">Left</th>
-            <th />
-          </tr>
-        </thead>
-        <tbody>
-          {products.map((product) => (
-            <tr key={product.productId}>
-              <td>
-                {product.name} <small>{product.productId}</small>
-              </td>
-              <td class="number">{money.format(product.price)}</td>
-              <td class="number">{product.available}</td>
-              <td>
-                <button
-                  type="button"
-                  disabled={!canAdd || product.available === 0}
-                  aria-label={`Add ${product.name} to the cart`}
-                  onClick={() => onAdd(product)}
-                >
-                  Add
-                </button>
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      {total > PAGE && (
-        <nav>
-          <button type="button" disabled={offset === 0} onClick={() => onPage(Math.max(0, offset - PAGE))}>
-            Back
-          </button>
-          {offset + 1} to {offset + products.length} of {total}
-          <button type="button" disabled={offset + PAGE >= total} onClick={() => onPage(offset + PAGE)}>
-            Next
-          </button>
-        </nav>
-      )}
-    </>
+    <li class={left === 0 ? "product gone" : "product"}>
+      <span class="name">
+        {name}
+        <small>
+          {productId} · {left === 0 ? none : `${count(left)} ${isOffline ? "set aside" : "left"}`}
+        </small>
+      </span>
+      <span class="amount">{money(price)}</span>
+      <button
+        type="button"
+        disabled={till.isBusy || inCart?.isInDoubt === true || taken >= left}
+        aria-label={`Add ${name} to the cart`}
+        onClick={() => till.add(product)}
+      >
+        Add
+        {taken > 0 && <b>{count(taken)}</b>}
+      </button>
+    </li>
   );
 }
 
-function CartBox({
-  cart,
-  write: { isBusy: isBuying, isLocked },
-  onChange,
-  onEmpty,
-  onBuy,
-}: {
-  readonly cart: Cart;
-  readonly write: Write;
-  readonly onChange: (line: Line) => void;
-  readonly onEmpty: () => void;
-  readonly onBuy: () => Promise<void>;
-}) {
-  const lines = [...cart.values()];
-  const open = lines.filter(({ purchase }) => purchase?.state !== "bought");
-  const sum = open.reduce((total, { product, quantity }) => total + product.price * quantity, 0);
+function Pages({ list, onPage }: { readonly list: ProductList; readonly onPage: (offset: number) => void }) {
+  const { offset, total_count: total } = list.pagination;
+  if (offset === 0 && total <= PAGE) return null;
   return (
-    <section aria-label="Cart" class="cart">
-      <h2>Cart</h2>
-      {lines.length === 0 && <p>The cart is empty.</p>}
-      <ul>
-        {lines.map(({ product, quantity, purchase }) => (
-          <li key={product.productId}>
-            <label>
-              {product.name}{" "}
-              <input
-                type="number"
-                min={1}
-                value={quantity}
-                disabled={isBuying || isLocked || purchase?.state === "bought"}
-                onChange={({ currentTarget }) =>
-                  onChange({ product, quantity: Math.max(1, Math.floor(Number(currentTarget.value)) || 1) })
-                }
-              />
-            </label>
-            {purchase !== undefined && (
-              <p class={purchase.state.replace(" ", "-")} role="status">
-                {purchase.text}
-              </p>
-            )}
-          </li>
-        ))}
-      </ul>
-      {isLocked && (
-        <p class="trouble" role="alert">
-          This may have gone through. It is safe to send the same purchase again: nothing is bought twice. Emptying the
-          cart doesn't cancel it.
-        </p>
-      )}
-      {open.length > 0 && (
-        <button type="button" disabled={isBuying} onClick={() => void onBuy()}>
-          {isLocked ? "Send again" : `Buy for ${money.format(sum)}`}
-        </button>
-      )}
-      {lines.length > 0 && (
-        <button type="button" class="plain" disabled={isBuying} onClick={onEmpty}>
-          Empty the cart
-        </button>
-      )}
-    </section>
+    <nav aria-label="Pages of products">
+      <button type="button" disabled={offset === 0} onClick={() => onPage(Math.max(0, offset - PAGE))}>
+        Back
+      </button>
+      {count(offset + 1)} to {count(offset + list.products.length)} of {count(total)}
+      <button type="button" disabled={offset + PAGE >= total} onClick={() => onPage(offset + PAGE)}>
+        Next
+      </button>
+    </nav>
   );
 }

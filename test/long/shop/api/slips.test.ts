@@ -85,7 +85,7 @@ const OLDER: typeof OWN = {
   "POST /v1/admin/products/create": [{ products: [OLDER_PRODUCT] }],
   "PUT /v1/admin/products/set": [{ products: [OLDER_PRODUCT] }],
   "DELETE /v1/admin/products/delete": [{ productIds: ["LAMP"] }],
-  "GET /v1/store/inventory": [{ offset: 1, limit: 1 }],
+  "GET /v1/store/inventory": [{ offset: 1, limit: 1 }, { search: "X" }],
   "POST /v1/store/inventory/updates": [{ ...UPDATE, numberSequence: "DN" }],
   "POST /v1/store/inventory/batch-updates": [{ storeId: "s1", updates: [UPDATE] }],
 };

@@ -1,0 +1,130 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { pluralize, sentence } from "../../../console/format.js";
+import { totalOf } from "./money.js";
+import type { Sale } from "./sale.js";
+import type { Till } from "./till.js";
+
+interface CartProps {
+  readonly till: Till;
+  readonly onSell: (sales: readonly Sale[]) => void;
+}
+
+/** The cart, below the summary of what was sold from it. */
+export function CartPanel({ till, onSell }: CartProps) {
+  const { cart, sold, isBusy } = till;
+  const open = cart.filter(({ isInDoubt }) => !isInDoubt);
+  const doubted = isBusy ? [] : cart.filter(({ isInDoubt }) => isInDoubt);
+  const pieces = cart.reduce((sum, { line }) => sum + line.quantity, 0);
+  return (
+    <aside class="panel">
+      <div role="status">{sold.length > 0 && <Summary sold={sold} />}</div>
+      {(cart.length > 0 || sold.length === 0) && (
+        <section aria-label="Cart" class="cart">
+          <div class="heading">
+            <h2>Cart</h2>
+            <small>{cart.length === 0 ? "The cart is empty." : pluralize(pieces, "item")}</small>
+            {open.length > 0 && (
+              <button type="button" class="quiet" disabled={isBusy} onClick={() => till.remove(open)}>
+                Empty the cart
+              </button>
+            )}
+          </div>
+          <ul>
+            {cart.map((sale) => (
+              <CartLine key={sale.key} sale={sale} till={till} />
+            ))}
+          </ul>
+        </section>
+      )}
+      {doubted.length > 0 && (
+        <div class="notice" role="alert">
+          <p>This may have gone through. Sending it again never sells it twice.</p>
+          <button type="button" onClick={() => onSell(doubted)}>
+            Send again
+          </button>
+        </div>
+      )}
+      {(isBusy || open.length > 0) && (
+        <button type="button" class="primary" disabled={isBusy} onClick={() => onSell(open)}>
+          {isBusy ? "Selling …" : `Sell for ${totalOf(open)}`}
+        </button>
+      )}
+      {!isBusy && open.length === 0 && sold.length > 0 && (
+        // It takes the place of Sell, and the second half of a double click must not dismiss the summary.
+        <button type="button" onClick={({ detail }) => detail <= 1 && till.nextCustomer()}>
+          Next customer
+        </button>
+      )}
+    </aside>
+  );
+}
+
+function CartLine({ sale, till }: { readonly sale: Sale; readonly till: Till }) {
+  const { line, isInDoubt, refusal } = sale;
+  const { name } = line.product;
+  const isLocked = till.isBusy || isInDoubt;
+  // While it is being typed, the quantity may be empty or invalid.
+  const [typed, setTyped] = useState<string>();
+  const type = (text: string): void => {
+    setTyped(text);
+    if (/^[1-9]\d{0,5}$/.test(text)) till.setQuantity(sale, Number(text));
+  };
+  // A long cart scrolls, and the clerk has to see the line that has just changed.
+  const element = useRef<HTMLLIElement>(null);
+  useEffect(() => void element.current?.scrollIntoView({ block: "nearest" }), [line.quantity, isInDoubt, refusal]);
+  return (
+    <li ref={element} class="line">
+      <span class="name">{name}</span>
+      <input
+        type="number"
+        inputMode="numeric"
+        min={1}
+        aria-label={`How many: ${name}`}
+        value={typed ?? line.quantity}
+        disabled={isLocked}
+        onInput={({ currentTarget }) => type(currentTarget.value)}
+        onBlur={() => setTyped(undefined)}
+      />
+      <span class="amount">{totalOf([sale])}</span>
+      <button
+        type="button"
+        class="quiet"
+        title="Remove"
+        aria-label={`Remove ${name}`}
+        disabled={isLocked}
+        onClick={() => till.remove([sale])}
+      >
+        ×
+      </button>
+      {isInDoubt && <p class="waiting">{till.isBusy ? "Waiting for the store …" : "Not confirmed."}</p>}
+      {refusal !== undefined && (
+        <p class="refused" role="alert">
+          Not sold. {sentence(refusal.replace(/\.$/, ""))}
+        </p>
+      )}
+    </li>
+  );
+}
+
+function Summary({ sold }: { readonly sold: readonly Sale[] }) {
+  const current = sold.filter(({ isEarlier }) => !isEarlier);
+  return (
+    <section aria-label="Sold" class="sold">
+      <div class="heading">
+        <h2>Sold</h2>
+        {current.length > 0 && <strong>Total {totalOf(current)}</strong>}
+      </div>
+      <ul>
+        {sold.map((sale) => (
+          <li key={sale.key}>
+            <span class="name">
+              {sale.line.quantity} × {sale.line.product.name}
+              {sale.isEarlier && <small> (an earlier sale)</small>}
+            </span>{" "}
+            <span class="amount">{totalOf([sale])}</span>
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
