@@ -104,4 +104,27 @@ t.test("Folio behind nginx", { skip: withoutNginx() }, async (t) => {
     t.equal(code, 0, stdout);
     for (const server of servers) t.match(stdout, `"${server}"`);
   });
+
+  await t.test("no call fails during a quick rolling restart", async (t) => {
+    // Neither caller retries, so only nginx can get them past a node that is down.
+    const client = new FolioClient({ addresses: [gateway.grpc], retry: { attemptsMax: 1 } });
+    t.teardown(() => client.close());
+    const failures: string[] = [];
+    // nginx takes the nodes in turn, so one of these calls tries the stopped node first.
+    const callEachNode = async (when: string) => {
+      for (const _ of cluster.ids) {
+        const response = await draw();
+        const body = await response.text();
+        if (!response.ok) failures.push(`REST ${when}: ${body}`);
+        await client.next("INV").catch((error: Error) => failures.push(`gRPC ${when}: ${error.message}`));
+      }
+    };
+    for (const id of cluster.ids) {
+      await cluster.kill(id, "SIGTERM");
+      await callEachNode(`while node ${id} is down`);
+      await cluster.restart(id);
+      await callEachNode(`after node ${id} is back`);
+    }
+    t.same(failures, []);
+  });
 });
