@@ -1,9 +1,11 @@
+import { promises as dns } from "node:dns";
 import { createServer, type Socket } from "node:net";
 import { credentials, Metadata } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { FolioError } from "../../src/client/error.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { NodeConnection } from "../../src/client/grpc/connection.js";
+import { withoutSecondLoopback } from "../support/probes.js";
 import { StallingProxy } from "../support/stalling-proxy.js";
 import { scriptedNode } from "./scripted-node.js";
 
@@ -75,4 +77,20 @@ t.test("an unresponsive stream is reopened on a new connection", async (t) => {
   proxy.stall("dialler");
   // The scripted node doesn't implement events. Receiving its NOT_FOUND proves that a new connection works.
   await t.rejects(client.events()[Symbol.asyncIterator]().next(), { code: "NOT_FOUND" });
+});
+
+t.test("a client follows a node's name to its new address", { skip: withoutSecondLoopback }, async (t) => {
+  const node = await scriptedNode(["answer"]);
+  // The node isn't listening at its old address, which the first lookup still returns.
+  const addresses = ["127.0.0.2"];
+  const lookups = t.capture(dns, "lookup", async () => [{ address: addresses.shift() ?? "127.0.0.1", family: 4 }]);
+  // By default, grpc-js wouldn't look the name up again within this deadline.
+  const options = { deadlineMs: 20_000, retry: { attemptsMax: 1000 } };
+  const client = new FolioClient({ addresses: [node.address.replace("127.0.0.1", "folio.test")], ...options });
+  t.teardown(() => {
+    client.close();
+    node.stop();
+  });
+  t.has(await client.next("SG"), { counter: 1 });
+  t.ok(lookups().length > 1);
 });

@@ -14,6 +14,8 @@ const OPTIONS = {
   "grpc.initial_reconnect_backoff_ms": 100,
   // With gRPC's jitter of a fifth, a restarted node is dialled within 250 ms.
   "grpc.max_reconnect_backoff_ms": 200,
+  // A name is only looked up again after a connection fails. By default, a node that moved would be found after 30 s.
+  "grpc.dns_min_time_between_resolutions_ms": 500,
   "grpc.keepalive_time_ms": 30_000,
   "grpc.keepalive_timeout_ms": 5000,
 };
