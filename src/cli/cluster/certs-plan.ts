@@ -33,11 +33,15 @@ export interface CertsRequest {
   readonly joiners: boolean | undefined;
 }
 
+interface CertsPlan {
+  readonly nodes: readonly NodeToCertify[];
+  /** The nodes are those that have a certificate in the folder. Nothing there shows whether the cluster has others. */
+  readonly isReadBack: boolean;
+  readonly warnings: readonly string[];
+}
+
 /** @throws CertificateError if --peers is omitted, and a node's address can't be read back */
-export function planCertificates(
-  folder: string,
-  request: CertsRequest,
-): { readonly nodes: readonly NodeToCertify[]; readonly warnings: readonly string[] } {
+export function planCertificates(folder: string, request: CertsRequest): CertsPlan {
   const { earlier, damaged } = readFolder(folder);
   const problems = damaged.map((id) => `${certificatePath(folder, id)} is not a certificate for node ${id}`);
   if (problems.length > 0 && request.peers === undefined) {
@@ -61,7 +65,7 @@ export function planCertificates(
   if (members.length === 0 && !isComplete && existsSync(join(folder, "ca.crt"))) {
     warnings.push(`${folder} had no earlier certificates to take names from. To renew, pass both --peers and --hosts`);
   }
-  return { nodes, warnings };
+  return { nodes, isReadBack: request.peers === undefined && members.length > 0, warnings };
 }
 
 /** A renewed node keeps its own names from --hosts, and a new node gets those of the others. */

@@ -35,14 +35,20 @@ export function certsCommand() {
   return declareCerts().action(async (folder, options) => {
     const request = requestIn(options);
     try {
-      const { nodes, warnings } = planCertificates(folder, request);
+      const { nodes, isReadBack, warnings } = planCertificates(folder, request);
       const { isNew, validUntil } = await issueCertificates(folder, { nodes, days: options.days, now: Date.now() });
+      const ids = nodes.map(({ id }) => id).filter((id) => id !== "auto");
       writeLine(
-        `${isNew ? "A new CA" : "The existing CA"} issued certificates for ${nodes.filter(({ id }) => id !== "auto").length} nodes, valid until ${day(validUntil)}:`,
+        `${isNew ? "A new CA" : "The existing CA"} issued certificates for ${ids.length} nodes, valid until ${day(validUntil)}:`,
       );
       for (const { id } of nodes) {
         const whose = id === "auto" ? "nodes with NODE_ID=auto" : `node ${id}`;
         writeLine(`  ${folder}/node-${id}   for PEER_TLS_DIR and TLS_DIR of ${whose}`);
+      }
+      if (isReadBack) {
+        writeLine(
+          `Renewed the nodes that have a certificate in this folder: ${ids.join(", ")}. To add others, list all nodes in --peers.`,
+        );
       }
       writeLine(`Give clients ${folder}/ca.crt. Keep ${folder} for renewals, and don't copy its ca.key to the nodes.`);
       for (const warning of warnings) process.stderr.write(`Warning: ${warning}.\n`);

@@ -86,6 +86,17 @@ t.test("a renewal doesn't guess the names of a damaged or misplaced certificate"
   }
 });
 
+t.test("a renewal names the nodes that it renewed, and says how to add a missing one", async (t) => {
+  const { folder, run, nodes } = await certified(t, "--joiners");
+  rmSync(join(folder, "node-2"), { recursive: true });
+  const hint = /^Renewed the nodes that have a certificate in this folder: 1, 3\. To add .*--peers/m;
+  t.match(await run(), { code: 0, stdout: hint, stderr: /^$/ });
+  const { stdout } = await run("--peers 1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:3");
+  t.notMatch(stdout, "--peers");
+  t.same(nodes(), ["node-1", "node-2", "node-3", "node-auto"]);
+  t.notMatch((await folio(["certs", temporaryFolder(t)])).stdout, "Renewed", "a new folder has nothing to renew");
+});
+
 t.test("a renewal warns if the nodes' certificates were moved away", async (t) => {
   const { folder, run, nodes } = await certified(t);
   for (const node of nodes()) rmSync(join(folder, node, "tls.crt"));
