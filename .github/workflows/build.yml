@@ -1,5 +1,5 @@
 # Every change must pass .ci/run. A tag such as v1.2.3 must pass `.ci/run --all`, and then publishes that version:
-# the package to npm (with the secret NPM_TOKEN) and the image to the registry of this repository's host.
+# the package to npm (which trusts this workflow: docs/releasing.md) and the image to the registry of this repository's host.
 name: build
 
 on:
@@ -211,12 +211,13 @@ jobs:
     runs-on: ubuntu-latest
     permissions:
       contents: read
-      # Signs where the package was built.
+      # npm's trusted publishing accepts this identity instead of a stored token. It also signs where the package was built.
       id-token: write
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
+          # Trusted publishing needs npm 11.5.1 or later, which comes with the current Node.js 24.
           node-version: 24
           registry-url: https://registry.npmjs.org
       - name: The tag names the version of package.json
@@ -225,8 +226,6 @@ jobs:
         run: npm run freeze -- --check
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm publish --provenance --access public
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
 
   image:
     needs: package

@@ -420,6 +420,8 @@ t.test("CI runs the Compose tests outside a container, and publishes only after 
   const before = (name: string): string[] => [jobs[name]?.needs ?? []].flat().flatMap((one) => [one, ...before(one)]);
   const publishing = running(/npm publish|docker push/);
   t.strictSame(publishing, ["package", "image"]);
+  t.has(jobs["package"], { "runs-on": "ubuntu-latest", permissions: { "id-token": "write" } }, "npm can trust the job");
+  t.notMatch(JSON.stringify(jobs["package"]), "secrets.", "npm gets no stored token");
   const optional = Object.keys(jobs).filter((name) => jobs[name]?.["continue-on-error"]);
   t.ok(
     optional.every((name) => ["macos", "windows"].includes(name)),
