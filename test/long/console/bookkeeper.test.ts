@@ -60,6 +60,7 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
       t.equal(await page.evaluate("getComputedStyle(document.querySelector('dialog')).textAlign"), "left");
       await press("Draw a number");
       await page.getByRole("link", { name: "RE2026-4713" }).waitFor();
+      await page.getByText("with the document date 2026-10-30").waitFor();
       for (const [typed, found] of [
         ["4713", "RE2026-4713"],
         ["0001", "RE2027-0001"],
