@@ -26,6 +26,5 @@ export async function billingRun(folio: FolioClient, invoices: readonly Invoice[
       if (documentDate !== undefined) throw new Error(`${fullNumber} was drawn for another date: ${documentDate}`);
       await save(list[index] as Invoice, fullNumber);
     }
-    await folio.confirmBatch(numbers);
   }
 }

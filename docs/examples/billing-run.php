@@ -17,19 +17,16 @@ function billingRun(array $invoices, callable $save): void
     foreach (array_chunk($invoices, LIST_LENGTH) as $list) {
         $documents = array_map(fn ($one) => ["document_ref" => $one["id"], "document_date" => $one["date"]], $list);
         $results = post("documents", ["prefix" => "INV", "documents" => $documents])["results"];
-        $numbers = [];
         foreach ($results as $index => $result) {
             if (isset($result["document_date"])) {
                 throw new RuntimeException("$result[full_number] was drawn for another date: $result[document_date]");
             }
             $save($list[$index], $result["full_number"]);
-            $numbers[] = ["prefix" => "INV", "full_number" => $result["full_number"], "message_id" => $result["message_id"]];
         }
-        post("confirm/batch", ["numbers" => $numbers]);
     }
 }
 
-/** Tries the nodes in turn until one accepts or rejects the request. Both calls above are safe to repeat. */
+/** Tries the nodes in turn until one accepts or rejects the request. The call above is safe to repeat. */
 function post(string $path, array $body): array
 {
     static $node = 0;

@@ -151,11 +151,11 @@ export function unconfirmedText({ period, unconfirmed }: PeriodReport, count: nu
 }
 
 const BY_NUMBER =
-  "If a number was drawn in a transaction (an attempt) or without a document id, search for the number itself in every system that uses this sequence. Confirm it if a document has it. Void it only if none has it, and none is still being saved.";
+  "If a number was drawn in a transaction (an attempt) or without a document id, search for the number itself in every system that uses this sequence. If a document has it, it is valid: confirm it if it was an attempt. Void it only if none has it, and none is still being saved.";
 const BY_DOCUMENT =
-  "If a number has a document id, look up that document in the system that drew it. If the document has the number, you can confirm it. Never void it while the document is a draft or is waiting for its number. Void it only if the document was discarded unsent, or has another number.";
+  "If a number has a document id, look up that document in the system that drew it. If the document has the number, it is valid: confirm it only if that system confirms its numbers. Never void it while the document is a draft or is waiting for its number. Void it only if the document was discarded unsent, or has another number.";
 const MAY_BE_VALID =
-  "If a system numbers its documents after saving them and doesn't confirm, its valid numbers stay unconfirmed. They need no action.";
+  "If a system numbers its documents after saving them and doesn't confirm, its valid numbers stay unconfirmed. They need no action, so don't confirm them.";
 
 /** Says how to check these draws, in a paragraph for each kind. */
 export function settlingAdvice(entries: readonly Unconfirmed[]): readonly string[] {
@@ -184,7 +184,7 @@ export async function unconfirmedWarning(client: Api, report: PeriodReport): Pro
       (entry) => `Unconfirmed: ${rangeText(entry)}, dated ${entry.document_date}, ${drawText(entry)}`,
     );
     const filter = report.unconfirmed ? "" : " --only-attempts";
-    const command = `folio unconfirmed ${report.prefix} --since ${report.first_record_time} --before 1s${filter}`;
+    const command = `folio unconfirmed ${report.prefix} --since ${report.first_record_time} --before tomorrow${filter}`;
     const more = isComplete && lines.length > 0 ? [] : [`To list the rest, run: ${command}`];
     return [...share, unconfirmedText(report, count), ...lines, ...more, ...settlingAdvice(entries)];
   } catch (error) {

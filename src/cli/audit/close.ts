@@ -2,6 +2,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { orShared } from "../../api-calls/audit-reader.js";
+import { RECONCILE_FIRST } from "../../api-calls/closings.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import {
@@ -97,6 +98,7 @@ async function close(prefix: string, typed: string, options: CloseOptions): Prom
   if (options.dryRun) return previewClose(prefix, period, typed, options);
   // A report is expensive. With --yes, a soft close takes its warnings from the one that it saves, since it can be undone.
   const reviewed = options.yes && !options.hard ? undefined : await review(prefix, period, options);
+  if (reviewed === undefined) adviseReconciling();
   await createFolder(options.folder);
   const { report, path } = await saveReport(prefix, period, options, async () => {
     await sendClose(prefix, period, options);
@@ -130,6 +132,7 @@ function previewClose(prefix: string, period: string, typed: string, options: Cl
     // With `orShared`, a tenant that has no copy of a shared sequence yet gets a report from the shared definition.
     const report = await readReport(orShared(prefix), period, options);
     if (isClosed(report, options)) return { detail: "already closed", isDone: true };
+    adviseReconciling();
     note(await readWarnings(report, options));
     return { detail: describeFigures(report, typed), isDone: false };
   });
@@ -141,6 +144,7 @@ function closeMany(pattern: string, typed: string, options: CloseOptions): Promi
   // The period that each sequence's preview resolved. "yesterday" depends on the sequence's time zone, and must still
   // mean the previewed day if midnight passes before the user confirms.
   const periods = new Map<string, string>();
+  let isAdvised = false;
   const how = options.hard ? " permanently? You can't undo this." : "?";
   return forEachSequence(pattern, options, {
     folder: options.folder,
@@ -150,6 +154,8 @@ function closeMany(pattern: string, typed: string, options: CloseOptions): Promi
       periods.set(prefix, period);
       const report = await readReport({ prefix }, period, options);
       if (!isClosed(report, options)) {
+        if (!isAdvised) adviseReconciling();
+        isAdvised = true;
         note(await readWarnings(report, options));
         return { detail: describeFigures(report, typed), isDone: false };
       }
@@ -221,6 +227,7 @@ async function review(prefix: string, period: string, options: CloseOptions): Pr
   const report = await readReport(orShared(prefix), period, options);
   if (!options.yes) process.stdout.write(`${reportText(report)}\n`);
   await writeWarnings(report, options);
+  adviseReconciling();
   const how = options.hard ? " permanently? You can't undo this." : "?";
   if (!options.yes) await requireYes(`Close ${periodName(period)} of ${prefix}${how}`, "nothing was closed");
   return report;
@@ -228,6 +235,11 @@ async function review(prefix: string, period: string, options: CloseOptions): Pr
 
 async function writeWarnings(report: PeriodReport, options: CloseOptions): Promise<void> {
   for (const warning of await readWarnings(report, options)) process.stderr.write(`${formatCell(warning)}\n`);
+}
+
+/** Not one of a sequence's warnings, because scripts may stop at those. */
+function adviseReconciling(): void {
+  process.stderr.write(`${RECONCILE_FIRST}\n`);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { RECONCILE_FIRST } from "../../api-calls/closings.js";
 import { recentMonths } from "../../api-calls/today.js";
 import { Empty, LoadState } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
@@ -30,6 +31,7 @@ export function MonthEndPage({ query }: { readonly query: URLSearchParams }) {
           </span>
         )}
       </div>
+      <p class="hint">{RECONCILE_FIRST}</p>
       <Month key={`${period} ${after}`} period={period} after={after} today={today.day} />
     </>
   );

@@ -1,6 +1,7 @@
 import type { Api } from "../../api-calls/calls.js";
 import { latestDraw } from "../../api-calls/draws.js";
 import { unless } from "../../api-calls/errors.js";
+import { localDayReader } from "../../api-calls/local-day.js";
 import type { AuditEntry, FoundNumbers, Request } from "../../api-calls/responses.js";
 
 // What became of a document's numbers. The search and the Activity table share this.
@@ -75,4 +76,9 @@ export function withChanges(records: readonly AuditEntry[], numbers: readonly Fo
 /** Lists each record once, by its position in the log. A void and the next draw can have the same time. */
 export function newestFirst(records: readonly AuditEntry[]): readonly AuditEntry[] {
   return [...withoutRepeats(records)].sort((a, b) => b.message_id.localeCompare(a.message_id, "en", { numeric: true }));
+}
+
+/** The number's document date, or the day of its draw if it has none. */
+export async function readDate(client: Api, { prefix, document_date: date, generated_at: time }: Found) {
+  return date || localDayReader((await client.call("getDefinition", { prefix })).time_zone)(Date.parse(time));
 }

@@ -15,7 +15,7 @@ const ACTIONS = {
   release: {
     action: "Release",
     about:
-      "Use this if the number isn't on any document, and no document is waiting for it. If the sequence reuses released numbers, the next draw gets it. Otherwise it remains a gap, recorded with your reason.",
+      "Use this if the number isn't on any document, and no document is waiting for it. Never release a number that was sent. If the sequence reuses released numbers, the next draw gets it. Otherwise it remains a gap, recorded with your reason.",
     done: "was released",
   },
   void: {

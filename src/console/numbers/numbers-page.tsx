@@ -2,7 +2,6 @@ import { useLayoutEffect, useState } from "preact/hooks";
 import type { Api } from "../../api-calls/calls.js";
 import { closingOf } from "../../api-calls/closings.js";
 import { unless } from "../../api-calls/errors.js";
-import { localDayReader } from "../../api-calls/local-day.js";
 import { first, pages } from "../../api-calls/pages.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
 import { ANY, isAttemptId, withTenant } from "../../sequence/public/names.js";
@@ -14,10 +13,12 @@ import { callerName, capitalised, instant, pluralize, sentence } from "../format
 import { linkTo, withOtherTenant } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { AuditTrail } from "./audit-trail.js";
+import { useConfirmingMonths } from "./confirming-months.js";
 import {
   changesOf,
   keyOf,
   newestFirst,
+  readDate,
   readStates,
   withChanges,
   withoutRepeats,
@@ -214,12 +215,10 @@ async function find(
   return { numbers: [], truncated: false, skipped };
 }
 
-/** Sets `closed` from the number's document date, or from the day of its draw if it has no such date. */
 async function withClosed(client: Api, found: Found): Promise<Found> {
-  const { prefix, document_date: given, generated_at: time } = found;
-  const { closings } = await client.call("listClosings", { prefix });
+  const { closings } = await client.call("listClosings", { prefix: found.prefix });
   if (closings.length === 0) return found;
-  const date = given || localDayReader((await client.call("getDefinition", { prefix })).time_zone)(Date.parse(time));
+  const date = await readDate(client, found);
   return { ...found, closed: closingOf(closings, [date])?.mode };
 }
 
@@ -285,6 +284,15 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
     reload();
     onChange();
   };
+  // A month's first confirmation makes all its other numbers need work, so don't offer it unless a transaction meant to.
+  const isAttempt = (found: Found) => isAttemptId(found.document_ref);
+  const hasConfirmations = useConfirmingMonths(
+    numbers.filter((found) => shared.may("drawer") && isAllowed(found, "confirm") && !isAttempt(found)),
+  );
+  const isOffered = (found: Found, kind: (typeof ACTIONS)[number]) =>
+    coversNumber(shared, found.scope_key, found.site ?? "") &&
+    isAllowed(found, kind) &&
+    (kind !== "confirm" || isAttempt(found) || hasConfirmations(found));
   if (numbers.length === 0) return null;
   return (
     <ul class="lives">
@@ -314,9 +322,7 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
               ["issued", "confirmed", "void"].includes(found.state) && (
                 <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={onDone} />
               )}
-            {ACTIONS.filter(
-              (kind) => coversNumber(shared, found.scope_key, found.site ?? "") && isAllowed(found, kind),
-            ).map((kind) => (
+            {ACTIONS.filter((kind) => isOffered(found, kind)).map((kind) => (
               <NumberAction
                 key={kind}
                 kind={kind}

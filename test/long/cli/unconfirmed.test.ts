@@ -62,8 +62,19 @@ t.test("the command that close suggests lists all attempts and nothing else", as
   const { world, script, warnings } = await accountant(t);
   world.entry([...stored(2), ...Array.from({ length: 25 }, () => attempt())]);
   const [, command = ""] = /25 numbers .* run: folio ([^\n]+)/s.exec(await warnings()) ?? [];
-  const { numbers } = JSON.parse((await script(command.replace("1s", "2999-01-01T00:00:00Z"))).stdout);
+  const { numbers } = JSON.parse((await script(command)).stdout);
   t.match([numbers.length, numbers[0]], [25, { first_full_number: "I-3", correlation_id: "order-7" }]);
+});
+
+t.test("close says once to reconcile first, and not as a sequence's warning", async (t) => {
+  const { world, script } = await accountant(t);
+  world.entry(stored(1));
+  const folder = t.testdir();
+  for (const line of ["I 2026-10 --dry-run", "* 2026-10 --dry-run", "I 2026-10 --yes", "* 2026-09 --yes --hard"]) {
+    const { code, stdout, stderr } = await script(["close", ...line.split(" "), "--folder", folder]);
+    t.same([code, stderr.match(/Reconcile first.*#reconcile-your-invoices/g)?.length], [0, 1], line);
+    t.notMatch(stdout, "Reconcile first");
+  }
 });
 
 t.test("`unconfirmed` tells a person that the numbers may be valid", async (t) => {

@@ -17,6 +17,7 @@ t.test("an accountant can act on attempts and reused numbers", { skip: noBrowser
   const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
   const rowOf = (text: string) => page.getByRole("row").filter({ hasText: text }).textContent();
   const table = page.getByRole("table", { name: "Unconfirmed numbers" });
+  const confirmButton = page.locator(".lives").getByRole("button", { name: "Confirm" });
 
   const documentDate = "2026-10-15";
   const provenance = { ...NOBODY, clientId: "billing", correlationId: "order-7" };
@@ -43,7 +44,18 @@ t.test("an accountant can act on attempts and reused numbers", { skip: noBrowser
     await go("month-end?month=2026-10");
     t.match(await rowOf("Settle CN"), /CN210Needs work1 unconfirmed number/);
     t.match(await rowOf("Review INV"), "Ready to close");
+    await see(/^Reconcile first.*#reconcile-your-invoices/);
     await shoot("month-end");
+  });
+
+  await t.test("in such a month, only an attempt can be confirmed", async (t) => {
+    await go("numbers?q=CN-1");
+    await confirmButton.waitFor();
+    const report = page.waitForResponse(/2026-10/);
+    await go("numbers?q=CN-2");
+    await (await report).finished();
+    await page.getByRole("heading", { name: "CN-2 of CN" }).waitFor();
+    t.same(await page.locator(".lives button").allTextContents(), ["Explain", "Correct the date", "Release", "Void"]);
   });
 
   await t.test("an attempt is shown with its correlation id, and the advice to look up the number", async (t) => {
@@ -75,6 +87,8 @@ t.test("an accountant can act on attempts and reused numbers", { skip: noBrowser
     await page.getByRole("dialog").getByRole("button", { name: "Confirm" }).click();
     await see("Never void it while the document is a draft or is waiting for its number");
     await shoot("stored-id");
+    await go("numbers?q=CN-2");
+    await confirmButton.waitFor();
   });
 
   await t.test("a reused number leads with its current draw, and only that can be voided", async (t) => {

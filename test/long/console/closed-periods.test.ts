@@ -30,16 +30,17 @@ t.test("the console only offers the changes that a closed period allows", { skip
   t.same(await inRow("I-1"), ["Confirm"]);
   t.same(await inRow("I-2"), ["Confirm", "Void"]);
 
-  // Each row is a number and the buttons that its search result should offer, besides "Explain".
+  // Each row is a number and the buttons that its search result should offer, besides "Explain". Only
+  // November has a confirmation.
   for (const [number, ...expected] of [
-    ["I-1", "Confirm"],
-    ["I-2", "Confirm", "Release", "Void"],
+    ["I-1"],
+    ["I-2", "Release", "Void"],
     ["I-3", "Correct the date", "Confirm", "Release", "Void"],
-    ["I-4", "Confirm"],
+    ["I-4"],
   ] as const) {
     await page.goto(`${home}#/numbers?q=${number}`);
     const card = page.locator("li.card", { has: page.getByRole("heading", { name: number }) });
-    await card.waitFor();
+    await card.getByRole("button", { name: number === "I-3" ? "Confirm" : "Explain" }).waitFor();
     const offered = await card.locator(".actions").getByRole("button").allTextContents();
     t.same(offered, ["Explain", ...expected], number);
 

@@ -203,6 +203,8 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
   });
 
   await t.test("a number that was drawn in the last hour can be confirmed on its own page", async (t) => {
+    // The page only offers that in a month that has confirmations.
+    t.has(await callRest("POST", "/confirm", { prefix: "globex:INV", counter: 2000 }), { status: 200 });
     await page.getByLabel("A number or a document").fill("INV-2009");
     await press("Find");
     await press("Confirm");

@@ -69,7 +69,8 @@ const CLICKS: readonly Click[] = [
 const SETUP: readonly (readonly [path: string, body: object])[] = [
   ["config/A", { per_tenant: true }],
   ["batch", { prefix: "A", count: 5 }],
-  ["batch", { prefix: "B", count: 3, document_date: `${YEAR}-03-01` }],
+  ["batch", { prefix: "B", count: 4, document_date: `${YEAR}-03-01` }],
+  ["confirm", { prefix: "B", full_number: "B000004" }],
   ["reservations", { prefix: "HELD", ttl_seconds: 9000 }],
   ["config/FE", { ranges: [{ start: 101, maximum: 200 }] }],
   ["config/OLD", {}],

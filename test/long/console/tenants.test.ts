@@ -307,7 +307,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     // The expected buttons, grouped by the role that they need. A key that is limited to sites sees none of those in
     // `everywhere`. A key that is limited to sequences sees only "Explain" from that group.
     const reading = ["Compare a list", "Export", "Review", "Find", "Show"];
-    const drawing = ["Reserve", "Draw", "Copy", "Confirm", "Release", "Void"];
+    const drawing = ["Reserve", "Draw", "Copy", "Release", "Void"];
     const everywhere = ["Explain", "Top up", "Count", "New customer"];
     const operating = ["Set the next number", "Import a list", "Settings", "Add a range"];
     const operator = [...reading.with(2, "Review and close"), ...drawing, ...operating, "Correct the date"];
@@ -365,7 +365,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
       // The CSS class `lives` marks the search results, which show each number with its history.
       const offered = await page.locator(".lives button").allTextContents();
       const correcting = prefix === "DN" ? ["Correct the date"] : [];
-      t.same(offered, isOwn ? [...correcting, "Confirm", "Release", "Void"] : [], text);
+      t.same(offered, isOwn ? [...correcting, "Release", "Void"] : [], text);
       const { status } = await fetch(`http://${HOST}:${rest}/api/v1/void`, {
         method: "POST",
         headers: { "x-api-key": key, "content-type": "application/json" },

@@ -43,13 +43,14 @@ t.test(
       date: new Date(now - (2 + (at % 5)) * DAY_MS).toISOString().slice(0, 10),
     }));
     const leader = await agreedLeader(cluster);
+    const confirmations = async () => (await folio.audit({ prefix: "INV", kind: "confirmed" })).records;
     const saved = new Map<Invoice, number>();
     const changed: Invoice[] = [];
     let saves = 0;
     const save: Save = async (invoice, number) => {
       if ((saved.get(invoice) ?? Number(number)) !== Number(number)) changed.push(invoice);
       saved.set(invoice, Number(number));
-      // The first list is numbered but not confirmed, and the second is still to come.
+      // The first list is numbered but not yet saved, and the second is still to come.
       if (++saves === 301) await cluster.kill(leader);
       else if (saves === 1200) throw new Error("the database is down");
     };
@@ -63,8 +64,7 @@ t.test(
       dates.map((date, at) => `${at + 1} ${date}`),
     );
     t.same(changed, [], "the rerun returned the same numbers");
-    const unconfirmed = await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z" });
-    t.same(unconfirmed.numbers, []);
+    t.same(await confirmations(), [], "the month won't need work");
 
     await t.test("a rerun gives a voided invoice a new number, unless a later date has been numbered", async (t) => {
       const [[early], [late]] = [byNumber[0], byNumber[1499]] as [[Invoice, number], [Invoice, number]];
@@ -94,7 +94,7 @@ t.test(
       for (const round of ["a run", "its rerun"]) {
         t.equal(run(`b,${day(0)}\r\na,${day(1)}\n`), "a,001502\nb,001503\n", round);
       }
-      t.same((await folio.unconfirmed("INV", { drawnBefore: "2999-01-01T00:00:00Z" })).numbers, []);
+      t.same(await confirmations(), []);
     });
   },
 );

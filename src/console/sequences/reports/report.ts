@@ -16,7 +16,7 @@ export { periodName };
 export type Review = Awaited<ReturnType<typeof loadReview>>;
 export type Report = Awaited<ReturnType<typeof loadReport>>;
 
-function loadFigures(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
+export function loadFigures(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
   return connection.call("reportPeriod", { prefix, period }, { signal, timeoutMs: TIMEOUT_MS });
 }
 

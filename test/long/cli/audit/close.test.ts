@@ -77,13 +77,14 @@ t.test("close lists the month's unconfirmed numbers before it asks, and still cl
     "Unconfirmed: I-5 to I-6 \\(2\\), dated 2026-10-31, no document",
     "search for the number itself",
     "look up that document",
-    "They need no action.",
+    "They need no action, so don't confirm them.",
   ].join(".*\\n.*");
-  const question = new RegExp(`${lines}\\n.*Close October`);
+  const followedBy = (next: string) => new RegExp(`${lines}\\n(Reconcile first.*\\n)?.*${next}`);
+  const question = followedBy("Close October");
   t.match(await atTerminal(close("a:I"), "n\n"), { code: 2, stderr: question });
   t.match(await atTerminal(close("*:I"), "n\n"), { code: 2, stderr: question });
   t.match(await script([...close("*:I"), "--dry-run"]), { code: 0, stderr: new RegExp(lines) });
-  t.match(await script([...close("a:I"), "--yes"]), { code: 0, stderr: new RegExp(`${lines}\\n.*is closed`) });
+  t.match(await script([...close("a:I"), "--yes"]), { code: 0, stderr: followedBy("is closed") });
   t.notMatch(
     (await script([...close("a:I", "2026-09"), "--yes"])).stderr,
     /Unconfirmed:|drawn but/,
