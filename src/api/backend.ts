@@ -111,6 +111,8 @@ export interface IgnoredSetting {
 
 /** The archive as one node sees it. */
 export interface ArchiveView {
+  /** The folder or URL in BACKUP_TO, which has no credentials. Only administrators may see it. */
+  readonly location?: string;
   /** The newest archived entry and its time; undefined if none is known. */
   readonly end: { readonly index: number; readonly time: number } | undefined;
   /** How long the oldest entry that isn't archived has been waiting, or full backups have been failing. */

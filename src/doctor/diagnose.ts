@@ -1,5 +1,6 @@
 import type { Cluster, Member } from "../api-calls/responses.js";
 import { isLoopback } from "../lib/net/loopback.js";
+import { RESTORE_RULE, RESTORE_STEPS } from "../lib/restore-rule.js";
 import { accessFindings } from "./access.js";
 import type { Finding } from "./finding.js";
 import { LinkSurvey } from "./links.js";
@@ -249,7 +250,9 @@ function checkMember(node: Member, reports: readonly NodeReport[]): readonly Fin
   const id = node.id;
   const about = `node ${id} (${node.address})`;
   if (!node.reachable) {
-    const remedy = `start the node; if it is permanently lost, run folio members remove ${id} and add a new node`;
+    const remedy =
+      `start the node. If its machine is lost for good, start a new one with the same address, NODE_ID=${id}, AUTO_REJOIN=true and an empty data folder. ` +
+      `To use another address, first run folio members remove ${id} --final, and then add a node (docs/operations/production.md#replace-a-machine)`;
     return [reportMissing(node, reports, remedy)];
   }
   // If the node responded to us, `checkReadiness` has already reported it, with the reason.
@@ -373,8 +376,7 @@ function checkSkipping({ skipping }: Cluster): readonly Finding[] {
   if (skipping === undefined) return [];
   const count = skipping.distance > 0 ? skipping.distance : "the lost";
   const problem = `since the restore on ${skipping.restored_at.slice(0, 10)}, new sequences, sites and periods skip ${count} numbers, so next year would start with a gap`;
-  const remedy =
-    "redo any lost changes to your sequences, import and reconcile every application's list from a day before the restored time, then run folio end-skipping --reason TEXT; a series that is missing from those lists can then repeat numbers (docs/operations/disasters.md)";
+  const remedy = `${RESTORE_RULE}. Then run folio end-skipping --reason TEXT (${RESTORE_STEPS})`;
   return [{ about: CLUSTER, problem, remedy }];
 }
 

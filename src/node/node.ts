@@ -13,7 +13,7 @@ import type { StateStore } from "../raft/machine.js";
 import { Archiver } from "../recovery/archive/archiver.js";
 import { openTarget } from "../recovery/archive/target.js";
 import { certificateAdvice, lostMajorityAdvice } from "../recovery/lost-majority.js";
-import { fillPlaceholders } from "../recovery/placeholders.js";
+import { fillPlaceholders, nameOf } from "../recovery/placeholders.js";
 import { SEQUENCES_KEPT, SequenceMachine, SequenceQueries } from "../sequence/public/host.js";
 import { NodeBackend } from "./backend.js";
 import { ignoredSettings, logSettings } from "./bootstrap/ignored-settings.js";
@@ -128,7 +128,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     // joining node always waits, because it can't know whether the initial members have a SEQUENCES_FILE.
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
     clusterFacts: sequence,
-    archive: () => archiver?.status(),
+    archive: () => archiver && config.archive && { ...archiver.status(), location: nameOf(config.archive) },
     isDiskFull: fullDiskCheck(config.dataDir),
     ignoredSettings: () => ignoredSettings(config, sequence.tables, replica.level),
   });

@@ -4,7 +4,8 @@ import { shellWord } from "../lib/shell-word.js";
 import { DATA_DIR } from "../raft/offline.js";
 
 // The reasons why a node isn't serving appear in responses that need no API key, so they have placeholders instead of
-// paths. `fillPlaceholders` puts the real paths in for the node's own log.
+// paths. `fillPlaceholders` puts the real paths in for the node's own log. GET /cluster names the archive to
+// administrators.
 
 export function fillPlaceholders(
   message: string,

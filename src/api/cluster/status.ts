@@ -1,5 +1,7 @@
 import { type Static, Type } from "typebox";
 import type { AccessProblem } from "../../lib/access-problem.js";
+import { ARCHIVE } from "../../lib/advice.js";
+import { shellWord } from "../../lib/shell-word.js";
 import { instantText } from "../../lib/time.js";
 import type { ArchiveView, ClusterView, MemberView, SecurityWarning } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
@@ -222,7 +224,7 @@ export const GET_CLUSTER = defineEndpoint({
     },
   },
   handler: async (_request, { backend, caller, features, reply, signer, securityWarnings, accessProblems }) => {
-    const view = backend.cluster();
+    const view = caller.isAdministrator === true ? withArchiveLocation(backend.cluster()) : backend.cluster();
     const { ignoredSettings = [] } = view;
     // A tenant learns whether the cluster works, but not where it runs or how it could be attacked.
     // `isOwner`: the caller belongs to the organization that runs the cluster, and not to one of its tenants.
@@ -269,6 +271,21 @@ export const GET_CLUSTER = defineEndpoint({
     };
   },
 });
+
+/** Names the node's archive in its advice, so that an administrator can paste the commands. */
+function withArchiveLocation(view: ClusterView): ClusterView {
+  const { archive, reason, refusal, remedy } = view;
+  if (archive?.location === undefined) return view;
+  const location = shellWord(archive.location);
+  const fill = (text: string) => text.split(ARCHIVE).join(location);
+  return {
+    ...view,
+    reason: fill(reason),
+    refusal: fill(refusal),
+    ...(remedy && { remedy: fill(remedy) }),
+    archive: { ...archive, problem: fill(archive.problem) },
+  };
+}
 
 function warningJson({ about, problem, remedy, isExposed }: SecurityWarning) {
   return { about, problem, remedy, is_exposed: isExposed };

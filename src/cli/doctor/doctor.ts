@@ -20,6 +20,7 @@ import { signingKeyNotes } from "../../doctor/signing-keys.js";
 import { readStops } from "../../doctor/stops.js";
 import { readOverlaps, readTypos } from "../../doctor/typos.js";
 import { readOpenEnds } from "../../doctor/unfinished-imports.js";
+import { ARCHIVE } from "../../lib/advice.js";
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
 import { errorText } from "../../lib/thrown.js";
 import { findStartupError } from "../../raft/data-dir/local-folders.js";
@@ -36,6 +37,7 @@ import { addMonitoringKeyOption, onlyAt, probeAgain, probeNodes } from "./probe-
 /** Leaves 2 s for starting the process, so that `folio doctor` ends within 15 s. */
 const DEADLINE_MS = 13_000;
 
+const HIDDEN_ARCHIVE = `${ARCHIVE} stands for the nodes' BACKUP_TO, which they only tell administrators`;
 const RESUMED =
   "draws paused for a moment during this check, and have resumed. If that happens often, check the nodes' CPUs, disks and links";
 
@@ -89,6 +91,7 @@ export function doctorCommand() {
     ];
     const runtime = runtimeNotes(reports);
     const findings = [...diagnose(reports, Date.now()), ...numbers.findings, ...folderFindings];
+    if (findings.some((finding) => formatFinding(finding).includes(ARCHIVE))) notes.push(HIDDEN_ARCHIVE);
     const answered = reports.filter(({ cluster }) => cluster !== undefined).map(({ address }) => address);
     const safety = securityReport(reports);
     const isExposed = safety?.some((line) => line.is_exposed) === true;

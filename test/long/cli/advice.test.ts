@@ -72,12 +72,16 @@ function fill(command: string, values: Readonly<Record<string, string>>): string
 }
 
 t.test("the printed commands restore a lost disk and resume archiving, twice in a row", async (t) => {
-  const { root, archive, dataDir, address, paste, start, drawAndStop } = await machine(t);
+  const { root, dataDir, address, paste, start, drawAndStop } = await machine(t);
   let last = await drawAndStop(start(), 5);
   let commands = startCommands("");
   for (const time of ["first", "second"]) {
     await rm(dataDir, { recursive: true });
-    const { stdout } = await folio(["archive", archive, "-o", "table"]);
+    const empty = start();
+    await until(async () => (await empty.get("/ready")).includes("would issue them again"));
+    const doctor = await folio(["doctor", "--server", empty.url, "--api-key", "test-admin", "-o", "table"]);
+    await empty.stop();
+    const { output: stdout } = await paste(`${/`(folio archive .*?)`/.exec(doctor.stdout)?.[1]} -o table`).ended;
     const id = [...stdout.matchAll(/ cluster +\S +(\w{32})/g)].at(-1)?.[1] ?? "";
     t.match(stdout, /stop all nodes .* on one of them/);
     const values = { "data-dir": dataDir, id: "1", "host:port": address, "production-id": id.slice(0, 8) };
@@ -122,7 +126,7 @@ t.test(
 t.test(
   "a node started on an old copy of its data logs a working restore command, but hides its folders in /ready",
   async (t) => {
-    const { root, dataDir, paste, start, drawAndStop } = await machine(t);
+    const { root, archive, dataDir, paste, start, drawAndStop } = await machine(t);
     await drawAndStop(start(), 5);
     await cp(dataDir, join(root, "image"), { recursive: true });
     const node = start();
@@ -140,6 +144,13 @@ t.test(
     t.match(responses.at(-1), "stop all nodes, and run `folio restore <archive> --replace --data-dir <data-dir> ");
     t.notMatch(responses.join(), '"ready":true', "it is never ready");
     t.notMatch(responses.join(), root);
+    const doctor = ["doctor", "--server", waiting.url, "-o", "table"];
+    const { stdout: anonymous } = await folio(doctor);
+    t.notMatch(anonymous, root);
+    t.match(anonymous, "<archive> stands for the nodes' BACKUP_TO");
+    const { stdout: named } = await folio([...doctor, "--api-key", "test-admin"]);
+    t.match(named, `folio restore ${shellWord(archive)} --replace`);
+    t.notMatch(named, "<archive>");
     const { output } = await waiting.stop();
     const { msg, message = msg } = JSON.parse(output.split("\n").find((line) => line.includes("folio restore")) ?? "");
     const restored = await paste(`${/`(folio restore .*?)`/.exec(message)?.[1]} -o table`).ended;

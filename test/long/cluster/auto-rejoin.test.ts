@@ -40,6 +40,12 @@ t.test("a cluster grows, shrinks and replaces a lost volume using a single confi
   await nodes.folio("members transfer 3");
   await nodes.stop(3);
   await nodes.wipe(3);
+  await nodes.until(1, (view) => view.nodes[2]?.reachable === false);
+  t.match(
+    (await nodes.folio("doctor")).stdout,
+    "with the same address, NODE_ID=3, AUTO_REJOIN=true and an empty data folder",
+    "doctor advises the replacement that follows",
+  );
   await nodes.start(3);
   await nodes.logged(3, /unreachable for 10 s/);
   const { nodes: members } = await nodes.view(1);

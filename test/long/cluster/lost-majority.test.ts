@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { cp } from "node:fs/promises";
 import t, { type Test } from "tap";
+import { shellWord } from "../../../src/lib/shell-word.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { deployment } from "../../cluster/harness/deployment.js";
 import { ADMIN_KEY, getJson } from "../../cluster/harness/real-cluster.js";
@@ -47,7 +48,12 @@ async function loseMajority(t: Test, env: Record<string, string>, { missesDraws 
     t.equal(text.match(/folio re(store|cover)/g)?.length, 1, "there is one command");
   }
   // The pattern leaves out the first letter of "stop", which may be a capital.
-  const advice = texts.map((text) => /top all nodes, and run .*/.exec(text)?.[0].replace("<its-", "<"));
+  // Only `doctor` has an administrator's key, so only it names the archive.
+  const archive = shellWord(env["BACKUP_TO"] ?? "");
+  t.notMatch(texts.slice(ALL.length).join(), "<archive>");
+  const advice = texts.map((text) =>
+    /top all nodes, and run .*/.exec(text)?.[0].replace("<its-", "<").replace("<archive>", archive),
+  );
   t.equal(new Set(advice).size, 1, "the survivor, the empty nodes and doctor agree", { advice });
 
   // Take the command from the log, the only place that has real folder paths instead of placeholders.

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
+import { RESTORE_RULE } from "../../../src/lib/restore-rule.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import { folio } from "../../cli/harness/command-line.js";
@@ -60,7 +61,9 @@ t.test(
     const file = world.path("new.ndjson");
     t.match(await node.folio("export", "NEW", file), { code: 0 });
     t.match(await folio(["verify", file]), { code: 0 });
-    t.match((await node.folio("doctor")).stdout, /skip 1000 numbers, so next year would start with a gap/);
+    const { stdout: findings } = await node.folio("doctor");
+    t.match(findings, /skip 1000 numbers, so next year would start with a gap/);
+    t.match(findings, RESTORE_RULE);
 
     await node.folio("config", "set", "SHORT", "--template", "S-{SEQ:3}", "--maximum", "999");
     await t.rejects(node.draw("SHORT"), /EXHAUSTED/);
