@@ -54,15 +54,20 @@ export function fieldLabel(name: string): string {
   return name.replaceAll("_", " ");
 }
 
-/** Names the caller of an audit record. The API identifies an unnamed key by part of its hash. */
-export function callerName({
-  generated_by: person,
-  principal,
-}: {
+interface Caller {
   readonly generated_by: string;
   readonly principal: string;
-}): string {
-  if (person !== "") return person;
+  readonly client_id?: string;
+}
+
+/** Names the caller of an audit record. Any caller can send any client id, so it never replaces the name. */
+export function callerName({ generated_by: person, principal, client_id: client }: Caller): string {
+  const name = person || principalName(principal);
+  return client && client !== name ? `${name} (${client})` : name;
+}
+
+/** The API identifies an unnamed key by part of its hash. */
+function principalName(principal: string): string {
   if (principal === "anonymous") return "an anonymous client";
   if (principal.startsWith("key:")) return "an unnamed key";
   return principal.replace(/^token:/, "");
