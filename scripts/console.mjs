@@ -35,7 +35,7 @@ const onDemand = {
   name: "on demand",
   setup(bundler) {
     bundler.onResolve(
-      { filter: /^\.\/(findings|lists|plot|product-lists|report-text|samples|shop-views|zip)\.js$/ },
+      { filter: /^\.\/(dashboard|findings|lists|plot|product-lists|report-text|samples|shop-views|zip)\.js$/ },
       ({ path, kind }) => (kind === "dynamic-import" ? { path, external: true } : undefined),
     );
   },
@@ -61,7 +61,7 @@ const options = {
   entryPoints: {
     findings: join(root, "src/console/cluster/findings.ts"),
     lists: join(root, "src/console/import/lists.ts"),
-    plot: join(root, "src/console/components/plot.ts"),
+    plot: join(root, "src/console/dashboard/plot.ts"),
     "product-lists": join(root, "src/shop/console/parts/product-lists.ts"),
     "report-text": join(root, "src/console/sequences/reports/report-text.ts"),
     samples: join(root, "src/console/sequences/drawing/samples.ts"),
@@ -90,34 +90,41 @@ const options = {
   metafile: true,
 };
 
-/**
- * Builds console.js, and the shop's pages as a bundle that it loads on demand. Both must use the same Preact and the
- * same context, so the shop's bundle imports all other code from console.js, which exports it under its real names.
- * esbuild's own splitting would spread the first page over two files, which may come from nodes of different versions.
- */
-async function buildPages() {
-  const borrowed = new Set();
+/** The pages that console.js loads on demand, and the folders whose code goes into their bundles. */
+const PAGE_BUNDLES = [
+  { entry: "src/console/dashboard/dashboard.tsx", folder: "src/console/dashboard" },
+  { entry: "src/shop/console/shop-views.tsx", folder: "src/shop" },
+];
+
+/** Builds a bundle of pages that imports all code outside its folder from console.js, and adds that code to `borrowed`. */
+function buildPageBundle({ entry, folder }, borrowed) {
   const fromConsole = {
     name: "from the console",
     setup(bundler) {
       bundler.onResolve({ filter: /^(\.|preact)/ }, ({ path, resolveDir }) => {
         const module = path.startsWith(".") ? join(resolveDir, path) : path;
-        if (module.startsWith(join(root, "src/shop", sep))) return undefined;
+        if (module.startsWith(join(root, folder, sep))) return undefined;
         borrowed.add(module);
         return { path: "./console.js", external: true };
       });
     },
   };
-  const shop = await build({
-    ...options,
-    entryPoints: [join(root, "src/shop/console/shop-views.tsx")],
-    plugins: [noServerCode, onDemand, fromConsole],
-    inject: [],
-  });
+  const plugins = [noServerCode, onDemand, fromConsole];
+  return build({ ...options, entryPoints: [join(root, entry)], plugins, inject: [] });
+}
+
+/**
+ * Builds console.js, and the pages that it loads on demand. All must use the same Preact and the same context, so those
+ * pages import the shared code from console.js, which exports it under its real names. esbuild's own splitting would
+ * spread the first page over two files, which may come from nodes of different versions.
+ */
+async function buildPages() {
+  const borrowed = new Set();
+  const pages = await Promise.all(PAGE_BUNDLES.map((bundle) => buildPageBundle(bundle, borrowed)));
   const { entryPoints: _entryPoints, outdir: _outdir, ...shared } = options;
   const exports = [...borrowed].sort().map((module) => `export * from ${JSON.stringify(module)};`);
   const stdin = { contents: ['import "./src/console/main.tsx";', ...exports].join("\n"), resolveDir: root };
-  return [shop, await build({ ...shared, stdin, outfile: join(outdir, "console.js") })];
+  return [...pages, await build({ ...shared, stdin, outfile: join(outdir, "console.js") })];
 }
 
 if (process.argv.length > 2) await build({ ...options, entryPoints: process.argv.slice(2), write: false });

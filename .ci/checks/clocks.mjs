@@ -52,7 +52,7 @@ const localUses = {
   "src/cli/launcher/launcher.ts": [1, "the name of a folder"],
   "src/console/cluster/cluster-page.tsx": [1, "when the browser saw an event"],
   "src/console/cluster/findings.ts": [1, "a diagnosis can't rely on the clocks that it examines"],
-  "src/console/numbers/live-page.tsx": [1, "when the browser took a sample"],
+  "src/console/dashboard/throughput.tsx": [1, "when the browser took a sample"],
 };
 
 /**

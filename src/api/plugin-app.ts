@@ -80,7 +80,7 @@ interface Description {
   readonly fault: object;
 }
 
-/** Adds /openapi.json and /swagger, which describe all routes that are added afterwards. */
+/** Adds /openapi.json and /swagger, which describe all routes that are added afterwards, and redirects / there. */
 export async function describe(app: RestApp, { hasKeys, fault, ...about }: Description): Promise<void> {
   const key = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
   const keys = { components: { securitySchemes: { key } }, security: [{ key: [] }] };
@@ -101,4 +101,6 @@ export async function describe(app: RestApp, { hasKeys, fault, ...about }: Descr
       "openapiObject" in document ? withFieldPurposes(document.openapiObject) : document.swaggerObject,
   });
   await app.register(documentation);
+  // Relative, so that the redirect also works under a proxy's path prefix.
+  app.get("/", { schema: { hide: true } }, (_request, reply) => reply.redirect("swagger/"));
 }

@@ -1,15 +1,13 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../api-calls/responses.js";
-import { selects } from "../sequence/public/names.js";
 import { SHOP_PAGES } from "../shop/console/pages.js";
 import { accessOf } from "./access.js";
 import { CallFailure, type Connection } from "./api/connection.js";
 import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";
-import { DEMO_SEQUENCE, DemosPage } from "./cluster/demos-page.js";
 import { Empty } from "./components/feedback.js";
 import { KeyDialog } from "./components/key-dialog.js";
+import { DashboardOnDemand } from "./dashboard/on-demand.js";
 import { MonthEndPage } from "./month-end/month-end-page.js";
-import { LivePage } from "./numbers/live-page.js";
 import { NumbersPage } from "./numbers/numbers-page.js";
 import type { Page } from "./page.js";
 import { type Address, linkTo, useAddress } from "./router.js";
@@ -39,22 +37,22 @@ const PAGES: readonly Page[] = [
   { name: "numbers", title: "Numbers", view: ({ query }) => <NumbersPage query={query} /> },
   { name: "month-end", title: "Month-end", view: ({ query }) => <MonthEndPage query={query} /> },
   ...SHOP_PAGES,
-  { name: "live", title: "Live", view: ({ query }) => <LivePage query={query} /> },
-  { name: "cluster", title: "Cluster", isOffered: ({ isTenantKey }) => !isTenantKey, view: () => <ClusterPage /> },
   {
-    name: "demos",
-    title: "Demos",
-    isServed: (cluster) => cluster.serves_demos === true,
-    // The demos draw from the sequence INVOICE, so the key must be allowed to.
-    isOffered: ({ may, patterns }) =>
-      may("drawer", "allSites") && patterns.some((pattern) => pattern === "" || selects(pattern, DEMO_SEQUENCE)),
-    view: () => <DemosPage />,
+    name: "dashboard",
+    aliases: ["live", "demos"],
+    title: "Dashboard",
+    view: (address) => <DashboardOnDemand {...address} />,
   },
+  { name: "cluster", title: "Cluster", isOffered: ({ isTenantKey }) => !isTenantKey, view: () => <ClusterPage /> },
 ];
+
+function pageAt({ path: [first = "sequences"] }: Address): Page | undefined {
+  return PAGES.find(({ name, aliases }) => name === first || aliases?.includes(first));
+}
 
 function CurrentPage({ address }: { readonly address: Address }) {
   const shared = useShared();
-  const page = PAGES.find(({ name }) => name === address.path[0]);
+  const page = pageAt(address);
   if (page?.isOffered?.(shared) === false) return <Empty>This page isn't available for this key or tenant.</Empty>;
   return (
     <>
@@ -133,11 +131,11 @@ export function App({ connection }: { readonly connection: Connection }) {
   // `listed` is the chosen tenant, or else the first one. If there is any, the header shows the tenant switcher.
   const { value: listed, reload: reloadTenant } = useTenant(connection, access.tenant, cluster?.caller.principal);
   const isSuspended = listed?.tenant === access.tenant && listed.suspended;
-  const [current = "sequences", item] = address.path;
+  const { name: current = "", title } = pageAt(address) ?? {};
+  const [, item] = address.path;
   useEffect(() => {
-    const title = PAGES.find(({ name }) => name === current)?.title;
     document.title = [item ?? access.tenant, title, "Folio"].filter(Boolean).join(" · ");
-  }, [current, item, access.tenant]);
+  }, [title, item, access.tenant]);
   // Render no page until the first cluster request has finished: its response has the API key's permissions, which
   // decide what a page loads and offers.
   const isKnown = cluster !== undefined || error !== undefined;
@@ -173,7 +171,7 @@ export function App({ connection }: { readonly connection: Connection }) {
             Folio
           </a>
           {(access.tenant !== "" || listed !== undefined) && (
-            <TenantSwitcher page={["numbers", "month-end", "live"].includes(current) ? current : "sequences"} />
+            <TenantSwitcher page={["numbers", "month-end", "dashboard"].includes(current) ? current : "sequences"} />
           )}
           <nav aria-label="Pages">
             {served.map(({ name, title }) => (

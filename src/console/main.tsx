@@ -5,6 +5,7 @@ import "./style/content.css";
 import "./style/forms.css";
 import "./style/table.css";
 import "./style/report.css";
+import "./style/dashboard.css";
 import { render } from "preact";
 import { Connection, isLocal } from "./api/connection.js";
 import { App } from "./app.js";
@@ -57,8 +58,22 @@ function removeKeyFromQuery(): void {
   history.replaceState(null, "", url);
 }
 
+/**
+ * Opens the page that `?page=` names, unless the URL has its own route. The redirect from /dashboard uses this, because
+ * a fragment in a redirect would replace the one in the user's link.
+ */
+function takePageFromQuery(): void {
+  const url = new URL(location.href);
+  const page = url.searchParams.get("page");
+  if (page === null) return;
+  url.searchParams.delete("page");
+  url.hash ||= `/${encodeURIComponent(page)}`;
+  history.replaceState(null, "", url);
+}
+
 escapeInvisibleText();
 removeKeyFromQuery();
+takePageFromQuery();
 // The page is at …/console/ and the API is next to it, under whatever path a proxy mounts the node.
 const connection = new Connection(new URL("..", location.href).href);
 keepKeyForTab(connection);

@@ -7,6 +7,8 @@ import type { Address } from "./router.js";
 export interface Page {
   /** The first segment of the page's route. */
   readonly name: string;
+  /** Other first segments that open this page, so that links to them keep working. */
+  readonly aliases?: readonly string[];
   readonly title: string;
   /** Whether the cluster serves this page. Defaults to always. */
   readonly isServed?: (cluster: Cluster) => boolean;

@@ -75,14 +75,9 @@ export async function collectSchemas(app: RestApp, { version, access, plugins = 
   });
 }
 
-/**
- * Serves /openapi.json and /swagger, and redirects / there. Only these pages are for browsers, so only they get
- * helmet's headers.
- */
+/** Serves /openapi.json and /swagger. Only these pages are for browsers, so only they get helmet's headers. */
 export const documentation: FastifyPluginAsyncTypebox<{ olderPaths?: RegExp }> = async (app, { olderPaths }) => {
   await app.register(helmet, { contentSecurityPolicy: false, strictTransportSecurity: false });
-  // Relative, so that the redirect also works under a proxy's path prefix.
-  app.get("/", { schema: { hide: true } }, (_request, reply) => reply.redirect("swagger/"));
   const variants = new Map<string, object>();
   app.get("/openapi.json", { schema: { hide: true } }, async (request) => {
     const { generator, errors } = propertiesOf(request.query);

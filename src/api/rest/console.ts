@@ -6,6 +6,7 @@ import { memberOrigins, type Scheme } from "./hooks/cors.js";
 
 const BUNDLES = [
   "console",
+  "dashboard",
   "findings",
   "lists",
   "plot",
@@ -23,15 +24,25 @@ const FILES = [
   ...["console.css", "plot.css"].map((file) => ({ path: file, file, type: "text/css; charset=utf-8" })),
 ] as const;
 
-/** Serves the console at /console, and redirects /dashboard to it. Its pages load nothing from other hosts. */
+/**
+ * The targets are relative, so that they also work under a proxy's path prefix. They have no fragment, so that the
+ * browser keeps the one in the user's link. The multi-site service had its dashboard at both paths.
+ */
+const REDIRECTS = {
+  "/": "console/",
+  "/console": "console/",
+  "/dashboard": "console/?page=dashboard",
+  "/ha-dashboard": "console/?page=dashboard",
+};
+
+/** Serves the console at /console. Its pages load nothing from other hosts. */
 export const consolePages: FastifyPluginAsync<{ readonly backend: Backend; readonly scheme: Scheme }> = async (
   app,
   { backend, scheme },
 ) => {
   const hidden = { schema: { hide: true } };
-  // Relative, so that the redirect also works under a proxy's path prefix.
-  for (const path of ["/console", "/dashboard"]) {
-    app.get(path, hidden, (_request, reply) => reply.redirect("console/"));
+  for (const [path, target] of Object.entries(REDIRECTS)) {
+    app.get(path, hidden, (_request, reply) => reply.redirect(target));
   }
   for (const { path, file, type } of FILES) {
     // Read on first use, not at startup: an application that bundles an embedded node doesn't have these files.

@@ -96,7 +96,7 @@ function banner(cluster: LocalCluster, info: BannerInfo, options: Layout): strin
   const [curl, trust] = ca === undefined ? ["curl", ""] : [`curl --cacert ${ca}`, ` --ca ${ca}`];
   const json = `-H ${shellQuote("Content-Type: application/json")} -d`;
   const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
-  const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/demos?key=${adminKey}\n`;
+  const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/dashboard?key=${adminKey}\n`;
   return `
 Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${formatNodeCount(members)}, one cluster. Ctrl-C stops it. Your data is kept in ${dataDir}.
 

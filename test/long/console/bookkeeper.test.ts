@@ -22,7 +22,7 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
       "Sequences",
       "Numbers",
       "Month-end",
-      "Live",
+      "Dashboard",
       "Cluster",
     ]);
   });
@@ -127,9 +127,17 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
   });
 
   await t.test("the chart library loads when a page with charts is opened", async (t) => {
-    const [library] = await Promise.all([page.waitForResponse("**/plot.js"), page.goto(`${home}#/live`)]);
+    const [library] = await Promise.all([page.waitForResponse("**/plot.js"), page.goto(`${home}#/dashboard`)]);
     t.equal(library.status(), 200);
     await page.locator(".chart canvas").first().waitFor();
+  });
+
+  await t.test("without DEMO_ENABLED, the Dashboard has no buttons, and a link to the demos says why", async (t) => {
+    t.same(await page.locator("main button").allTextContents(), []);
+    t.equal(await page.getByText("DEMO_ENABLED").count(), 0);
+    await page.goto(`${home}#/demos`);
+    await page.getByText("Demos are turned off on this node (DEMO_ENABLED).").waitFor();
+    t.same(await page.locator("main button").allTextContents(), []);
   });
 
   await t.test(

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import type { Page, Response } from "playwright-core";
+import type { Page, Request, Response } from "playwright-core";
 import t, { type Test } from "tap";
 import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
@@ -45,8 +45,8 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("button", { name: "Use this key" }).click();
   };
 
-  await t.test("the old URL redirects to the console, and one button draws a number", async (t) => {
-    const page = await open(t, "../dashboard");
+  await t.test("the node's root redirects to the console, and one button draws a number", async (t) => {
+    const page = await open(t, "../");
     await page.getByRole("button", { name: "New sequence" }).click();
     await page.getByLabel("Prefix", { exact: true }).pressSequentially("WEB", { delay: 200 });
     await page.getByText("WEB2").first().waitFor();
@@ -62,6 +62,24 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByRole("button", { name: "Draw a number" }).click();
     await page.getByRole("link", { name: "WEB-001" }).waitFor();
     await page.getByText("WEB-002").waitFor();
+  });
+
+  await t.test("/dashboard opens the Dashboard, and older links keep their targets and queries", async (t) => {
+    for (const [link, heading, route, text] of [
+      ["../dashboard", "Dashboard", "#/dashboard", "Commands per log entry"],
+      ["../dashboard#/numbers?q=WEB-001", "Numbers", "#/numbers?q=WEB-001", "Drawn on"],
+      ["#/live?prefix=WEB", "Dashboard", "#/live?prefix=WEB", "WEB-001 drawn"],
+      [`#/demos?key=${ADMIN_KEY}`, "Dashboard", "#/demos", "Signed in as administrator"],
+    ] as const) {
+      await t.test(link, async (t) => {
+        const page = await open(t, link);
+        await page.getByRole("heading", { name: heading, level: 1 }).waitFor();
+        await page.getByText(text).waitFor();
+        t.equal(await page.locator("header [aria-current]").textContent(), heading);
+        t.equal(page.url(), `${cluster.rest(1)}/console/${route}`);
+        t.equal(await page.locator(".charts").count(), route.includes("?") ? 0 : 1, "only a filter hides the charts");
+      });
+    }
   });
 
   await t.test("sequence search matches the start of the prefix, ignoring case", async (t) => {
@@ -167,21 +185,60 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   });
 
   await t.test("numbers appear live as they are drawn", async (t) => {
-    const page = await open(t, "#/live");
+    const page = await open(t, "#/dashboard");
     await page.getByText("WEB-003 drawn").waitFor();
     await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();
     const headers = { "content-type": "application/json" };
-    const body = JSON.stringify({ prefix: "WEB", site: "LYON", document_ref: "order-1" });
+    const body = JSON.stringify({ prefix: "WEB", site: "LYON", document_ref: "order-1", client_id: "demo" });
     await fetch(`${cluster.rest(2)}/api/v1/next`, { method: "POST", headers, body });
-    await page.getByText(/WEB-004 drawn by .* for order-1/).waitFor();
+    await page.getByText("WEB-004 drawn by an anonymous client (demo) for order-1").waitFor();
+    await page.getByRole("heading", { name: /Commands per log entry: [1-9]/ }).waitFor();
     await page.getByRole("listitem").filter({ hasText: "LYON" }).locator(".number", { hasText: "1" }).waitFor();
   });
 
-  await t.test("no rate is shown if nodes don't expose their metrics", async (t) => {
-    const page = await open(t, "#/live");
+  await t.test("the figures are unknown if nodes don't expose their metrics", async (t) => {
     const refusal = { status: 401, headers: { "access-control-allow-origin": "*" }, json: { code: "UNAUTHENTICATED" } };
-    await page.route("**/metrics", (route) => route.fulfill(refusal));
-    await page.getByRole("heading", { name: "Numbers per second: –" }).waitFor();
+    await tab.route("**/metrics", (route) => route.fulfill(refusal));
+    const page = await open(t, "#/dashboard");
+    for (const figure of ["Numbers per second", "Draw latency", "Commands per log entry"]) {
+      await t.resolves(page.getByRole("heading", { name: `${figure}: unknown` }).waitFor(), figure);
+    }
+  });
+
+  await t.test("behind a load balancer, one node's counters aren't compared with another's", async (t) => {
+    let requests = 0;
+    await tab.route("**/metrics", async (route) => {
+      if (!route.request().url().startsWith(cluster.rest(1))) return route.abort();
+      const node = (requests++ % 3) + 1;
+      await route.fulfill({ body: await (await fetch(`${cluster.rest(node)}/metrics`)).text() });
+    });
+    const page = await open(t, "#/dashboard");
+    await page.getByText("Metrics from 1 of 3 nodes").first().waitFor();
+    await until(() => requests > 4);
+    const [rate, latency] = await page.locator(".charts .figure").allTextContents();
+    t.same({ rate, latency }, { rate: "unknown", latency: "unknown" });
+    await tab.unrouteAll({ behavior: "wait" });
+  });
+
+  await t.test("an idle Dashboard asks for the status and each node's metrics at most once a second", async (t) => {
+    const counts = new Map<string, number>();
+    const tally = (request: Request) => {
+      const { origin, pathname } = new URL(request.url());
+      if (!pathname.startsWith("/console/")) counts.set(origin + pathname, (counts.get(origin + pathname) ?? 0) + 1);
+    };
+    tab.on("request", tally);
+    const startedMs = performance.now();
+    await open(t, "#/dashboard");
+    await until(() => (counts.get(`${cluster.rest(3)}/metrics`) ?? 0) >= 4);
+    tab.off("request", tally);
+    // Each poll starts with one request, and the events with a second one for their cursor.
+    const allowed = (performance.now() - startedMs) / 1000 + 2;
+    const paths = new Set([...counts.keys()].map((url) => new URL(url).pathname.replace("/api/v1", "")));
+    t.same([...paths].sort(), ["/audit", "/cluster", "/events", "/metrics", "/tenants"]);
+    t.same(
+      [...counts].filter(([, count]) => count > allowed),
+      [],
+    );
   });
 
   await t.test("the full audit trail is newest first and keeps its filters in the URL", async (t) => {
@@ -263,7 +320,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   });
 
   await t.test("a demo reports its result", async (t) => {
-    const page = await open(t, "#/demos");
+    const page = await open(t, "#/dashboard");
     await page.getByRole("button", { name: "Run: An abandoned invoice" }).click();
     await page.locator("p.good-text", { hasText: "was released and reused by the next invoice" }).waitFor();
   });
@@ -371,6 +428,17 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     await page.getByText("page 2 of 2").waitFor();
     await page.getByRole("link", { name: "Newer" }).click();
     await page.getByRole("link", { name: "22", exact: true }).waitFor();
+  });
+
+  await t.test("the invoices of orders count toward the rate", async (t) => {
+    const page = await open(t, "#/dashboard");
+    await page.getByText("0 numbers in this chart", { exact: true }).waitFor();
+    await page.getByRole("heading", { name: "Numbers per second: 0" }).waitFor();
+    const headers = { "x-api-key": ADMIN_KEY, "content-type": "application/json" };
+    const body = JSON.stringify({ user_id: 1, product_id: "GIFT", quantity: 1, total_price: 1 });
+    for (const id of cluster.ids) await fetch(`${cluster.rest(id)}/api/v1/orders`, { method: "POST", headers, body });
+    await t.resolves(page.getByText("3 numbers in this chart").waitFor());
+    await t.resolves(page.getByText("Average of 3 calls").waitFor());
   });
 
   await t.test("the settings include the country profile, the fiscal year and the draw rules", async (t) => {

@@ -1,14 +1,18 @@
 import t from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { startNode } from "../../../src/node/embedded/start-node.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { requireAccessible } from "../../console/keyboard.js";
 
+const HOST = "127.0.0.1";
 const DESK = { width: 1366, height: 768 };
 const PHONE = { width: 390, height: 844 };
 const TENANT = "acme-international-holdings";
 
 t.test("the console says what is happening, on a laptop and a phone", { skip: noBrowser }, async (t) => {
-  // The nodes are processes, because the last test kills one.
+  // The nodes are processes, because the failover demo kills one.
   const killed: number[] = [];
   const env = { DEMO_ENABLED: "true", ORDERS_ENABLED: "true" };
   const cluster = await realCluster(t, { env, onUnexpectedExit: ({ id }) => killed.push(id) });
@@ -185,12 +189,64 @@ t.test("the console says what is happening, on a laptop and a phone", { skip: no
     t.has(await call("status/A"), { next_counter: 121 });
   });
 
-  await t.test("Kill the leader is the first demo, and pictures the pause and the new leader", async (t) => {
-    await go("demos");
-    const card = page.locator(".demos > li").first();
-    await card.getByRole("button", { name: "Run: Kill the leader" }).click();
-    const picture = await card.getByRole("figure").textContent();
-    t.match(picture, new RegExp(`Node ${killed[0]} leadsNode [^${killed[0]}] takes over.*pause lasted [0-9,]+ ms`));
+  await t.test("after Kill the leader, one screen shows the nodes and a timeline of the failover", async (t) => {
+    await go("dashboard");
+    const reported = page.waitForResponse("**/demo/failover");
+    await press("Run: Kill the leader");
+    const { timeline } = await (await reported).json();
+    const [dead = 0] = killed;
+    const events = page.getByRole("list", { name: "Timeline of the failover" }).getByRole("listitem");
+    await page.getByRole("heading", { name: `Node ${dead} unreachable` }).waitFor();
+    await events.getByText(/in term/).waitFor();
+    const electionMs = (timeline.elected_ms - timeline.killed_ms).toLocaleString("en");
+    t.match(await events.allTextContents(), [
+      `Node ${dead} died`,
+      `Node ${timeline.new_leader_id} took over after ${electionMs} ms, in term`,
+      /^Callers waited about [1-9][0-9,]* ms$/,
+      `Node ${dead} isn't back yet`,
+    ]);
+    t.match(await page.getByRole("figure").textContent(), `Node ${dead} leadsNode ${timeline.new_leader_id} leads`);
+
+    await cluster.restart(dead);
+    await events.getByText(`Node ${dead} came back`).waitFor();
+    t.match(await events.last().textContent(), /came back within [1-9]\d* s$/);
+    await until(async () => {
+      const { leader_id: leader, term } = await call("cluster");
+      const card = (id: number) => `Node ${id} ${id === leader ? "leader" : "follower"}Term${term}Behind by0 entries`;
+      return String(await page.locator(".node").allTextContents()) === String(cluster.ids.map(card));
+    });
+    await page.getByRole("heading", { name: /Commands per log entry: [1-9]/ }).waitFor();
+    await page.evaluate("scrollTo(0, 0)");
+    const { y = 0, height = Number.NaN } = (await page.locator("p.good-text, p.bad-text").boundingBox()) ?? {};
+    t.ok(y + height <= DESK.height, "the result fits a laptop's screen");
+    await requireAccessible(t, page, "the failover");
     await checkWidths("failover");
+  });
+
+  await t.test("the timeline gives the callers' pause, and says if draws never resumed", async (t) => {
+    const course = { interval_ms: 50, killed_ms: 110, elected_ms: 260, old_leader_id: 1, new_leader_id: 2 };
+    for (const [drawn, expected] of [
+      [[5, 5, 2, 0, 0, 0, 4, 0, 5], "Callers waited about 200 ms"],
+      [[5, 5, 2, 0, 0, 0, 0, 0, 0], "Draws didn't resume before the demo ended"],
+    ] as const) {
+      const json = { steps: [], success: false, summary: "", timeline: { ...course, drawn } };
+      await page.route("**/demo/failover", (route) => route.fulfill({ json }), { times: 1 });
+      await press("Run: Kill the leader");
+      await t.resolves(page.getByText(expected).waitFor(), expected);
+    }
+  });
+
+  await t.test("a node that is started as Add a node says becomes a voter", async (t) => {
+    await go("cluster");
+    await press("Add a node");
+    const command = await dialog.getByText(/folio node$/).textContent();
+    const [, contacts = ""] = /^NODE_ID=<id> JOIN=(\S+) HOST=<address> DATA_DIR=/.exec(command ?? "") ?? [];
+    await checkWidths("add-node");
+    await press("Close");
+    const { peer } = (await freePorts(1, HOST))(1);
+    const settings = { NODE_ID: 4, JOIN: contacts, HOST, PEER_PORT: peer, ADMIN_API_KEYS: ADMIN_KEY };
+    const added = await startNode({ dataDir: t.testdir(), settings });
+    t.teardown(() => added.close());
+    await t.resolves(page.getByRole("heading", { name: "Node 4 follower" }).waitFor());
   });
 });

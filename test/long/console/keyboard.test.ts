@@ -255,13 +255,14 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await requireAccessible(t, page, "an order");
   });
 
-  await t.test("the Live and Demos pages show draws and are usable by keyboard", async (t) => {
-    await follow("Demos");
+  await t.test("the Dashboard shows draws and is usable by keyboard", async (t) => {
+    await follow("Dashboard");
     await press(page, "Run: An abandoned invoice");
     await page.locator("p.good-text").waitFor();
     t.notMatch(await page.locator("main").textContent(), /on-cycle/, "the page shows no internal codes");
     await requireAccessible(t, page, "a demonstration");
-    await follow("Live");
+    await press(page, "site-1 / partition-b");
+    await page.getByText("site-1 / partition-b, on-cycle").waitFor();
     await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();
     await page.emulateMedia({ colorScheme: "dark" });
     await requireAccessible(t, page, "what is drawn, in the dark");

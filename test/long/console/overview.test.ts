@@ -48,7 +48,7 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
     t.equal(await page.locator(".figures > div").nth(1).textContent(), "Issued in all periods9");
   });
 
-  await t.test("Live opens with the latest draws, and lists a draw made meanwhile once", async (t) => {
+  await t.test("the Dashboard opens with the latest draws, and lists a draw made meanwhile once", async (t) => {
     await page.route(/\/audit\?/, async (route) => {
       await callRest("POST", "/next", { prefix: "INV", site: "LYON" });
       await route.continue();
@@ -61,22 +61,35 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
         fillText.apply(this, args);
       }; undefined`);
     await page.clock.setFixedTime(world.time);
-    await page.goto(`${home}#/live`);
+    await page.goto(`${home}#/dashboard`);
     await page.locator(".bars").getByText("LYON").waitFor();
     const lines = await page.locator(".log li").allTextContents();
     t.match(lines, [/INV2027-0003/, /INV2027-0002/, /INV2027-0001/, /INV2026-0001 to INV2026-0007/]);
     await until(() => page.evaluate<boolean>("painted.includes('09:29:30')"));
   });
 
-  await t.test("in demo mode, Live's buttons draw for a site and partition", async (t) => {
+  await t.test("in demo mode, the Dashboard's buttons draw for a site, a partition and an invoice type", async (t) => {
     const drawn = page.waitForResponse("**/api/v1/next");
     await page.getByRole("button", { name: "site-2 / partition-b" }).click();
     t.equal((await drawn).status(), 200);
     await page.locator(".bars").getByText("site-2 / partition-b").waitFor();
     const { body } = await callRest("GET", "/audit/INVOICE?order=desc&limit=1");
-    t.match(body["records"], [{ kind: "drawn", site: "site-2", partition: "partition-b" }]);
+    t.match(body["records"], [{ kind: "drawn", site: "site-2", partition: "partition-b", document_type: "on-cycle" }]);
+    for (const label of ["Off-cycle", "Simulated", "Suppressed"]) {
+      const type = label.toLowerCase();
+      await page.getByText(label, { exact: true }).click();
+      await page.getByRole("button", { name: "site-1 / partition-a" }).click();
+      await page.getByText(`site-1 / partition-a, ${type}`).waitFor();
+      const { body: latest } = await callRest("GET", "/audit/INVOICE?order=desc&limit=1");
+      t.match(latest["records"], [{ site: "site-1", partition: "partition-a", document_type: type }]);
+    }
     t.has((await callRest("GET", "/sequences/INVOICE")).body, { gap_policy: "reuse" });
-    await fitsPhone("live");
+    await fitsPhone("dashboard");
+  });
+
+  await t.test("a client id is shown beside the name of the caller's key", async (t) => {
+    await t.resolves(page.getByText("INVOICE000001 drawn by maria (demo)").waitFor());
+    await t.resolves(page.getByText(/INVOICE000007 drawn by maria$/).waitFor());
   });
 
   await t.test("a large sequence's periods are only counted on request", async (t) => {

@@ -45,7 +45,7 @@ const CLICKS: readonly Click[] = [
   ["sequences?tenant=acme", "Resume tenant", WHY, "Resume"],
   ["cluster", "", {}, "Deactivate RECIEPT"],
   ["cluster", "", {}, "Keep RECEIPTT"],
-  ["demos", "", {}, "Run: Six documents"],
+  ["dashboard", "", {}, "Run: Six documents"],
   ["stock", "", {}, "Add samples"],
   ["stock", "New product", { "Product ID": "pen", Name: "Pen", Price: "2" }, "Add product"],
   ["stock", "Change Pen", { Price: "3" }, "Save"],
@@ -193,13 +193,8 @@ t.test("one click has one effect, although the browser resends its request", { s
       "Make leader": "Hand over",
       Promote: "Make it a voter",
       Remove: "Remove node",
-      "Add a node": "Add node",
     })) {
       await button(opener).click();
-      if (opener === "Add a node") {
-        await form.getByLabel("Node id").fill("4");
-        await form.getByLabel("Peer address").fill("127.0.0.1:7074");
-      }
       await Promise.all([scripted.hangUp(async () => undefined), button(action).click()]);
       await button("Show the current state").click();
       t.equal(administration.changes.splice(0).length, 1, opener);

@@ -214,7 +214,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await fill("Sequence", "CN");
     await button("Show").click();
     await until(async () => String(await sequencesInActivity()) === "acme:CN");
-    await link("Live").click();
+    await link("Dashboard").click();
     await page.locator(".log li").first().waitFor();
     for (const prefix of ["globex:INV", "acme:INV"]) await call("next", { prefix });
     await see("INV-0003 drawn");
@@ -245,7 +245,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
 
   await t.test("a bookkeeper with a tenant's key draws, finds, voids, exports and closes", async (t) => {
     await signIn(await makeKey("maria", "operator", { prefixes: ["acme:*"] }));
-    t.same(await navigation(), ["Sequences", "Numbers", "Month-end", "Live"]);
+    t.same(await navigation(), ["Sequences", "Numbers", "Month-end", "Dashboard"]);
     t.same(await page.locator("header strong.tenant").allTextContents(), ["acme"]);
     await button("Draw from acme:INV").click();
     await fill("Document", "order-7");
@@ -266,7 +266,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     }
     await go("numbers?tenant=globex");
     t.same(await sequencesInActivity(), ["acme:CN", "acme:INV"], "the URL can't change the tenant");
-    await link("Live").click();
+    await link("Dashboard").click();
     await see("INV-0003 drawn");
     await go("sequences/acme:INV");
     await button("Export").click();
@@ -332,6 +332,38 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await button("Draw a number").click();
     await page.getByRole("dialog").getByRole("link", { name: "PO000002" }).waitFor();
     t.equal(await page.getByRole("dialog").getByRole("button", { name: "Release" }).count(), 1);
+  });
+
+  await t.test("each key and filter gets only its own parts of the Dashboard", async (t) => {
+    const parts = {
+      nodes: page.getByRole("list", { name: "Nodes" }),
+      kill: button("Run: Kill the leader"),
+      charts: page.getByRole("heading", { name: "Commands per log entry" }),
+      demos: button("Run: Load"),
+      buttons: button("site-1 / partition-a"),
+    };
+    let viewers = 0;
+    const keyOf = (role: string, limits = {}) => makeKey(`viewer-${++viewers}`, role, limits);
+    for (const [who, key, query, expected] of [
+      ["an administrator", ADMIN_KEY, "", "nodes kill charts demos buttons"],
+      ["one sequence", ADMIN_KEY, "?prefix=PO", "nodes kill demos"],
+      ["one tenant", ADMIN_KEY, "?tenant=acme", "nodes"],
+      ["a drawer", await keyOf("drawer"), "", "nodes charts demos buttons"],
+      ["a reader", await keyOf("reader"), "", "nodes charts"],
+      ["a site's key", await keyOf("drawer", { sites: ["LYON"] }), "", "nodes charts"],
+      ["a key for the demos' sequence", await keyOf("drawer", { prefixes: ["INVOICE"] }), "", "nodes demos"],
+      ["a key for another sequence", await keyOf("drawer", { prefixes: ["PO"] }), "", "nodes"],
+      ["a tenant's key", await keyOf("operator", { prefixes: ["acme:*"] }), "", ""],
+    ] as const) {
+      await signIn(key);
+      await go(`dashboard${query}`);
+      await page.getByRole("heading", { name: "Recent draws" }).waitFor();
+      const shown: string[] = [];
+      for (const [name, part] of Object.entries(parts)) if ((await part.count()) > 0) shown.push(name);
+      t.equal(shown.join(" "), expected, who);
+    }
+    await go("demos");
+    await see("Demos aren't available for this key or tenant.");
   });
 
   await t.test("a key for one site only sees buttons on that site's numbers", async (t) => {

@@ -24,8 +24,8 @@ t.test(
     await first.shows("Try:");
     t.match(first.output(), `curl -X POST ${one}/api/v1/next `);
     t.ok(
-      first.output().trimEnd().endsWith(`${one}/console/#/demos?key=admin-demo`),
-      "the output ends with the link to the demos",
+      first.output().trimEnd().endsWith(`${one}/console/#/dashboard?key=admin-demo`),
+      "the output ends with the link to the Dashboard",
     );
     t.equal(await next(one, "SG"), "SG000001");
     t.equal(await next(two, "SG"), "SG000002", "all nodes share one sequence");

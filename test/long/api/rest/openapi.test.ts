@@ -166,11 +166,16 @@ t.test("the OpenAPI document includes the API's validation limits", async (t) =>
   t.match(text, /Idempotency-Key|idempotency-key/);
 });
 
-t.test("a browser is redirected to the documentation, even behind a proxy's path prefix", async (t) => {
+t.test("a browser is redirected to the console, even behind a proxy's path prefix", async (t) => {
   const { app } = await startTestServer(t);
-  const { status, headers } = await call(app, { url: "/" });
-  t.equal(status, 302);
-  t.equal(headers["location"], "swagger/");
+  for (const [url, location] of Object.entries({
+    "/": "console/",
+    "/console": "console/",
+    "/dashboard": "console/?page=dashboard",
+    "/ha-dashboard": "console/?page=dashboard",
+  })) {
+    t.has(await call(app, { url }), { status: 302, headers: { location } }, url);
+  }
 });
 
 t.test("Swagger UI is served with browser security headers, but draw responses omit them", async (t) => {

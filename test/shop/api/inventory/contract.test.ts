@@ -333,6 +333,7 @@ t.test("an unknown path returns a plain-text 404, and an unsupported method retu
   const { body } = await edge.call("GET", "/openapi.json");
   t.ok(Object.keys(body["paths"] as object).includes(UPDATES));
   t.equal((await edge.call("GET", "/swagger/")).status, 200);
+  t.has(await edge.call("GET", "/"), { status: 302, headers: { location: "swagger/" } }, "this port has no console");
 });
 
 t.test("client, administrator and unauthenticated requests are rate limited separately", async (t) => {

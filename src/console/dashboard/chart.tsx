@@ -9,7 +9,8 @@ interface ChartProps {
   readonly values: readonly (number | null)[];
 }
 
-const HEIGHT = 180;
+const HEIGHT = 150;
+const TIME_AXIS_HEIGHT = 24;
 /** Room for a label such as 10:45:30 PM. */
 const TIME_LABEL_WIDTH = 100;
 const SPAN_MIN_SECONDS = 60;
@@ -47,7 +48,11 @@ export function Chart({ label, times, values }: ChartProps) {
     const element = container.current;
     if (element === null || !library) return undefined;
     const style = getComputedStyle(element);
-    const axis = { stroke: style.getPropertyValue("--quiet"), grid: { stroke: style.getPropertyValue("--line") } };
+    const axis = {
+      stroke: style.getPropertyValue("--quiet"),
+      grid: { stroke: style.getPropertyValue("--line"), width: 1 },
+      ticks: { show: false },
+    };
     const accent = style.getPropertyValue("--accent");
     const drawn = library.emptyPlot(
       {
@@ -58,6 +63,7 @@ export function Chart({ label, times, values }: ChartProps) {
         axes: [
           {
             ...axis,
+            size: TIME_AXIS_HEIGHT,
             space: TIME_LABEL_WIDTH,
             values: (_chart, ticks) => ticks.map((tick) => clock(new Date(tick * 1000))),
           },
@@ -65,7 +71,14 @@ export function Chart({ label, times, values }: ChartProps) {
         ],
         series: [
           {},
-          { label, stroke: accent, fill: style.getPropertyValue("--soft"), width: 2, points: { show: false } },
+          {
+            label,
+            stroke: accent,
+            fill: style.getPropertyValue("--soft"),
+            width: 2,
+            // A value between two gaps has no line, so it would be invisible without its point.
+            points: { show: true, size: 3, fill: accent },
+          },
         ],
       },
       element,
