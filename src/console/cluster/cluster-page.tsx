@@ -2,9 +2,9 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { first, pages } from "../../api-calls/pages.js";
 import type { Cluster, Member } from "../../api-calls/responses.js";
 import { readToday } from "../../api-calls/today.js";
-import { DialogButton } from "../components/dialog-button.js";
+import { Dialog } from "../components/dialog.js";
+import { DialogButton, Opener } from "../components/dialog-button.js";
 import { Empty, LoadState } from "../components/feedback.js";
-import { Field } from "../components/field.js";
 import { Records } from "../components/records.js";
 import { count, instant, pluralize, zonedClock } from "../format.js";
 import { saveAs } from "../page.js";
@@ -12,6 +12,7 @@ import { linkTo } from "../router.js";
 import { type ClusterEvent, useDownload, useLoaded, useShared } from "../state.js";
 import { NeedsAttention } from "./attention.js";
 import { Keys } from "./keys.js";
+import { NodeCard } from "./node-card.js";
 
 const EVENTS_MAX = 12;
 
@@ -26,7 +27,7 @@ export function ClusterPage() {
         <span class="aside">
           term {cluster.term}, {pluralize(cluster.commit_index, "log entry", "log entries")}
         </span>
-        <AddNode />
+        <AddNode cluster={cluster} />
       </div>
       {!cluster.healthy && (
         <p class="failure">
@@ -76,30 +77,21 @@ function EarlierChanges() {
 
 function Node({ node, cluster }: { readonly node: Member; readonly cluster: Cluster }) {
   const { connection, may, showToast } = useShared();
-  const { id, kind, role, reachable, lag } = node;
+  const { id, kind, reachable } = node;
   const { leader_id: leader } = cluster;
   const isLeader = id === leader;
   const voters = cluster.nodes.filter((member) => member.kind === "voter").length;
   const report = async (call: Promise<{ readonly message: string }>) => showToast((await call).message);
+  const details = (
+    <>
+      <dt>Address</dt>
+      <dd>{node.rest_address || node.address}</dd>
+      <dt>Version</dt>
+      <dd>{node.version || "unknown"}</dd>
+    </>
+  );
   return (
-    <li class={`card node ${isLeader ? "leads" : ""} ${reachable ? "" : "away"}`}>
-      <h2>
-        Node {id} <span class="role">{reachable ? role : "unreachable"}</span>
-      </h2>
-      <dl>
-        <dt>Behind by</dt>
-        <dd>{lag === null ? "unknown" : pluralize(lag, "entry", "entries")}</dd>
-        {node.ready === false && (
-          <>
-            <dt>Ready</dt>
-            <dd>no</dd>
-          </>
-        )}
-        <dt>Address</dt>
-        <dd>{node.rest_address || node.address}</dd>
-        <dt>Version</dt>
-        <dd>{node.version || "unknown"}</dd>
-      </dl>
+    <NodeCard node={node} leader={leader} details={details}>
       {may("administrator") && (
         <div class="actions">
           <DialogButton
@@ -137,7 +129,7 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
           </DialogButton>
         </div>
       )}
-    </li>
+    </NodeCard>
   );
 }
 
@@ -150,23 +142,31 @@ function describeRemoval({ id, kind }: Member, voters: number, isLeader: boolean
   return `${end} With ${pluralize(left, "voter")} left, the cluster can tolerate ${tolerance}.${isLeader ? " Leadership is transferred first." : ""}`;
 }
 
-/** The button and dialog that add a node to the cluster. The operator must have started that node already. */
-function AddNode() {
-  const { connection, may, showToast } = useShared();
-  const add = async ({ id, address = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    showToast(
-      (await connection.call("addMember", { id: Number(id), address, voter: true }, { isSingleUse: true })).message,
-    );
-  };
+/** Explains how to start another node. It joins by itself, so the dialog has nothing to submit. */
+function AddNode({ cluster }: { readonly cluster: Cluster }) {
+  const { may } = useShared();
+  const voters = cluster.nodes.filter(({ kind }) => kind === "voter").map(({ address }) => address);
   return (
-    <DialogButton label="Add a node" title="Add a node" action="Add node" if={may("administrator")} save={add}>
-      <p>
-        Start the new node first, with <code>JOIN</code> set. It copies all data, and becomes a voter once it has caught
-        up.
-      </p>
-      <Field label="Node id" name="id" type="number" min={1} required />
-      <Field label="Peer address" name="address" required placeholder="10.0.0.4:7070" />
-    </DialogButton>
+    <Opener label="Add a node" if={may("administrator")}>
+      {(close) => (
+        <Dialog title="Add a node" dismissal="Close" onClose={close}>
+          <div class="fields instructions">
+            <p>
+              Start the new node with an unused id, an empty folder, and the other nodes' settings for TLS, keys and
+              backups:
+            </p>
+            <code class="code">
+              {`NODE_ID=<id> JOIN=${voters.join(",")} HOST=<address> DATA_DIR=<empty-folder> folio node`}
+            </code>
+            <p>It joins by itself and appears on this page. It becomes a voter once it has copied all data.</p>
+            <p>
+              If you started the cluster with <code>npm start</code> or <code>folio cluster</code>, run{" "}
+              <code>npx folio-numbers cluster add</code> in the same folder instead.
+            </p>
+          </div>
+        </Dialog>
+      )}
+    </Opener>
   );
 }
 
