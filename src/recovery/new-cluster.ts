@@ -111,7 +111,7 @@ function reminder(safetyDistance: number, firstUseDistance: number | undefined):
     );
   }
   if (safetyDistance > 0) return rule;
-  return `${rule} That import needs a safety distance of at least 1: if any numbers were lost, run this command again with --safety-distance before you start the node.`;
+  return `${rule} That import needs a safety distance of at least 1: if any numbers were lost, run this command again with --safety-distance (and --replace, for a restore) before you start the node.`;
 }
 
 /** The cluster's time never goes back by itself, so a fast clock here would date every later number. */
