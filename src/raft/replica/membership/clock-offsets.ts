@@ -58,7 +58,8 @@ export class ClockOffsets {
    * for every entry, so it allocates nothing.
    *
    * The window ends at the last sample instead of now. A leader that was paused or cut off has no recent samples, but
-   * the entries that it appends may still commit.
+   * the entries that it appends may still commit. A voter's older samples count too, because the first frames after a
+   * pause waited in the socket, and make its clock look as late as the pause was long.
    */
   latestWall(members: readonly Member[], now: number): number | undefined {
     let heardAt = Number.NEGATIVE_INFINITY;
@@ -66,9 +67,9 @@ export class ClockOffsets {
     if (heardAt === Number.NEGATIVE_INFINITY) return undefined;
     let offsetMs = Number.NEGATIVE_INFINITY;
     for (const member of members) {
-      for (const sample of this.#votersSamples(member)) {
-        if (heardAt - sample.at <= this.#windowMs) offsetMs = Math.max(offsetMs, sample.offsetMs);
-      }
+      const samples = this.#votersSamples(member);
+      if (heardAt - (samples.at(-1)?.at ?? heardAt) > this.#windowMs) continue;
+      for (const sample of samples) offsetMs = Math.max(offsetMs, sample.offsetMs);
     }
     return Math.floor(now + offsetMs);
   }

@@ -185,6 +185,14 @@ t.test("a leader that has heard no clock for a while still doesn't stamp its own
   t.equal(clocks.latestWall(members, 65_000), 115_000, "the last clock that was heard runs on");
 });
 
+t.test("frames that waited while the leader was paused don't make the other clock look slow", async (t) => {
+  const clocks = new ClockOffsets({ windowMs: 1600 });
+  const members = [1, 2].map((id) => ({ id, kind: "voter" as const, address: "", storeId: "" }));
+  clocks.sample(2, 1000, 51_000);
+  clocks.sample(2, 1000 + HOUR_MS, 51_050);
+  t.equal(clocks.latestWall(members, 1000 + HOUR_MS), 51_000 + HOUR_MS);
+});
+
 for (const offsetMs of [HOUR_MS, -HOUR_MS, 5000]) {
   t.test(`a voter whose clock is off by ${offsetMs} ms is the last choice for a successor`, async (t) => {
     for (const place of [0, 1]) {
