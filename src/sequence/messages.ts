@@ -262,7 +262,7 @@ export const MESSAGES = {
   profileDeletes: "the profile {profile} doesn't allow duplicate numbers, and recreating {prefix} would issue the same numbers again",
 
   // API keys and the cluster
-  unknownCaller: "there is no API key named {name}",
+  unknownCaller: "there is no API key named {name} in the cluster: keys from API_KEYS and ADMIN_API_KEYS, or their files, can only be changed on each node",
   newKeyIncomplete: "a role and an API key are required to add a caller",
   tooManyCallers: "the limit of {max} callers with API keys has been reached: revoke unused keys",
   rotationIncomplete: "a new API key is required for a rotation",

@@ -434,5 +434,9 @@ export async function readSegment(target: ArchiveTarget, { key, first, block }: 
 /** Describes a target's error. Node's error for a host with several addresses has no message. */
 export function describeFailure(error: unknown): string {
   const { message, code, name } = propertiesOf(error);
-  return String(message || code || name || error).replace(/\.$/, "");
+  const text = String(message || code || name || error).replace(/\.$/, "");
+  // The S3 library doesn't name the settings that it lacks.
+  const key = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+  if (name === "CredentialsProviderError") return `${text}: set ${key}`;
+  return text === "Region is missing" ? `${text}: set AWS_REGION or AWS_ENDPOINT_URL, and usually ${key}` : text;
 }

@@ -8,6 +8,7 @@ import { DAY_MS } from "../../../src/lib/time.js";
 import type { Entry } from "../../../src/raft/core/types.js";
 import {
   type ArchiveTarget,
+  describeFailure,
   encodeSegment,
   listSegments,
   nameFull,
@@ -121,6 +122,16 @@ t.test("stray files in an archive are neither read nor deleted", async (t) => {
   const isThere = (name = "") => existsSync(join(archive, name));
   t.same([old, partial, last].map(isThere), [false, false, true]);
   t.same(strays.filter(isThere), strays);
+});
+
+t.test("the S3 library's errors for missing settings name those settings", async (t) => {
+  // A real client without a key would go on to ask the machine's metadata service, so these are copies of its errors.
+  const noKey = Object.assign(new Error("Could not load credentials from any providers"), {
+    name: "CredentialsProviderError",
+  });
+  t.match(describeFailure(noKey), /any providers: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY$/);
+  t.match(describeFailure(new Error("Region is missing")), /set AWS_REGION or AWS_ENDPOINT_URL.* AWS_ACCESS_KEY_ID/);
+  t.equal(describeFailure(new Error("Access Denied.")), "Access Denied");
 });
 
 t.test("BACKUP_TO accepts a directory or an S3 URL, and AWS settings only apply to S3", async (t) => {

@@ -317,7 +317,7 @@ t.test("errors for invalid key management requests name the offending field", as
   }
   t.match(await request("POST", "/keys/nobody/rotate", {}), {
     status: 404,
-    body: { detail: /no API key named nobody/ },
+    body: { detail: /no API key named nobody.*API_KEYS/ },
   });
   await make("erp", "reader");
   t.match(await request("POST", "/keys", { name: "erp", role: "reader" }), {
