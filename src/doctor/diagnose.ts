@@ -354,7 +354,7 @@ function checkArchive(reports: readonly FullReport[]): readonly Finding[] {
   });
   const lag = Math.max(...reports.map(({ cluster }) => (cluster.ready ? (cluster.archive?.lag_seconds ?? 0) : 0)));
   if (lag <= ARCHIVE_LAG_SECONDS_MAX) return findings;
-  const problem = `the archive is ${Math.floor(lag)} s behind, so that much data could be lost if every disk failed`;
+  const problem = `the archive is at least ${Math.floor(lag)} s behind, so that much data could be lost if every disk failed`;
   return [{ about: CLUSTER, problem, remedy, alert: "FolioArchiveBehind" }, ...findings];
 }
 

@@ -86,7 +86,10 @@ t.test("doctor reports each problem without duplicates and suggests a fix", asyn
       reportOf({ ...healthy, nodes: [member(1), member(2), member(3, { version: "1.1.0" })] }),
       /versions: 1\.0\.0 and 1\.1\.0$/,
     ],
-    [reportOf({ ...healthy, last_backup: null, archive: { lag_seconds: 90, problem: "" } }), /archive is 90 s behind/],
+    [
+      reportOf({ ...healthy, last_backup: null, archive: { lag_seconds: 90, problem: "" } }),
+      /archive is at least 90 s behind/,
+    ],
     [reportOf({ ...healthy, archive: { lag_seconds: 1, problem: "The archive is full." } }), /The archive is full/],
     [reportOf({ ...healthy, last_backup: null }), /^the cluster: no backup has been taken/],
     [

@@ -239,7 +239,7 @@ function Backups({ cluster: { last_backup: last, archive } }: { readonly cluster
         </p>
       ) : (
         <p>
-          {archive.lag_seconds >= 2 && `The archive is ${count(Math.floor(archive.lag_seconds))} s behind. `}
+          {archive.lag_seconds >= 2 && `The archive is at least ${count(Math.floor(archive.lag_seconds))} s behind. `}
           {archive.lag_seconds < 2 && archive.problem === "" && "The archive is up to date. "}
           {archive.full_backup_at !== null && `The last full backup is from ${instant(archive.full_backup_at)}. `}
           {archive.problem !== "" && <strong>{archive.problem}</strong>}

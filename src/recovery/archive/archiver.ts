@@ -340,11 +340,11 @@ export class Archiver {
     // Without any backup, the wait began when this node started.
     const since = covered === undefined ? this.#startedAt : this.#firstAppliedAfter(covered.index);
     if (since === undefined) return 0;
-    if (this.#writer !== undefined) return now - since;
-    // A leader without a writer knows that nothing has been archived since its election, so that time counts as lag. It
-    // doesn't know what its predecessor wrote after the last read of the catalog.
-    const inOffice = this.#replica?.isLeader === true ? now - Math.max(since, this.#term.at) : 0;
-    return Math.max(0, this.#seen.at - since, inOffice);
+    const isInOffice = this.#replica?.isLeader === true && this.#replica.core?.term === this.#term.term;
+    if (this.#writer !== undefined || (isInOffice && this.#seen.at >= this.#term.at)) return now - since;
+    // A leader without a writer knows that nothing has been archived since its election. Until it has read the catalog
+    // again, it doesn't know what its predecessor wrote, so the lag is at least its time in office.
+    return Math.max(0, this.#seen.at - since, isInOffice ? now - Math.max(since, this.#term.at) : 0);
   }
 
   /** When this process applied the first entry with commands after `covered`, in monotonic ms. */

@@ -181,6 +181,40 @@ t.test("a hanging archive store is reported as a problem and as lag, even by a n
   }
 });
 
+t.test("a new leader that has listed the archive reports the whole lag, even if the store then hangs", async (t) => {
+  const { site, node } = await running();
+  const follower = new ScriptedNode(site, { journal: node.journal, isLeader: false });
+  await node.work(5);
+  site.before = (call) => call !== "list" && hang();
+  await node.work(95);
+  node.role.isLeader = false;
+  Object.assign(follower.role, { isLeader: true, term: 2 });
+  await node.work(115);
+  t.equal(Math.round(follower.status.lagMs / 10_000), 21, "210 s");
+});
+
+t.test("a new leader reports no lag for entries that its predecessor may have archived", async (t) => {
+  const { site, node } = await running();
+  const follower = new ScriptedNode(site, { journal: node.journal, isLeader: false });
+  await node.work(300, 0.2);
+  await node.archiver.stop();
+  Object.assign(follower.role, { isLeader: true, term: 2 });
+  t.equal(follower.status.lagMs, 0, "at the moment of its election");
+  site.before = refuse;
+  await node.work(100);
+  t.equal(Math.round(follower.status.lagMs / 10_000), 10, "if it can't read the archive, it counts from its election");
+});
+
+t.test("an empty node creates no cluster while the archive fails or hangs, however long that takes", async (t) => {
+  for (const before of [refuse, hang]) {
+    const site = new Site();
+    site.before = before;
+    const { archiver } = new ScriptedNode(site, { isLeader: false });
+    await site.pass(UPKEEP_MS);
+    t.match(archiver.bootstrapVeto(), /can't be read .* it may hold numbers that a new cluster would issue again/);
+  }
+});
+
 t.test("a rolled-back node never serves, even while the archive fails or responds slowly", async (t) => {
   let site: Site | undefined;
   const hiccups: Site["before"][] = [() => (site?.monotonic() ?? 0) < 18_500 && refuse(), () => site?.sleep(4000)];
