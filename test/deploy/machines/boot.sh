@@ -29,7 +29,7 @@ mount --bind -o ro proc/sys proc/sys
 mount -t sysfs -o ro sysfs sys
 mount --bind "$CGROUP" sys/fs/cgroup
 mount -t tmpfs -o mode=755 dev dev
-cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev
+cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty /dev/fuse dev
 mkdir dev/pts
 mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
@@ -38,7 +38,8 @@ cd /
 umount --lazy /old
 mount --make-rshared /
 
-rm -f /etc/hostname /etc/hosts /etc/resolv.conf /etc/machine-id
+rm -f /etc/hostname /etc/hosts /etc/resolv.conf /etc/machine-id /etc/fstab
+echo '/mnt/test/backups /mnt/backups none bind' >/etc/fstab
 echo localhost >/etc/hostname
 printf '127.0.0.1 localhost\n10.0.0.1 folio.example\n' >/etc/hosts
 tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id

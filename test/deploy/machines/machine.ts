@@ -103,27 +103,36 @@ export class Machine {
   }
 }
 
+/**
+ * Packs Folio for the operators' home folders, and caches its dependencies, because no machine reaches a registry.
+ * @returns the folder with the results
+ */
+export async function pack(t: Test): Promise<string> {
+  const folder = temporaryFolder(t);
+  const npm = async (...parameters: string[]) =>
+    (await outputOf({ program: "npm", parameters: ["--silent", ...parameters], cwd: root })).trim();
+  const at = (name: string) => join(folder, name);
+  mkdirSync(at("tarball"));
+  const tarball = /\S+\.tgz/.exec(await npm("pack", "--pack-destination", at("tarball")))?.[0];
+  await npm("install", "--global", "--prefix", at("unused"), "--cache", at("cache"), at(`tarball/${tarball}`));
+  const registry = await npm("config", "get", "registry");
+  writeFileSync(at("npmrc"), `prefix=/usr/local\ncache=/mnt/test/cache\noffline=true\nregistry=${registry}\n`);
+  return folder;
+}
+
 export class Network {
   /** Every machine has this folder at /mnt/test. */
   readonly shared: string;
   readonly #machines: Machine[] = [];
 
-  constructor(t: Test) {
+  /** @param packed the result of `pack` */
+  constructor(t: Test, packed: string) {
     this.shared = temporaryFolder(t);
     chmodSync(this.shared, 0o755);
-    for (const name of ["root", "backups", "tarball"]) mkdirSync(join(this.shared, name));
+    for (const name of ["root", "backups"]) mkdirSync(join(this.shared, name));
+    for (const name of ["tarball", "cache", "npmrc"])
+      cpSync(join(packed, name), join(this.shared, name), { recursive: true });
     t.teardown(() => Promise.all(this.#machines.map((machine) => machine.destroy())));
-  }
-
-  /** Packs Folio for the operators' home folders, and caches its dependencies, because no machine reaches a registry. */
-  async pack(): Promise<void> {
-    const npm = async (...parameters: string[]) =>
-      (await outputOf({ program: "npm", parameters: ["--silent", ...parameters], cwd: root })).trim();
-    const at = (name: string) => join(this.shared, name);
-    const tarball = /\S+\.tgz/.exec(await npm("pack", "--pack-destination", at("tarball")))?.[0];
-    await npm("install", "--global", "--prefix", at("unused"), "--cache", at("cache"), at(`tarball/${tarball}`));
-    const registry = await npm("config", "get", "registry");
-    writeFileSync(at("npmrc"), `prefix=/usr/local\ncache=/mnt/test/cache\noffline=true\nregistry=${registry}\n`);
   }
 
   /** The first machine has the bridge that the others connect to. @param host the last part of its address */

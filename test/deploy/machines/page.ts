@@ -2,73 +2,23 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { until } from "../../cluster/harness/wait.js";
-import { blocksOf, commandBlocksOf } from "../../docs/page.js";
-import { parseMembers } from "../terminal.js";
+import { withoutSeaweed } from "../../support/seaweedfs.js";
 import { startApplications } from "./applications.js";
-import { canBoot, type Machine, Network } from "./machine.js";
+import { startBucket } from "./bucket.js";
+import { canBoot, type Machine } from "./machine.js";
+import { startMonitoring } from "./monitoring.js";
+import { breakShare, serveWithBrokenShare } from "./share.js";
+import { block, file, IDS, openSite, type Site, SLOWLY, unused } from "./site.js";
 
 // Follows the production page with its own commands and files, on a workstation and machines that run real systemd.
-// test/README.md lists the stand-ins.
+// test/README.md lists the stand-ins. `--grep=share` or `--grep=S3` runs one variant, and FOLIO_PAGE_TASKS=PATTERN runs
+// only those of the first variant's TASKS whose names match.
 
-const PAGE = "docs/operations/production.md";
-const IDS = [1, 2, 3];
-const SLOWLY = { pollMs: 1000 };
-const blocks = commandBlocksOf(PAGE).map((commands) => commands.map(({ line }) => line).join("\n"));
-const unused = new Set(blocks);
-const [nodeEnv = "", dropIn = ""] = blocksOf(PAGE, "ini");
-
-/** The page's one block of commands that matches. */
-function block(pattern: RegExp): string {
-  const [found, ...others] = blocks.filter((text) => pattern.test(text));
-  if (found === undefined || others.length > 0) throw new Error(`${PAGE} must have one block like ${pattern}`);
-  unused.delete(found);
-  return found;
-}
-
-class Site {
-  readonly workstation: Machine;
-  readonly #network: Network;
-  readonly #machines = new Map<number, Machine>();
-
-  constructor(network: Network, workstation: Machine) {
-    this.#network = network;
-    this.workstation = workstation;
-  }
-
-  machine(id: number): Machine {
-    const machine = this.#machines.get(id);
-    if (machine === undefined) throw new Error(`there is no machine ${id}`);
-    return machine;
-  }
-
-  /** Steps 1 and 4, on a new machine. */
-  async setUp(id: number): Promise<void> {
-    const machine = await this.#network.boot(id);
-    this.#machines.set(id, machine);
-    machine.profile = block(/^id=1 /).replace(/\b1\b/g, String(id));
-    await machine.run(block(/npm install/));
-    await this.workstation.run(`${machine.profile}\n${block(/^scp -r folio-config/)}`);
-    await machine.run(block(/useradd/));
-  }
-
-  /** Waits until systemd has heard that this node is ready, and then for the others. */
-  async membersWith(id: number) {
-    await this.machine(id).run("sudo systemctl start folio");
-    return parseMembers(await this.workstation.run("folio members --wait -o json 2>/dev/null"));
-  }
-
-  /** Waits until the archive has every draw. */
-  archived(): Promise<void> {
-    const lag = async () => JSON.parse(await this.workstation.run("folio members -o json")).archive.lag_seconds;
-    return until(async () => (await lag()) === 0, SLOWLY);
-  }
-}
-
-async function createCluster(t: Test, site: Site): Promise<void> {
+async function createCluster(t: Test, site: Site, settings = file("ini", /^NODE_ID=/m)): Promise<void> {
   const { workstation } = site;
   for (const step of [/npm install/, /--hosts/, /genpkey/]) await workstation.run(block(step));
-  writeFileSync(join(workstation.home, "folio-config/sequences.yaml"), blocksOf(PAGE, "yaml").join(""));
-  writeFileSync(join(workstation.home, "folio-config/node.env"), nodeEnv);
+  writeFileSync(join(workstation.home, "folio-config/sequences.yaml"), file("yaml", /^sequences:/));
+  writeFileSync(join(workstation.home, "folio-config/node.env"), settings);
   await Promise.all(IDS.map((id) => site.setUp(id)));
   workstation.profile = block(/^export/);
   t.match(
@@ -78,7 +28,7 @@ async function createCluster(t: Test, site: Site): Promise<void> {
   );
 
   const machine = site.machine(1);
-  const pid = await machine.run("sudo systemctl show --value --property=MainPID folio");
+  const pid = await site.pidOf(1);
   t.match(await machine.run(`cat /proc/${pid}/status`), /^Uid:\t870\t.*^Seccomp:\t2$/ms, "the unit's user and filter");
   t.equal(await machine.run(`sudo /proc/${pid}/exe --version`), process.version);
   await t.rejects(machine.run("cat /etc/folio/admin-keys"), /Permission denied/);
@@ -90,15 +40,20 @@ async function createCluster(t: Test, site: Site): Promise<void> {
 async function rehearse(t: Test, site: Site): Promise<void> {
   const machine = site.machine(2);
   await site.archived();
-  const histories = await machine.run("sudo ls /mnt/backups/folio");
+  const histories = async () =>
+    (await machine.run(`sudo sh -c 'set -a; . /etc/folio/node.env; folio archive -o json'`)).match(
+      /"cluster_id": ?"\w+"/g,
+    );
+  const before = await histories();
+  t.equal(before?.length, 1);
   await machine.run(block(/--drill/));
   const [, found] = await Promise.all([
     machine.run(`echo $$ >drill.pid; exec setsid ${block(/folio node$/)}`),
-    machine.run(block(/folio find/)).finally(() => machine.run("sudo kill -INT $(cat drill.pid)")),
+    machine.run(block(/folio find .*:8180/)).finally(() => machine.run("sudo kill -INT $(cat drill.pid)")),
   ]);
   t.match(found, "TEST-0001");
   await machine.run(block(/^sudo rm/));
-  t.equal(await machine.run("sudo ls /mnt/backups/folio"), histories, "the drill adds nothing to the archive");
+  t.same(await histories(), before, "the drill adds nothing to the archive");
 }
 
 async function renew(t: Test, site: Site): Promise<void> {
@@ -110,7 +65,7 @@ async function renew(t: Test, site: Site): Promise<void> {
   for (const id of IDS) {
     t.not(await served(id), await issued(id));
     await workstation.run(`${site.machine(id).profile}\n${block(/^scp -r certs/)}`);
-    await site.machine(id).run(block(/^sudo install -g/));
+    await site.machine(id).run(block(/^sudo install -g folio/));
   }
   for (const id of IDS) await until(async () => (await served(id)) === (await issued(id)), SLOWLY);
   for (const host of ["folio.example", ...IDS.map((id) => site.machine(id).address)]) {
@@ -134,15 +89,65 @@ async function allowAnotherFolder(t: Test, site: Site): Promise<void> {
   const machine = site.machine(3);
   const asService =
     "sudo nsenter --mount --setuid 870 --target $(sudo systemctl show --value --property=MainPID folio)";
-  await machine.run("sudo install -d -o folio /srv/archive");
-  await t.rejects(machine.run(`${asService} touch /srv/archive/file`), /Read-only file system/);
+  await machine.run("sudo install -d -o folio /srv/shares/archive");
+  await t.rejects(machine.run(`${asService} touch /srv/shares/archive/file`), /Read-only file system/);
   // `systemctl edit` takes these steps, but needs a terminal.
-  writeFileSync(join(machine.home, "override.conf"), dropIn);
+  writeFileSync(join(machine.home, "override.conf"), file("ini", /^\[Service]/));
   await machine.run("sudo install -D -m 644 -t /etc/systemd/system/folio.service.d override.conf");
   await machine.run("sudo systemctl daemon-reload");
-  await machine.run(block(/systemctl restart/));
-  await t.resolves(machine.run(`${asService} touch /srv/archive/file`));
+  await machine.run(block(/^sudo systemctl restart folio$/));
+  await t.resolves(machine.run(`${asService} touch /srv/shares/archive/file`));
+  await t.rejects(machine.run(`${asService} touch /mnt/backups/folio/file`), /Read-only file system/);
+  // This node still has to write to the share.
+  await machine.run("sudo rm -r /etc/systemd/system/folio.service.d; sudo systemctl daemon-reload");
+  await machine.run("sudo systemctl restart folio");
   t.same((await site.membersWith(3)).voters, IDS);
+}
+
+async function upgrade(t: Test, site: Site): Promise<void> {
+  const machine = site.machine(1);
+  const description = () => machine.run("sudo systemctl show --value --property=Description folio");
+  await machine.run("sudo sed -i 's/^Description=.*/Description=older/' /etc/systemd/system/folio.service");
+  await machine.run("sudo systemctl daemon-reload");
+  t.equal(await description(), "older");
+  const pid = await site.pidOf(1);
+  await machine.run(block(/npm install/));
+  await machine.run(block(/daemon-reload/));
+  t.equal(await description(), "Folio node");
+  t.not(await site.pidOf(1), pid);
+  t.same((await site.membersWith(1)).voters, IDS);
+}
+
+async function installKeys(site: Site): Promise<void> {
+  for (const id of IDS) {
+    await site.workstation.run(`${site.machine(id).profile}\n${block(/^scp -r folio-config \$host/)}`);
+    await site.machine(id).run(block(/new-keys/));
+  }
+}
+
+/** The applications keep their key, which must go on working. */
+async function addKey(t: Test, site: Site): Promise<void> {
+  const pids = await Promise.all(IDS.map((id) => site.pidOf(id)));
+  const check = () => site.workstation.run(block(/^for host/));
+  await site.workstation.run(block(/>> folio-config\/client-keys/));
+  await t.rejects(check(), /API key/, "the new key isn't accepted yet");
+  await installKeys(site);
+  await until(() => check().then(Boolean, () => false), { pollMs: 5000 });
+  t.same(await Promise.all(IDS.map((id) => site.pidOf(id))), pids, "no node was restarted");
+}
+
+async function removeOldKey(t: Test, site: Site): Promise<void> {
+  const { workstation } = site;
+  await workstation.run("sed -n '1s/^billing:/X-API-Key:/p' folio-config/client-keys >old-header");
+  const statusOf = (id: number) =>
+    workstation.run(
+      `curl -s -o /dev/null -w '%{http_code}' --cacert certs/ca.crt -H @old-header https://10.0.0.${id}:8080/api/v1/sequences`,
+    );
+  t.same(await Promise.all(IDS.map(statusOf)), ["200", "200", "200"]);
+  await workstation.run("sed -i 1d folio-config/client-keys");
+  await installKeys(site);
+  for (const id of IDS) await until(async () => (await statusOf(id)) === "401", SLOWLY);
+  t.match(await workstation.run(block(/^for host/)), "TEST-0001", "the new key still works");
 }
 
 async function addNode(t: Test, site: Site): Promise<void> {
@@ -154,42 +159,82 @@ async function addNode(t: Test, site: Site): Promise<void> {
   t.same((await site.membersWith(1)).voters, IDS);
 }
 
-async function restoreOnNewMachines(t: Test, site: Site): Promise<void> {
+async function loseAllMachines(t: Test, site: Site): Promise<void> {
+  const waitsBecause = async (id: number, reason: RegExp) => {
+    const status = () => site.machine(id).run("sudo systemctl show --property=StatusText folio");
+    await until(async () => reason.test(await status()), SLOWLY);
+    t.equal(await site.machine(id).run("sudo systemctl is-active folio || true"), "activating");
+  };
   await site.archived();
   await Promise.all(IDS.map((id) => site.machine(id).destroy()));
   await Promise.all(IDS.map((id) => site.setUp(id)));
-  for (const id of IDS) {
-    const status = () => site.machine(id).run("sudo systemctl show --property=StatusText folio");
-    await until(async () => (await status()).includes("a new cluster would issue them again"), SLOWLY);
-  }
+  for (const id of IDS) await waitsBecause(id, /holds the numbers .* a new cluster would issue them again/);
+
+  for (const id of IDS) await site.machine(id).run("sudo systemctl stop folio");
+  await breakShare(site.machine(1), "fails");
+  await breakShare(site.machine(2), "hangs");
+  await site.machine(3).run("sudo umount /mnt/backups");
+  await site.machine(3).run(`${/^mountpoint .*/m.exec(block(/useradd/))?.[0]} || true`);
+  for (const id of IDS) await site.machine(id).run("sudo systemctl start --no-block folio");
+  // "no response" only appears after the time at which a node with data would have started without its archive.
+  await waitsBecause(2, /can't be read \(no response\), and it may hold numbers/);
+  await waitsBecause(1, /can't be read \(E.*, and it may hold numbers/);
+  await waitsBecause(3, /can't be read \(the folder doesn't exist\), and it may hold numbers/);
+  for (const id of [1, 2]) await site.machine(id).run(block(/umount/));
+  await site.machine(3).run("sudo mount /mnt/backups");
+  for (const id of IDS) await waitsBecause(id, /holds the numbers/);
+}
+
+/** @param beforeOthers runs once the first node is restored */
+async function restore(t: Test, site: Site, beforeOthers = async () => {}): Promise<void> {
   for (const id of IDS) await site.machine(id).run(block(/^sudo systemctl stop folio$/));
   await site.machine(1).run(block(/--replace/));
-  for (const id of [2, 3]) await site.machine(id).run(block(/^sudo mv/));
+  await beforeOthers();
+  for (const id of [2, 3]) await site.machine(id).run(block(/before-restore/));
   t.same((await site.membersWith(3)).voters, IDS);
 }
 
-const UNDER_LOAD = {
+async function failToMoveData(t: Test, machine: Machine): Promise<void> {
+  // Moving a folder needs permission to write to it.
+  await machine.run("sudo chown root /var/lib/folio/log");
+  await t.rejects(machine.run(block(/before-restore/)), /Permission denied/);
+  t.equal(await machine.run("sudo systemctl is-active folio || true"), "inactive", "a failed move starts no node");
+  await machine.run("sudo chown folio /var/lib/folio/log");
+}
+
+const ROTATION = "nodes accept a second key without a restart";
+/** These run while applications draw. */
+const TASKS: Readonly<Record<string, (t: Test, site: Site) => Promise<void>>> = {
   "nodes load renewed certificates, which keep their names": renew,
+  [ROTATION]: addKey,
+  "an upgrade installs the new unit": upgrade,
+  "a node starts with a share that fails, and archives after a remount": (t, site) =>
+    serveWithBrokenShare(t, site, "fails"),
+  "a node starts with a share that hangs, and archives after a remount": (t, site) =>
+    serveWithBrokenShare(t, site, "hangs"),
   "a new machine replaces the leader's": replaceLeader,
   "a repaired node rejoins": repair,
   "the service writes to another folder only with the page's setting": allowAnotherFolder,
   "a fourth node joins with the same settings": addNode,
 };
+const chosen = Object.entries(TASKS).filter(([name]) => new RegExp(process.env["FOLIO_PAGE_TASKS"] ?? "").test(name));
 
 const counterOf = (fullNumber: string) => Number(fullNumber.replace("TEST-", ""));
+const draw = (site: Site, document: string) =>
+  site.workstation.run(`folio next TEST --document-ref ${document} --plain 2>/dev/null`);
 const skip = !canBoot() && "needs root, with permission to create namespaces and cgroups";
 
-t.test("the production page leads to a secure cluster, and keeps it running", { skip }, async (t) => {
-  const network = new Network(t);
-  await network.pack();
-  const site = new Site(network, await network.boot(100));
+t.test("the production page leads to a secure cluster with a share, and keeps it running", { skip }, async (t) => {
+  const site = await openSite(t);
   await t.test("three machines form a cluster", (t) => createCluster(t, site));
   if (!t.passing()) return;
   await t.test("a rehearsed restore has the first number", (t) => rehearse(t, site));
+  if (!t.passing()) return;
+  const monitoring = await startMonitoring(t, site);
 
-  const applications = await startApplications(site.workstation, blocksOf(PAGE, "ts").join(""));
+  const applications = await startApplications(site.workstation, file("ts", /FolioClient/));
   t.same(await applications.failures(), [], "every client draws");
-  for (const [name, task] of Object.entries(UNDER_LOAD)) {
+  for (const [name, task] of chosen) {
     await t.test(name, (t) => task(t, site));
     t.same(await applications.failures(), [], "no draw has failed");
     if (!t.passing()) return;
@@ -199,13 +244,44 @@ t.test("the production page leads to a secure cluster, and keeps it running", { 
   const counters = [1, ...stopped.flatMap(({ numbers }) => numbers.map(counterOf))].sort((a, b) => a - b);
   const misplaced = counters.filter((counter, index) => counter !== index + 1);
   t.same(misplaced, [], `the ${counters.length} numbers have no gap or repeat`);
+  if (chosen.some(([name]) => name === ROTATION))
+    await t.test("nodes reject a deleted key", (t) => removeOldKey(t, site));
+  await t.test("Prometheus watches the nodes and the waiting invoices", (t) => monitoring.check(t));
 
-  await t.test("three new machines restore the archive", (t) => restoreOnNewMachines(t, site));
-  const draw = (document: string) =>
-    site.workstation.run(`folio next TEST --document-ref ${document} --plain 2>/dev/null`);
+  await t.test("three new machines wait for the archive, even if their share is broken", (t) =>
+    loseAllMachines(t, site),
+  );
+  await t.test("they restore it", (t) => restore(t, site));
   for (const { name, numbers } of stopped) {
-    t.equal(await draw(`${name}-${numbers.length - 1}`), numbers.at(-1), `${name}'s last document keeps its number`);
+    const last = `${name}-${numbers.length - 1}`;
+    t.equal(await draw(site, last), numbers.at(-1), `${name}'s last document keeps its number`);
   }
-  t.ok(counterOf(await draw("after-the-restore")) > counters.length + 100, "a new one skips the safety distance");
-  t.same([...unused], [], "every command on the page was run");
+  t.ok(counterOf(await draw(site, "after-the-restore")) > counters.length + 100, "a new one skips the safety distance");
+  if (chosen.length === Object.keys(TASKS).length) t.same([...unused], [], "every command on the page was run");
 });
+
+t.test(
+  "the same commands work with S3, and with data on its own volume",
+  { skip: skip || withoutSeaweed() },
+  async (t) => {
+    const site = await openSite(t);
+    const bucket = await startBucket(t, site.network.shared);
+    site.prepare = async (machine) => {
+      await bucket.connect(machine);
+      await machine.run(`sudo umount /mnt/backups
+      sudo mount --mkdir -t tmpfs -o mode=755 volume /var/lib/folio
+      sudo mkdir -m 700 /var/lib/folio/lost+found`);
+    };
+    const settings = file("ini", /^NODE_ID=/m).replace(/^BACKUP_TO=.*/m, () => bucket.settings);
+    await t.test("three machines form a cluster", (t) => createCluster(t, site, settings));
+    if (!t.passing()) return;
+    await t.test("a rehearsed restore has the first number", (t) => rehearse(t, site));
+
+    t.equal(await draw(site, "before-the-restore"), "TEST-0002");
+    await site.archived();
+    await t.test("the nodes' data is replaced", (t) => restore(t, site, () => failToMoveData(t, site.machine(2))));
+    t.match(await site.machine(3).run("sudo ls -R /var/lib/folio"), /before-restore-\w+\/log:/, "the old data is kept");
+    t.equal(await draw(site, "before-the-restore"), "TEST-0002");
+    t.ok(counterOf(await draw(site, "after-the-restore")) > 100, "a new document skips the safety distance");
+  },
+);

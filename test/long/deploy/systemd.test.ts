@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, existsSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { delimiter, dirname, join, posix } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
@@ -10,6 +10,7 @@ import { backupCommand } from "../../../src/cli/backup/backup.js";
 import { loadConfig } from "../../../src/config/config.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
 import { once, serves, until, WAIT_MS } from "../../cluster/harness/wait.js";
+import { blocksOf } from "../../docs/page.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const folder = fileURLToPath(new URL("../../../../cluster/systemd/", import.meta.url));
@@ -32,6 +33,14 @@ t.test("systemd accepts the unit files", { skip }, (t) => {
     });
     t.strictSame([status, stderr], [0, ""], unit);
   }
+  t.end();
+});
+
+t.test("the node's unit may write below the share's parent, and names no path on the share", (t) => {
+  const [settings = ""] = blocksOf("docs/operations/production.md", "ini");
+  const mountPoint = posix.dirname(/^BACKUP_TO=(.*)/m.exec(settings)?.[1] ?? "");
+  t.same(valuesOf("folio.service", "ReadWritePaths"), [`-${posix.dirname(mountPoint)}`]);
+  t.same(valuesOf("folio.service", "ProtectSystem"), ["strict"]);
   t.end();
 });
 
