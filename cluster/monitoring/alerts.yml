@@ -92,10 +92,11 @@ groups:
           description: Its disk or its network is too slow for the load. It cannot become the leader until it has caught up.
           runbook: docs/operations/alerts.md#foliomemberbehind
 
+      # Only the cluster's highest term counts, because an empty node reports 0, and one that was down an old term.
       - alert: FolioLeaderChangesOften
         expr: >-
-          max by (cluster, namespace) (max_over_time(raft_term{job="folio"}[15m]))
-          - min by (cluster, namespace) (min_over_time(raft_term{job="folio"}[15m])) > 5
+          max by (cluster, namespace) (raft_term{job="folio"})
+          - min_over_time(max by (cluster, namespace) (raft_term{job="folio"} > 0)[15m:15s]) > 5
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} elections in 15 minutes"
@@ -185,12 +186,17 @@ groups:
           description: At the limit, calls with a new key are rejected. Send a document_ref instead, and reuse one client per process.
           runbook: docs/operations/alerts.md#foliokeysrunout
 
+      # A new leader that can't read the archive counts the lag from its election. The second part keeps the earlier lag
+      # while the problem lasts, until the new leader's has passed a minute too.
       - alert: FolioArchiveBehind
-        expr: max by (cluster, namespace) (archive_lag_seconds{job="folio"}) > 60
+        expr: >-
+          max by (cluster, namespace) (archive_lag_seconds{job="folio"}) > 60
+          or (max by (cluster, namespace) (max_over_time(archive_lag_seconds{job="folio"}[100s])) > 60
+            and max by (cluster, namespace) (max_over_time(archive_problem{job="folio"}[35s])) == 1)
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "The archive is {{ $value | humanizeDuration }} behind"
+          summary: "The archive is at least {{ $value | humanizeDuration }} behind"
           description: Draws continue, but anything not yet archived would be lost if every disk failed. Run folio doctor for the cause.
           runbook: docs/operations/alerts.md#folioarchivebehind
 

@@ -1,8 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import t from "tap";
+import t, { type Test } from "tap";
 import { parse, stringify } from "yaml";
 import { MONITORING, noPrometheus, promtool } from "../../deploy/monitoring/prometheus.js";
+import { blocksOf } from "../../docs/page.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 /** The samples of each time series, in promtool's notation: "0+5x3" is 0, 5, 10, 15, and "1x2" is 1, 1, 1. */
@@ -221,6 +222,60 @@ t.test("a cluster whose nodes are all down has no leader", { skip: noPrometheus 
   const file = join(temporaryFolder(t), "down.yml");
   await writeFile(file, testOf({ series: Object.fromEntries(down) }, firing));
   await t.resolves(promtool("test", "rules", file));
+});
+
+/** Asserts which warnings fire at any time within 15 minutes, if Prometheus only scrapes these series, every 15 s. */
+async function everFiring(t: Test, series: Series, firing: readonly string[], what: string, rules?: string) {
+  const file = join(temporaryFolder(t), "ever.yml");
+  const check = {
+    expr: 'group by (alertname) (last_over_time(ALERTS{alertstate="firing",severity="warning"}[1h]))',
+    eval_time: "15m",
+    exp_samples: firing.map((alertname) => ({ labels: `{alertname="${alertname}"}`, value: 1 })),
+  };
+  const tests = [{ interval: "15s", input_series: labelled(series, ""), promql_expr_test: [check] }];
+  const rule_files = [rules ?? join(MONITORING, "alerts.yml")];
+  await writeFile(file, stringify({ rule_files, evaluation_interval: "15s", tests }));
+  await t.resolves(promtool("test", "rules", file), what);
+}
+
+t.test("only elections count as leader changes", { skip: noPrometheus }, async (t) => {
+  const terms = (a: string, b: string) => ({
+    'raft_term{job="folio",instance="a"}': a,
+    'raft_term{job="folio",instance="b"}': b,
+  });
+  await everFiring(t, terms("40x60", "40x9 stale 0x3 40x45"), [], "a replaced host starts with term 0");
+  await everFiring(t, terms("40x60", "_x10 30 40x49"), [], "a node returns with an old term");
+  await everFiring(t, terms("40x9 0x9 41x40", "40x9 0x19 41x30"), [], "all hosts are replaced, and restored");
+  await everFiring(t, terms("40+1x6 46x53", "40x2 0x57"), ["FolioLeaderChangesOften"], "six elections");
+});
+
+t.test("a new leader doesn't hide that the archive is behind", { skip: noPrometheus }, async (t) => {
+  const lag = (instance: string) => `archive_lag_seconds{job="folio",instance="${instance}"}`;
+  const problem = (instance: string) => `archive_problem{job="folio",instance="${instance}"}`;
+  // The store is down for 210 s. The leader stops after 90 s, and its successor only counts from its election.
+  const handOver = {
+    [lag("a")]: "0+15x6 stale",
+    [problem("a")]: "0 1x5 stale",
+    [lag("b")]: "0x7 10+15x6 0x45",
+    [problem("b")]: "0x7 1x6 0x45",
+  };
+  await everFiring(t, handOver, ["FolioArchiveBehind"], "the outage goes on");
+  await everFiring(t, { ...handOver, [lag("b")]: "0x60", [problem("b")]: "0x60" }, [], "the new leader archives");
+  await everFiring(t, { [lag("a")]: "0+15x7 0x52", [problem("a")]: "0 1x6 0x52" }, [], "a short outage");
+});
+
+t.test("the production page's alerts notice waiting invoices, and a stale count", { skip: noPrometheus }, async (t) => {
+  const rules = join(temporaryFolder(t), "invoice-alerts.yml");
+  const files = blocksOf("docs/operations/production.md", "yaml");
+  await writeFile(rules, files.find((text) => text.startsWith("groups:")) ?? "");
+  const up = 'up{job="invoices",instance="db"}';
+  const column = (name: string) => `sql_invoices{job="invoices",instance="db",col="${name}"}`;
+  const healthy = { [up]: "1x60", [column("waiting")]: "0x60", [column("checked_at")]: "0+15x60" };
+  await everFiring(t, healthy, [], "none is waiting", rules);
+  await everFiring(t, { ...healthy, [column("waiting")]: "0x9 2x50" }, ["InvoicesWaiting"], "two are waiting", rules);
+  await everFiring(t, { ...healthy, [column("checked_at")]: "0x60" }, ["InvoicesNotChecked"], "the query fails", rules);
+  await everFiring(t, { [up]: "1x60" }, ["InvoicesNotChecked"], "the query has never worked", rules);
+  await everFiring(t, { [up]: "0x60" }, ["InvoicesNotChecked"], "the exporter is down", rules);
 });
 
 t.test("each alert links to a runbook section with its meaning, diagnosis and remedy", async (t) => {
