@@ -11,7 +11,7 @@ import type { Machine } from "./machine.js";
 // Programs that draw from the workstation, each with its client's default retries. They print one line per draw, stop
 // when the file `stop` appears, and exit at the first error.
 
-const DRAWS_MAX = 5000;
+const DRAWS_MAX = 10_000;
 
 const TYPESCRIPT = `import { existsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
