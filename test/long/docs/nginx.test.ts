@@ -1,11 +1,13 @@
 // Runs the manual's nginx example in front of three nodes.
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { FolioClient } from "../../../src/client/index.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { THINK_MS } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, HOST, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch, within } from "../../cluster/harness/wait.js";
+import { fetch, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
 import { MANY_GROUPS, mockProvider } from "../../support/identity-provider.js";
 import { nginx, withoutNginx } from "../../support/nginx.js";
@@ -106,7 +108,7 @@ t.test("Folio behind nginx", { skip: withoutNginx() }, async (t) => {
   });
 
   await t.test("no call fails during a quick rolling restart", async (t) => {
-    // Neither caller retries, so only nginx can get them past a node that is down.
+    // This client and `draw` never retry, so only nginx can get them past a node that is down.
     const client = new FolioClient({ addresses: [gateway.grpc], retry: { attemptsMax: 1 } });
     t.teardown(() => client.close());
     const failures: string[] = [];
@@ -119,12 +121,32 @@ t.test("Folio behind nginx", { skip: withoutNginx() }, async (t) => {
         await client.next("INV").catch((error: Error) => failures.push(`gRPC ${when}: ${error.message}`));
       }
     };
-    for (const id of cluster.ids) {
-      await cluster.kill(id, "SIGTERM");
-      await callEachNode(`while node ${id} is down`);
-      await cluster.restart(id);
-      await callEachNode(`after node ${id} is back`);
-    }
+    const restartEach = async () => {
+      for (const id of cluster.ids) {
+        await cluster.kill(id, "SIGTERM");
+        await callEachNode(`while node ${id} is down`);
+        await cluster.restart(id);
+        await callEachNode(`after node ${id} is back`);
+      }
+    };
+    // This one also calls while a node stops or starts. It retries, because such a node may ask it to.
+    const application = new FolioClient({ addresses: [gateway.grpc], deadlineMs: WAIT_MS });
+    t.teardown(() => application.close());
+    const counters: number[] = [];
+    let isDone = false;
+    const keepDrawing = async () => {
+      while (!isDone) {
+        counters.push((await application.next("ROLLING")).counter);
+        await pause(THINK_MS);
+      }
+    };
+    await Promise.all([
+      keepDrawing(),
+      restartEach().finally(() => {
+        isDone = true;
+      }),
+    ]);
     t.same(failures, []);
+    t.equal(counters.at(-1), counters.length, "no number is lost");
   });
 });
