@@ -75,6 +75,10 @@ async function sellOnline(t: Test, page: Page, { add, button, search, see, shows
   await add(KETTLE);
   await page.getByLabel(`How many: ${KETTLE}`).fill("2");
   await page.getByLabel("How many: Mug 10").fill("500");
+  const warnings = page.getByRole("region", { name: "Cart" }).getByText(/left$/);
+  await see("Only 439 left");
+  t.equal(await warnings.count(), 1, "only the line that exceeds the stock has a warning");
+  await shows("short", warnings);
   await button("Sell for 6,276.00").click();
   await sold.getByText("Total 26.00").waitFor();
   await see("Not sold. Insufficient inventory");
@@ -127,4 +131,8 @@ export async function sellOnPhone(t: Test, page: Page): Promise<void> {
   const till = await openTill(t, page);
   await sellOnline(t, page, till);
   await sellOffline(t, page, till);
+  const json = { products: [], pagination: { offset: 0, limit: 50, total_count: 0 } };
+  await page.route("**/api/inventory?*", (route) => route.fulfill({ json }));
+  await t.resolves(till.see(/no products yet\. Add some on the Stock page/), "an empty till says how to add products");
+  await page.unroute("**/api/inventory?*");
 }

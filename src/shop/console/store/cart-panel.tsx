@@ -1,16 +1,19 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { pluralize, sentence } from "../../../console/format.js";
+import { count, pluralize, sentence } from "../../../console/format.js";
+import type { Product } from "./calls.js";
 import { totalOf } from "./money.js";
 import type { Sale } from "./sale.js";
 import type { Till } from "./till.js";
 
 interface CartProps {
   readonly till: Till;
+  /** How many pieces the store can sell. The figure may be stale, so it never blocks a sale. */
+  readonly leftOf: (product: Product) => number;
   readonly onSell: (sales: readonly Sale[]) => void;
 }
 
 /** The cart, below the summary of what was sold from it. */
-export function CartPanel({ till, onSell }: CartProps) {
+export function CartPanel({ till, leftOf, onSell }: CartProps) {
   const { cart, sold, isBusy } = till;
   const open = cart.filter(({ isInDoubt }) => !isInDoubt);
   const doubted = isBusy ? [] : cart.filter(({ isInDoubt }) => isInDoubt);
@@ -31,7 +34,7 @@ export function CartPanel({ till, onSell }: CartProps) {
           </div>
           <ul>
             {cart.map((sale) => (
-              <CartLine key={sale.key} sale={sale} till={till} />
+              <CartLine key={sale.key} sale={sale} left={leftOf(sale.line.product)} till={till} />
             ))}
           </ul>
         </section>
@@ -59,10 +62,12 @@ export function CartPanel({ till, onSell }: CartProps) {
   );
 }
 
-function CartLine({ sale, till }: { readonly sale: Sale; readonly till: Till }) {
+function CartLine({ sale, left, till }: { readonly sale: Sale; readonly left: number; readonly till: Till }) {
   const { line, isInDoubt, refusal } = sale;
   const { name } = line.product;
   const isLocked = till.isBusy || isInDoubt;
+  // A line in doubt may have used up the stock itself, and a rejected line already has its reason.
+  const isShort = line.quantity > left && !isInDoubt && refusal === undefined;
   // While it is being typed, the quantity may be empty or invalid.
   const [typed, setTyped] = useState<string>();
   const type = (text: string): void => {
@@ -96,6 +101,7 @@ function CartLine({ sale, till }: { readonly sale: Sale; readonly till: Till }) 
       >
         ×
       </button>
+      {isShort && <p class="short">{left === 0 ? "None left" : `Only ${count(left)} left`}</p>}
       {isInDoubt && <p class="waiting">{till.isBusy ? "Waiting for the store …" : "Not confirmed."}</p>}
       {refusal !== undefined && (
         <p class="refused" role="alert">

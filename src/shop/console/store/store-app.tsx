@@ -8,6 +8,8 @@ import { type Till, useTill } from "./till.js";
 
 const EVERY_MS = 1000;
 const PAGE = 50;
+const NO_PRODUCTS =
+  'There are no products yet. Add some on the Stock page of the Folio console, or with "npx folio-numbers stock import".';
 
 interface Place {
   readonly search: string;
@@ -63,6 +65,9 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   const till = useTill(calls);
   const { list, syncStatus, error } = useLive(calls, { search, offset }, till.isBusy);
   const isOffline = syncStatus?.lastSyncSuccess === false;
+  // A product that isn't in the current list keeps the stock that it had when it was added to the cart.
+  const leftNow = (added: Product) =>
+    leftOf(list?.products.find(({ productId }) => productId === added.productId) ?? added, isOffline);
   return (
     <>
       <header>
@@ -83,7 +88,7 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
             />
           </div>
           {list?.pagination.total_count === 0 && (
-            <p class="none">{search === "" ? "There are no products yet." : "No product matches."}</p>
+            <p class="none">{search === "" ? NO_PRODUCTS : "No product matches."}</p>
           )}
           <ul>
             {list?.products.map((product) => (
@@ -92,7 +97,7 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
           </ul>
           {list !== undefined && <Pages list={list} onPage={(next) => setPaged({ search, offset: next })} />}
         </section>
-        <CartPanel till={till} onSell={(sales) => void till.checkOut(sales)} />
+        <CartPanel till={till} leftOf={leftNow} onSell={(sales) => void till.checkOut(sales)} />
       </main>
     </>
   );
@@ -121,6 +126,11 @@ function ErrorNotice({ error, onKey }: { readonly error: Error; readonly onKey: 
   );
 }
 
+function leftOf(product: Product, isOffline: boolean): number {
+  // Offline, `available` is central stock's last known quantity for a product that the store has no share of.
+  return isOffline ? (product.setAside ?? 0) : product.available;
+}
+
 interface RowProps {
   readonly product: Product;
   readonly isOffline: boolean;
@@ -129,8 +139,7 @@ interface RowProps {
 
 function ProductRow({ product, isOffline, till }: RowProps) {
   const { productId, name, price } = product;
-  // Offline, `available` is central stock's last known quantity for a product that the store has no share of.
-  const left = isOffline ? (product.setAside ?? 0) : product.available;
+  const left = leftOf(product, isOffline);
   const inCart = till.cart.find(({ line }) => line.product.productId === productId);
   const taken = inCart?.line.quantity ?? 0;
   const none = isOffline ? "None set aside" : "Sold out";
