@@ -212,14 +212,21 @@ function Health({ cluster, error }: { readonly cluster: Cluster | undefined; rea
       </p>
     );
   }
-  const present = nodes.filter((node) => node.reachable).length;
-  const isWhole = healthy && present === nodes.length;
-  const text = `${present} of ${nodes.length} nodes${leader === null ? ", no leader" : `, node ${leader} leads`}`;
+  const isWhole = healthy && nodes.every((node) => node.reachable);
+  const text = `${nodesText(nodes)}${leader === null ? ", no leader" : `, node ${leader} leads`}`;
   return (
     <a class="health" href={linkTo(["cluster"])}>
       <Dot kind={error !== undefined || !healthy ? "bad" : isWhole ? "good" : "fair"} text={text} />
     </a>
   );
+}
+
+/** Learners, such as stores, are counted separately, because only voters make up a majority. */
+function nodesText(nodes: Cluster["nodes"]): string {
+  const up = (some: Cluster["nodes"]) => `${some.filter((node) => node.reachable).length} of ${some.length}`;
+  const voters = nodes.filter(({ kind }) => kind === "voter");
+  const learners = nodes.filter(({ kind }) => kind !== "voter");
+  return learners.length === 0 ? `${up(voters)} nodes` : `${up(voters)} voters, ${up(learners)} learners`;
 }
 
 function Dot({ kind, text }: { readonly kind: "good" | "fair" | "bad"; readonly text: string }) {

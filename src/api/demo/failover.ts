@@ -60,11 +60,11 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
 
   const verdict = checkNumbers(drawn);
   const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  steps.push(`${pluralize(drawn.length, "number")} were drawn during the failover. Range ${verdictText(verdict)}.`);
+  steps.push(`${pluralize(drawn.length, "number")} were drawn during the demo. Range ${verdictText(verdict)}.`);
   steps.push(`No caller waited longer than ${Math.round(longestMs)} ms.`);
   if (failures.length > 0) steps.push(`ERROR: ${pluralize(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success
-    ? `The leader was killed, and draws resumed after ${Math.round(longestMs)} ms: ${drawn.length} drawn, no duplicates, no gaps.`
+    ? `The leader was killed, and draws resumed. The demo drew ${pluralize(drawn.length, "number")}: no duplicates, no gaps.`
     : "The leader was killed, and the failover did not succeed. See the steps for details.";
   const timeline = next && {
     interval_ms: TIMELINE_INTERVAL_MS,

@@ -1,10 +1,19 @@
+import type { ComponentChildren } from "preact";
 import type { AuditEntry } from "../../api-calls/responses.js";
 import { describeNumbers, recordText } from "../api/audit-record.js";
 import { instant } from "../format.js";
 import { NumberLink } from "./number-link.js";
 
-/** Lists audit records, one per line. @param hasLinks a line's first number links to its page */
-export function Records({ records, hasLinks }: { readonly records: readonly AuditEntry[]; readonly hasLinks?: true }) {
+interface RecordsProps {
+  readonly records: readonly AuditEntry[];
+  /** A line's first number links to its page. */
+  readonly hasLinks?: true;
+  /** Shown at the end of a record's line. */
+  readonly noteOf?: (record: AuditEntry) => ComponentChildren;
+}
+
+/** Lists audit records, one per line. */
+export function Records({ records, hasLinks, noteOf }: RecordsProps) {
   return (
     <ol class="log">
       {records.map((record) => (
@@ -12,6 +21,7 @@ export function Records({ records, hasLinks }: { readonly records: readonly Audi
           <time>{instant(record.time)}</time>{" "}
           {describeNumbers(record) !== "" && <span class="sequence">{record.prefix}</span>}{" "}
           {hasLinks ? <LinkedText record={record} /> : recordText(record)}
+          {noteOf?.(record)}
         </li>
       ))}
     </ol>

@@ -31,6 +31,10 @@ export function DemoDraws() {
   return (
     <section class="card demo-draws">
       <h2>Draw from {prefix}</h2>
+      <p class="hint">
+        Each button draws a number for its site and partition. All four invoice types use up real numbers. If {prefix}{" "}
+        doesn't exist yet, it is created with six sample draws.
+      </p>
       <fieldset class="tokens" disabled={write.isLocked}>
         <legend class="hint">Invoice type</legend>
         {TYPES.map((one) => (
@@ -60,7 +64,6 @@ export function DemoDraws() {
           </p>
         )}
       </div>
-      <p class="hint">Each click draws a number. If {prefix} doesn't exist yet, it is created with six sample draws.</p>
     </section>
   );
 }

@@ -109,8 +109,8 @@ function Picture(timeline: Timeline) {
         <span>Node {timeline.new_leader_id} leads</span>
       </div>
       <figcaption class="hint">
-        Each bar shows the numbers drawn in {intervalMs} ms. The red area lasts from the request to kill the leader
-        until the new one was known.
+        Each bar shows the numbers drawn in {intervalMs} ms. Red marks the time from the kill request until a new leader
+        took over.
       </figcaption>
     </figure>
   );

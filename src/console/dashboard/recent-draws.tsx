@@ -13,9 +13,20 @@ export function Draws({ draws, isFollowing }: RecentDraws) {
     <section class="card">
       <h2>Recent draws</h2>
       {draws.length === 0 && <Empty>{isFollowing ? "No draws since this page was opened." : "…"}</Empty>}
-      <Records records={draws} />
+      {draws.length > 0 && (
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard
+        <div class="recent-draws" tabIndex={0}>
+          <Records records={draws} noteOf={reuseNote} />
+        </div>
+      )}
     </section>
   );
+}
+
+/** The list shows no releases, so a reused number would look like a duplicate. */
+function reuseNote({ reused, count: numbers = 1 }: AuditEntry) {
+  if (reused === undefined) return null;
+  return <b> ({numbers === 1 ? "released earlier, now reused" : "includes reused numbers"})</b>;
 }
 
 export function Scopes({ scopes, isSample }: RecentDraws) {

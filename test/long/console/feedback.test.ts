@@ -121,6 +121,17 @@ t.test("the console says what is happening, on a laptop and a phone", { skip: no
     }
   });
 
+  await t.test("the header counts voters and learners separately", async (t) => {
+    const status = await call("cluster");
+    const [first, ...others] = status.nodes;
+    const nodes = [{ ...first, reachable: false }, ...others, { ...first, id: 10_000, kind: "learner" }];
+    await page.route("**/api/v1/cluster", (route) => route.fulfill({ json: { ...status, nodes } }));
+    await go("sequences?tenant=");
+    await t.resolves(page.getByRole("link", { name: "2 of 3 voters, 1 of 1 learners" }).waitFor());
+    await checkWidths("learner");
+    await page.unrouteAll({ behavior: "wait" });
+  });
+
   await t.test("cards, reports and downloads show that they are working", async (t) => {
     await whileHeld(/v1\/(gaps|audit|unconfirmed)/, async () => {
       await go("sequences/A");
@@ -206,6 +217,9 @@ t.test("the console says what is happening, on a laptop and a phone", { skip: no
       `Node ${dead} isn't back yet`,
     ]);
     t.match(await page.getByRole("figure").textContent(), `Node ${dead} leadsNode ${timeline.new_leader_id} leads`);
+    t.match(await page.getByRole("figure").textContent(), "Red marks the time from the kill request");
+    const result = await page.locator(".demo-report").textContent();
+    t.match(result, /draws resumed\. The demo drew [\d,]+ numbers.*drawn during the demo/);
 
     await cluster.restart(dead);
     await events.getByText(`Node ${dead} came back`).waitFor();

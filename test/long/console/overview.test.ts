@@ -69,6 +69,8 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
   });
 
   await t.test("in demo mode, the Dashboard's buttons draw for a site, a partition and an invoice type", async (t) => {
+    const card = await page.locator(".demo-draws").textContent();
+    t.match(card, /Each button draws a number.*use up real numbers.*Invoice type/, "the explanation comes first");
     const drawn = page.waitForResponse("**/api/v1/next");
     await page.getByRole("button", { name: "site-2 / partition-b" }).click();
     t.equal((await drawn).status(), 200);
@@ -90,6 +92,17 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
   await t.test("a client id is shown beside the name of the caller's key", async (t) => {
     await t.resolves(page.getByText("INVOICE000001 drawn by maria (demo)").waitFor());
     await t.resolves(page.getByText(/INVOICE000007 drawn by maria$/).waitFor());
+  });
+
+  await t.test("Recent draws marks a reused number, and scrolls instead of stretching the page", async (t) => {
+    await page.getByRole("button", { name: "Run: An abandoned invoice" }).click();
+    await page.getByText("released earlier, now reused").waitFor();
+    const lines = await page.locator(".log li", { hasText: "INVOICE000016" }).allTextContents();
+    t.match(lines, [/now reused\)$/, /\(demo\)$/]);
+    const list = page.locator(".recent-draws");
+    const [shown, whole] = await Promise.all([list.boundingBox(), list.locator("ol").boundingBox()]);
+    t.ok(shown && whole && shown.height < Math.min(whole.height, DESK.height));
+    await fitsPhone("reused");
   });
 
   await t.test("a large sequence's periods are only counted on request", async (t) => {
