@@ -378,6 +378,7 @@ export const NUMBERING_STORIES: readonly Story[] = [
   [[17, RESET_AFTER_REDONE_CHANGE]],
   [[16, RESET_AFTER_REDONE_CHANGE], [17, DRAWS]],
   [[17, RELEASE_RUN]],
+  [[17, JUMP]],
   [[17, SETTLE_AT_SITE]],
   [[16, SETTLE_AT_SITE], [17, DRAWS]],
 ];
