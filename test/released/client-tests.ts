@@ -50,15 +50,16 @@ function adapted(source: string): string {
 const COLLECTOR = `export const tests = [];
 export default { test: (title, ...rest) => tests.push([title, rest.at(-1)]) };`;
 
-/** Takes test/client from the commit, and everything else from today's build. */
+/** Takes the client's tests from the commit, and everything else from today's build. */
 function releasedSources(commit: string): Plugin {
   return {
     name: "released sources",
     setup({ onResolve, onLoad }) {
       onResolve({ filter: /^tap$/ }, ({ path }) => ({ path, namespace: "released" }));
-      onResolve({ filter: /^\./ }, ({ path }) => {
-        const source = posix.join("test/client", path).replace(/\.js$/, ".ts");
-        if (source.startsWith("test/client/")) return { path: source, namespace: "released" };
+      onResolve({ filter: /^\./ }, ({ path, importer, namespace }) => {
+        const folder = namespace === "released" ? posix.dirname(importer) : "test";
+        const source = posix.join(folder, path).replace(/\.js$/, ".ts");
+        if (/^test\/(long\/)?client\//.test(source)) return { path: source, namespace: "released" };
         return { path: pathToFileURL(compiledOf(MOVED[source] ?? source)).href, external: true };
       });
       onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
@@ -89,11 +90,17 @@ async function loadTests(commit: string, files: readonly string[]): Promise<[str
  * Call this from one file per release in a folder named released-client-tests. The client prints each warning only once in a process, so
  * the runner gives each of those files its own worker.
  * @param laterFiles the files in test/client that the first release didn't have
+ * @param longFiles the files that this release keeps in test/long/client instead
  */
-export function runClientTestsOf(commit: string, laterFiles: readonly string[] = []): void {
+export function runClientTestsOf(
+  commit: string,
+  laterFiles: readonly string[] = [],
+  longFiles: readonly string[] = [],
+): void {
+  const files = [...FILES, ...laterFiles].map((file) => `${longFiles.includes(file) ? "long/" : ""}client/${file}`);
   const skip = !hasCommit(commit) && "this checkout has no history";
   t.test(`the client tests from release ${commit} still pass`, { skip }, async (t) => {
-    const tests = await loadTests(commit, [...FILES, ...laterFiles]);
+    const tests = await loadTests(commit, files);
     t.ok(tests.length > 30, `${tests.length} tests`);
     for (const [title, run] of tests) if (!(title in OUTDATED)) await t.test(title, run);
   });
