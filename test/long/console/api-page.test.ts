@@ -1,5 +1,6 @@
 import t, { type Test } from "tap";
 import { startTestServer } from "../../api/harness/rest.js";
+import { fetch } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { nginx, withoutNginx } from "../../support/nginx.js";
 
@@ -42,7 +43,8 @@ t.test(
           ({ rest }) => `server { listen ${rest}; location /folio/ { proxy_pass ${server}/; } }`,
         );
         const base = `http://${rest}/folio`;
-        for (const path of ["/swagger", "/"]) await triesOut(t, base + path, base);
+        await triesOut(t, `${base}/swagger`, base);
+        t.equal((await fetch(`${base}/`)).url, `${base}/console/`, "the root leads to the console, under the prefix");
       },
     );
   },
