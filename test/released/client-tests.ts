@@ -38,8 +38,11 @@ const MOVED: Readonly<Record<string, string>> = {
  * Updates renamed helpers, and drops the two assertions that a test makes every call of the client, since it can't know
  * later ones. A call that was removed still fails where the test makes it.
  */
-function adapted(source: string): string {
+function adapted(source: string, path: string): string {
+  // In the bundle, paths must stay relative to the test's own folder.
+  const url = JSON.stringify(pathToFileURL(compiledOf(path)).href);
   return source
+    .replaceAll("import.meta.url", () => url)
     .replaceAll("startEdge", "startTestServer")
     .replaceAll(/\bWorld\b/g, "NumberingWorld")
     .replace(/t\.same\(new Set\(methods\), .*;/, "")
@@ -64,7 +67,7 @@ function releasedSources(commit: string): Plugin {
       });
       onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
       onLoad({ filter: /./, namespace: "released" }, ({ path }) => ({
-        contents: path === "tap" ? COLLECTOR : adapted(readAt(commit, path)),
+        contents: path === "tap" ? COLLECTOR : adapted(readAt(commit, path), path),
         loader: "ts",
       }));
     },
@@ -73,7 +76,7 @@ function releasedSources(commit: string): Plugin {
 
 async function loadTests(commit: string, files: readonly string[]): Promise<[string, (t: Test) => Promise<void>][]> {
   const imports = files.map((file) => `import "./${file}.test.js";`).join("");
-  // Inside the checkout, where its packages are found, and as deep as dist/test/client, for relative paths.
+  // Inside the checkout, where its packages are found.
   const outfile = join(ROOT, "dist/earlier/client-tests", `${commit}.mjs`);
   await build({
     stdin: { contents: `${imports} export { tests } from "tap";` },
