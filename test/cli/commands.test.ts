@@ -3,9 +3,6 @@ import type { MemberView } from "../../src/api/backend.js";
 import { definition, drawn, LEADER, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 import { folio, restNode } from "./harness/command-line.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands and
-// `backend.answer` to answer queries.
-
 t.test("folio next draws a number and prints the server's response", async (t) => {
   const { backend, url } = await restNode(t);
   const { code, stdout, stderr } = await folio(

@@ -2,10 +2,6 @@ import t, { type Test } from "tap";
 import { batch, NOBODY, reset } from "../sequence/world.js";
 import { person } from "./harness/terminal-user.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal and types the given answer.
-// `world` gives direct access to the node's state machine.
-
 const END = "end-skipping --reason done";
 
 /**

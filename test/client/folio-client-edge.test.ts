@@ -7,9 +7,6 @@ import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scrip
 import { NumberingWorld } from "../sequence/world.js";
 import { failureOf, openClient } from "../support/client.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands and
-// `backend.answer` to answer queries.
-
 /** Tests the client against the real gRPC server, so both sides must agree on errors and fields. */
 async function clientOf(t: Test): Promise<TestServer & { readonly folio: FolioClient }> {
   const edge = await startTestServer(t);

@@ -4,8 +4,6 @@ import { OperatingFailure } from "../../src/lib/errors.js";
 import { type RestNode, restNode } from "../cli/harness/command-line.js";
 import { failureOf } from "../support/client.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 /** Tests the client against the real REST server, with a scripted backend. */
 async function startClient(t: Test): Promise<RestNode & { readonly client: FolioRestClient }> {
   const node = await restNode(t);

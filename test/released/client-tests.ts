@@ -90,8 +90,9 @@ async function loadTests(commit: string, files: readonly string[]): Promise<[str
 }
 
 /**
- * Call this from one file per release in a folder named released-client-tests. The client prints each warning only once in a process, so
- * the runner gives each of those files its own worker.
+ * Runs the client tests of the release at `commit` against the current code. Call this from one file per release in a
+ * folder named released-client-tests. The client prints each warning only once in a process, so the runner gives each
+ * of those files its own worker.
  * @param laterFiles the files in test/client that the first release didn't have
  * @param longFiles the files that this release keeps in test/long/client instead
  */

@@ -177,6 +177,7 @@ export class NumberingWorld {
   #machine: SequenceMachine;
   #journal: Journal;
   index = 0;
+  /** Today is 20 November 2026, unless a test changes the time. */
   time = NOVEMBER;
   /** How far the cluster's time is ahead of the leader's clock, as after a clock that ran fast was corrected. */
   aheadMs = 0;

@@ -1,8 +1,6 @@
 import t from "tap";
 import { VirtualCluster } from "../raft/replica/harness/virtual-cluster.js";
 
-// A seed in a title names the simulator run that found the bug.
-
 t.test(
   "the first leader rejoins after being partitioned before it replicated its bootstrap entry (seed 319)",
   async (t) => {

@@ -7,8 +7,6 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 const SECRET = "a secret that no other test knows";
 
 t.test(

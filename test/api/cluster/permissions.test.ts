@@ -1,8 +1,6 @@
 import t from "tap";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 t.test("GET /cluster tells callers their role and their restrictions", async (t) => {
   const { callRest, make } = await startServerWithKeys(t);
   const permissions = async (key?: string) => (await callRest("GET", "/cluster", undefined, key)).body["permissions"];

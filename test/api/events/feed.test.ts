@@ -9,8 +9,6 @@ import { until } from "../../cluster/harness/wait.js";
 import { garbageCollector } from "../../support/garbage-collector.js";
 import { call, ScriptedBackend, startTestServer } from "../harness/rest.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.answer` to answer queries.
-
 const query: Query<"events"> = { kind: "events", after: "", limit: 100, filter: {} };
 const emptyPage: Found<"events"> = { kind: "events", records: [], next: "7-0", isMore: false, appliedIndex: 49 };
 const asRead = (page: Found<"events">) => page;

@@ -10,7 +10,6 @@ import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 // An event's message id, such as "3-0", is its log index and its position in that entry. A cursor adds "~" and a
 // checksum of the journal, by which a restored cluster recognizes cursors from the history that it lost.
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
 
 interface Event {
   readonly message_id: string;

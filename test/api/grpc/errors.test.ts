@@ -13,8 +13,6 @@ import type { RefusalCode } from "../../../src/sequence/result.js";
 import { type Callback, detailsOf, errorOf, responseOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 const draw = GetNextRequest.fromPartial({ prefix: "SG" });
 const next =
   ({ client }: TestServer, metadata = new Metadata()) =>
@@ -116,7 +114,6 @@ t.test("an unexpected error is logged in full and returned without details", asy
   t.equal((await errorOf(next(server))).code, status.INTERNAL);
 });
 
-// The test server replaces the `crash` callback, which would end the process, with one that adds to `violations`.
 t.test("an invariant violation terminates the process", async (t) => {
   const server = await startTestServer(t);
   server.backend.result = () => Promise.reject(new InvariantViolation("two leaders in one term"));

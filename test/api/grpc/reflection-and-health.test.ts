@@ -10,8 +10,6 @@ import { withoutUnixProgram } from "../../support/probes.js";
 import { errorOf, responseOf, sendBytes, startTestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 const SERVICE = "sequentialid.SequentialIDService";
 const identity = (buffer: Buffer): Buffer => buffer;
 

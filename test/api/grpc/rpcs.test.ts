@@ -13,9 +13,6 @@ import type { Command } from "../../../src/sequence/command.js";
 import { responseOf, startTestServer } from "../harness/grpc.js";
 import { definition, drawn, resetDone, statusAnswer } from "../harness/scripted-backend.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands and
-// `backend.answer` to answer queries.
-
 function adminMetadata(): Metadata {
   const metadata = new Metadata();
   metadata.set("x-api-key", "admin-key");

@@ -24,6 +24,7 @@ export interface TestServer {
   readonly raw: Client;
   /** Parsed lines of the server's log. */
   readonly log: Readonly<Record<string, unknown>>[];
+  /** What the server has passed to its `crash` callback, which would end the process in a real node. */
   readonly violations: InvariantViolation[];
 }
 

@@ -7,8 +7,8 @@ import { domainBackend } from "./domain-backend.js";
 import { ADMIN, call, startTestServer } from "./rest.js";
 
 /**
- * Starts a REST server on the real state machine. `make` creates a cluster key. `callRest` uses the administrator key
- * from the node's settings, unless it is given another.
+ * Starts a REST server on the real state machine. `world` gives direct access to it. `make` creates a cluster key and
+ * returns it. `callRest` uses the administrator key from the node's settings, unless it is given another.
  */
 export async function startServerWithKeys(t: Test, options: Partial<RestOptions> = {}) {
   const world = new NumberingWorld();

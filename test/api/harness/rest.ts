@@ -49,6 +49,7 @@ export interface TestServer {
   readonly administration: ScriptedAdministration;
   /** Parsed lines of the log. */
   readonly log: Readonly<Record<string, unknown>>[];
+  /** What the server has passed to its `crash` callback, which would end the process in a real node. */
   readonly violations: InvariantViolation[];
 }
 

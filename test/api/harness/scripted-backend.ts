@@ -60,7 +60,9 @@ export class ScriptedBackend implements Backend {
   readonly commands: Command[] = [];
   readonly proposeOptions: (ProposeOptions | undefined)[] = [];
   readonly queries: { readonly query: Query; readonly consistency: Consistency }[] = [];
+  /** Tests set this to answer commands. */
   result: (command: Command) => Promise<CommandResult> = async () => drawn;
+  /** Tests set this to answer queries. */
   answer: (query: Query, options?: ProposeOptions) => Promise<QueryAnswer> = (query) =>
     new NumberingWorld().query(query);
   view: ClusterView = {

@@ -6,8 +6,6 @@ import { startTestServer as startGrpcServer } from "../harness/grpc.js";
 import { startTestServer as startRestServer } from "../harness/rest.js";
 import { drawn, type ScriptedBackend } from "../harness/scripted-backend.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 const ignore = () => undefined;
 
 /** @param send starts a draw, and returns a function that disconnects its caller */

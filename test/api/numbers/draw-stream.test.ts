@@ -15,8 +15,6 @@ import { until as untilPolled } from "../../cluster/harness/wait.js";
 import { detailsOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 type Stream = ClientDuplexStream<StreamNextRequest, StreamNextResponse>;
 
 const drawOf = (requestId: string, prefix = "SG", more: object = {}) => ({ requestId, request: { prefix }, ...more });

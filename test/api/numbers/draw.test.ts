@@ -2,8 +2,6 @@ import t from "tap";
 import type { Draw } from "../../../src/sequence/command.js";
 import { call, definition, drawn, startTestServer } from "../harness/rest.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 t.test("POST /next draws one number and returns every documented field", async (t) => {
   const { app, backend } = await startTestServer(t);
   const answer = await call(app, {

@@ -4,8 +4,6 @@ import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 t.test("looking up a document returns its numbers without drawing any", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const get = async (url: string) => await call(app, { url: `/api/v1${url}` });

@@ -6,8 +6,6 @@ import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { RefusalCode } from "../../../src/sequence/result.js";
 import { call, startTestServer } from "../harness/rest.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 const NEXT = { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } } as const;
 
 t.test("every business rule rejection maps to the correct HTTP status", async (t) => {
@@ -61,7 +59,6 @@ t.test("an unexpected error is logged in full and returned as a 500 without deta
   t.same(violations, []);
 });
 
-// The test server replaces the `crash` callback, which would end the process, with one that adds to `violations`.
 t.test("an invariant violation terminates the process", async (t) => {
   const { app, backend, violations } = await startTestServer(t);
   backend.result = () => Promise.reject(new InvariantViolation("impossible"));

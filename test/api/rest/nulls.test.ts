@@ -6,9 +6,6 @@ import { inlinedOpenApi } from "../harness/openapi.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands and
-// `backend.answer` to answer queries.
-
 interface BodySchema {
   readonly properties?: Readonly<Record<string, unknown>>;
   readonly required?: readonly string[];

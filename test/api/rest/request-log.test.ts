@@ -11,8 +11,6 @@ import { startStockServer } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";
 import { call, definition, startTestServer } from "../harness/rest.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.answer` to answer queries.
-
 /** The sample lines of the request metrics, in Prometheus's text format. */
 async function requestMetrics(registry: Registry): Promise<string[]> {
   const lines = (await registry.metrics()).split("\n");

@@ -7,9 +7,6 @@ import { withoutSecondLoopback } from "../../support/probes.js";
 import { ADMIN, drawn, startTestServer } from "../harness/rest.js";
 import type { ScriptedBackend } from "../harness/scripted-backend.js";
 
-// WHOLE is the text of a complete draw request. `holdDraw` keeps a draw pending until the test releases it.
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 t.test(
   "shutdown completes after the last response, regardless of the keep-alive timeout",
   { timeout: 20_000 },
@@ -98,6 +95,7 @@ t.test("on shutdown, the server drops connections that never sent anything", { t
 
 const JSON_HEAD = ["POST /api/v1/next HTTP/1.1", "Host: folio", "Content-Type: application/json"];
 const BODY = '{"prefix":"SG"}';
+/** The text of a complete draw request. */
 const WHOLE = [...JSON_HEAD, `Content-Length: ${BODY.length}`, "", BODY].join("\r\n");
 /** Requests that are cut off at different points, so that the server is still waiting for the rest. */
 const PARTS = {

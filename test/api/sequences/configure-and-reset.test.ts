@@ -1,9 +1,6 @@
 import t from "tap";
 import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands and
-// `backend.answer` to answer queries.
-
 t.test("a reset accepts new_value or its alias set_to, with the prefix in either the body or the path", async (t) => {
   const { app, backend } = await startTestServer(t);
   backend.result = async () => ({

@@ -7,11 +7,6 @@ import { NumberingWorld } from "../../sequence/world.js";
 import { folio, restNode } from "../harness/command-line.js";
 import { person } from "../harness/terminal-user.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal. `world` gives direct access to the node's state machine. `restNode` starts
-// a server whose backend is a fake. Tests set `backend.answer` to answer its queries.
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check, 6 = not executed.
-
 function member(id: number, url: string): MemberView {
   const log = { term: 4, lastIndex: 50, commitIndex: 50, appliedIndex: 50, matchIndex: 50, lag: 0 };
   const addresses = { address: "", grpcAddress: "", restAddress: url.replace("http://", "") };

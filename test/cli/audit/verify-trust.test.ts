@@ -10,8 +10,6 @@ import { ownSigner } from "../../api/harness/signer.js";
 import { folio } from "../harness/command-line.js";
 import { person } from "../harness/terminal-user.js";
 
-// Exit codes: 2 = invalid input, 4 = a failed check.
-
 /** A closed month's files, an export and a checkpoint of INV, and a checkpoint of another sequence. */
 async function auditFiles(t: Test) {
   const { world, script } = await person(t);

@@ -5,8 +5,6 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check.
-
 t.test("an export is verified offline, and every kind of tampering is detected", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });
   const env = { FOLIO_SERVER: `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}` };

@@ -9,7 +9,6 @@ import { folio } from "../harness/command-line.js";
 
 // `folio repair --rejoin` sets a node's damaged data aside, and prints how to join the cluster again. Here, node 4 is
 // the damaged one.
-// Exit codes: 6 = not executed.
 
 const HEALTHY_PEER = "10.0.0.1:7070";
 const voter: Member = { id: 1, kind: "voter", storeId: "s1", address: HEALTHY_PEER };

@@ -2,9 +2,6 @@ import t from "tap";
 import { folio, restNode } from "../harness/command-line.js";
 import { folioProcess } from "../harness/subprocess.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands and
-// `backend.answer` to answer queries.
-
 t.test("folio keys prints only the new key to stdout, and can update an existing key", async (t) => {
   const { backend, url } = await restNode(t);
   backend.result = async (command) => {

@@ -2,8 +2,6 @@ import t from "tap";
 import type { ClusterView, MemberView } from "../../../src/api/backend.js";
 import { folio, restNode } from "../harness/command-line.js";
 
-// Exit codes: 6 = not executed.
-
 function member(id: number, url: string): MemberView {
   const log = { term: 4, lastIndex: 50, commitIndex: 50, appliedIndex: 50, matchIndex: 50, lag: 0 };
   const addresses = { address: "", grpcAddress: "", restAddress: url.replace("http://", "") };

@@ -7,6 +7,7 @@ import { NumberingWorld } from "../../sequence/world.js";
 import { folio } from "./command-line.js";
 import { commandEnvironment, runHere } from "./in-process.js";
 
+/** Without these options, an import is only a preview. */
 export const WRITE = ["--write", "--reason", "old"];
 
 /** The fixture for import tests: an in-memory node, a folder for list files, and helpers that run `folio`. */
@@ -24,6 +25,7 @@ export async function importFixture(t: Test) {
       writeFileSync(join(folder, name), content);
       return join(folder, name);
     },
+    /** Runs the command with table output. */
     run: (...words: string[]) => folio([...words, "-o", "table"], env),
     /** Runs the command without choosing an output format. */
     runPlain: (...words: string[]) => folio(words, env),
@@ -43,7 +45,7 @@ export async function importFixture(t: Test) {
       });
       if (status !== 200) throw new Error(JSON.stringify(body));
     },
-    /** Each imported range with its date and document. */
+    /** Lists what was imported, as "first..last date document". */
     imported: async (prefix: string) =>
       (await listed(`audit/${prefix}?kind=takenOver`, "records")).map((record) => {
         const numbers = [...new Set([record["first_full_number"], record["last_full_number"]])].join("..");

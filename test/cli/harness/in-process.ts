@@ -9,6 +9,10 @@ import { within } from "../../cluster/harness/wait.js";
 import { commandsBelow, fullName } from "./command-tree.js";
 
 export interface Outcome {
+  /**
+   * The exit code: 2 = invalid input or not confirmed, 3 = not found, 4 = a conflict or a failed check, 5 = access
+   * denied, 6 = not executed, 7 = outcome unknown. src/cli/exit-codes.ts has the details.
+   */
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;

@@ -4,6 +4,7 @@ import type { Test } from "tap";
 import type { Command } from "../../../src/sequence/command.js";
 import { person } from "./terminal-user.js";
 
+/** Reads each row's tenant from the column Company. */
 export const BY_COMPANY = ["--tenant-column", "Company"];
 
 /** The fixture for tenant tests: an in-memory node on which each tenant gets its own copy of INV. None has one yet. */
@@ -16,6 +17,7 @@ export async function tenantOffice(t: Test, settings: object = {}) {
   return {
     ...node,
     folder,
+    /** Writes a CSV file and returns its path. */
     list: (...lines: readonly string[]) => {
       writeFileSync(join(folder, "list.csv"), lines.join("\n"));
       return join(folder, "list.csv");

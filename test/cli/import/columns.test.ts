@@ -1,10 +1,6 @@
 import t from "tap";
 import { importFixture, WRITE } from "../harness/import-fixture.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `type` runs it at a
-// terminal and types its first argument. `imported` lists what was imported as "first..last date document". Without the
-// options in WRITE, an import is only a preview. `world` gives direct access to the node's state machine.
-
 t.test("import asks the user about ambiguous columns", async (t) => {
   const { world, file, run, type, define, imported } = await importFixture(t);
   const DASHED = "{PREFIX}-{SEQ}";

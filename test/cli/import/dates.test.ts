@@ -1,10 +1,6 @@
 import t from "tap";
 import { importFixture, WRITE } from "../harness/import-fixture.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. Without the options in
-// WRITE, an import is only a preview.
-// Exit codes: 4 = a conflict or a failed check.
-
 t.test("incorrect dates are detected by reconcile and corrected by re-importing the list", async (t) => {
   const { file, run, define, post, records } = await importFixture(t);
   const corrections = async (prefix: string) =>

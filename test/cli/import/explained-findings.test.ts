@@ -1,8 +1,6 @@
 import t from "tap";
 import { importFixture, WRITE } from "../harness/import-fixture.js";
 
-// Exit codes: 2 = invalid input, 4 = the list differs.
-
 t.test("a JSON object's second array stops an import until the arrays are chosen", async (t) => {
   const { file, run, define } = await importFixture(t);
   await define("N", "N-{SEQ:4}");

@@ -7,8 +7,6 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check.
-
 /**
  * Starts a node with the yearly sequence INV. `importing` runs `folio import` on these rows from a previous system.
  */

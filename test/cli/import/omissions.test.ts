@@ -1,10 +1,6 @@
 import t from "tap";
 import { importFixture, WRITE } from "../harness/import-fixture.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `runPlain` chooses no
-// output format. Without the options in WRITE, an import is only a preview.
-// Exit codes: 4 = a conflict or a failed check.
-
 const lastLine = ({ stdout }: { readonly stdout: string }) => stdout.trimEnd().split("\n").at(-1);
 
 t.test("reconcile counts unlisted periods and sites as not compared, or as missing within --period", async (t) => {

@@ -1,10 +1,6 @@
 import t from "tap";
 import { importFixture, WRITE } from "../harness/import-fixture.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. Without the options in
-// WRITE, an import is only a preview.
-// Exit codes: 4 = a conflict or a failed check.
-
 const [ONE, TWO] = ["0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10", "92f0c6a5-8e31-4d7b-b5a9-2c4e6d1f7038"];
 
 t.test("find, import and reconcile ignore the letter case of a document's UUID", async (t) => {

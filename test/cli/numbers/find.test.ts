@@ -5,9 +5,6 @@ import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { folio } from "../harness/command-line.js";
 import { person } from "../harness/terminal-user.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal. `world` gives direct access to the node's state machine.
-
 t.test("preview shows the numbers for a document's date", async (t) => {
   const { script, world } = await person(t);
   world.configured("CN", { template: "CN{YYYY}-{SEQ}", resetRule: "yearly" });

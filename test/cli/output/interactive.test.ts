@@ -1,11 +1,6 @@
 import t from "tap";
 import { person } from "../harness/terminal-user.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal and types the given answer.
-// `world` gives direct access to the node's state machine.
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check, 5 = access denied.
-
 t.test("output is condensed on a terminal and complete in a pipe", async (t) => {
   const { atTerminal, script } = await person(t);
   t.same(await atTerminal("next INV"), { code: 0, stdout: "INV2026-0001\n", stderr: "" });

@@ -5,8 +5,6 @@ import { domainBackend } from "../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check, 5 = access denied.
-
 /** Starts the real API over the real domain, and returns a way to apply a file. */
 async function cluster(t: Test) {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });

@@ -5,7 +5,10 @@ import { THINK_MS } from "./load.js";
 
 const CALLERS = { clients: 8, thinkMs: THINK_MS };
 
-/** Runs a short version of an endurance test, and checks its findings but not its timing. */
+/**
+ * Runs a short version of an endurance test, and checks its findings but not its timing.
+ * @param nodes its `run` can start the nodes inside the test's process
+ */
 export async function endures(
   t: Test,
   scenario: Scenario,

@@ -4,9 +4,6 @@ import t from "tap";
 import { DateColumn } from "../../../src/imports/number-lists/date-column.js";
 import { INV, placed } from "./placed.js";
 
-// `placed` parses a list as `folio import` does, and works out each number's series and counter. `named` selects
-// columns by hand.
-
 const SEEDED = { numRuns: 60, seed: 43 };
 
 t.test("concatenated lists keep every number and document, even if their headers have different columns", async (t) => {

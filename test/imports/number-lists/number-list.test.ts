@@ -7,9 +7,6 @@ import { stopClock } from "../../support/clock.js";
 import { DN, errorMessage, INV, placed, summary } from "./placed.js";
 import { workbook } from "./workbook.js";
 
-// `placed` parses a list as `folio import` does, and works out each number's series and counter. `named` selects
-// columns by hand. `misfits` are the rows that don't match the format. `summary` shows the result as "number document".
-
 const SAMPLES = new URL("../../../../test/imports/number-lists/samples/", import.meta.url);
 const LIST = `Rechnungsnummer;Datum;Auftrag
 INV2025-0001;07.01.2025;Größe 1

@@ -43,7 +43,7 @@ export async function placed(definition: Definition, file: string | Buffer, opti
   return { ...list, numbers, misfits };
 }
 
-/** Each number with its document. */
+/** Lists the result as "number document". */
 export function summary({ numbers }: { readonly numbers: readonly PlacedNumber[] }): readonly string[] {
   return numbers.map(({ fullNumber, documentRef }) => `${fullNumber} ${documentRef}`.trim());
 }

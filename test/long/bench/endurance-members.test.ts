@@ -7,9 +7,6 @@ import { twoFailures } from "../../../bench/endurance/two-failures.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 
-// `endures` runs a short version of an endurance benchmark and checks its findings. It takes the scenario, its
-// parameters, and optionally `run`, which here starts the nodes inside the test's process.
-
 t.test("a cluster under load grows to five nodes, then shrinks to three by removing nodes including the leader", (t) =>
   endures(t, growth, { clients: 3, rounds: 1 }, { run: InProcessNode.start }),
 );

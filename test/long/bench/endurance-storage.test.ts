@@ -11,9 +11,6 @@ import { DAY_MS } from "../../../src/lib/time.js";
 import { endures } from "../../cluster/harness/endurance.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 
-// `endures` runs a short version of an endurance benchmark and checks its findings. It takes the scenario, its
-// parameters, and optionally `run`, which here starts the nodes inside the test's process.
-
 t.test("log size and memory usage stay bounded while numbers are drawn", (t) =>
   endures(t, bounded, { seconds: 1, count: 100 }),
 );

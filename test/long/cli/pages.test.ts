@@ -5,10 +5,6 @@ import { readDocumentUse } from "../../../src/imports/reconciling/issued-numbers
 import { person } from "../../cli/harness/terminal-user.js";
 import { NOBODY, type NumberingWorld, reset, voided } from "../../sequence/world.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal and types the given answer.
-// `world` gives direct access to the node's state machine.
-
 /** Draws more numbers than a node scans for one page of results, so that a filtered first page comes back empty. */
 function drawMany(world: NumberingWorld, prefix: string): void {
   for (let count = 0; count < 600; count++) world.number(prefix);

@@ -6,9 +6,6 @@ import { readToday } from "../../../src/api-calls/today.js";
 import { person } from "../../cli/harness/terminal-user.js";
 import { stopClock } from "../../support/clock.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal. `world` gives direct access to the node's state machine.
-
 /** It is 00:30 on 31 December in Pago Pago, and 01:30 on 1 January in Kiritimati. */
 const NOW = Date.UTC(2040, 11, 31, 11, 30);
 const HOUR_MS = 3_600_000;

@@ -9,8 +9,6 @@ import {
 } from "../../raft/replica/harness/virtual-cluster.js";
 import { allRows } from "../../simulation/engine/disk-damage.js";
 
-// A seed in a title names the simulator run that found the bug.
-
 /**
  * A cluster with a crashed follower that will need a snapshot, because the leader has compacted the entries it lacks.
  */

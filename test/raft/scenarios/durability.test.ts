@@ -1,19 +1,5 @@
 import { story } from "./story.js";
 
-// Each story is a script for a simulated Raft cluster, in which nothing happens until a line says so. README.md has
-// the full notation. In short:
-// - "1 times out": node 1's next timer fires. A follower starts an election, and a leader sends heartbeats.
-// - "1 looks at the clock": node 1 acts on timers that are already due, and no time passes.
-// - "deliver 1 -> 2" delivers what is in flight on that link. "deliver everything" and "deliver among 1 2" go on
-//   delivering messages and completing disk writes until those nodes are idle.
-// - "keep 1 -> 2 as x" sets those messages aside, and each "deliver x" delivers a copy of them.
-// - "disk of 1 writes" completes node 1's pending write. "durable of 1" is the last index that it knows is on disk.
-// - A log (in memory) or a disk is written as its entries' terms: "1 1 2" is three entries, the last of term 2.
-// - "3/1" is index 3, term 1. A log that begins with "[3/1]" is compacted up to and including that entry.
-// - "1 knows 2 at 3": leader 1's matchIndex for node 2 is 3.
-// - "expect 1 -> 2: ..." lists the messages in flight on that link. "append nothing" is an AppendEntries without
-//   entries. "match 2" acknowledges the log up to index 2.
-
 story(
   "term and vote are written atomically, so a crash keeps both or neither",
   `

@@ -1,22 +1,5 @@
 import { story } from "./story.js";
 
-// Each story is a script for a simulated Raft cluster, in which nothing happens until a line says so. README.md has
-// the full notation. In short:
-// - "1 times out": node 1's next timer fires. A follower starts an election, and a leader sends heartbeats.
-// - "1 looks at the clock": node 1 acts on timers that are already due, and no time passes.
-// - "2 was stalled itself" tells node 2 that its own process was paused, so the silence needn't mean a dead leader.
-// - "deliver 1 -> 2" delivers what is in flight on that link. "deliver everything" and "deliver among 1 2" go on
-//   delivering messages and completing disk writes until those nodes are idle.
-// - "run 60 ms" lets the cluster run normally. With "among 1 2", the other nodes are paused and cut off.
-// - "connected: 1-2 2-3" lists the only links that work.
-// - "keep 1 -> 2 as x" sets those messages aside, and each "deliver x" delivers a copy of them.
-// - "disk of 1 writes" completes node 1's pending write.
-// - A log (in memory) or a disk is written as its entries' terms: "1 1 2" is three entries, the last of term 2.
-// - "3/1" is index 3, term 1.
-// - "expect 1 -> 2: ..." lists the messages in flight on that link. "append nothing" is an AppendEntries without
-//   entries. "conflict at 2" rejects an append that follows index 2, and its "hint" says where the logs may still
-//   agree. "stand now" is TimeoutNow.
-
 story(
   "a node with a newer log but an older term learns the term from a PreVote rejection and wins",
   `

@@ -1,18 +1,5 @@
 import { story } from "./story.js";
 
-// Each story is a script for a simulated Raft cluster, in which nothing happens until a line says so. README.md has
-// the full notation. In short:
-// - "1 times out": node 1's next timer fires. A follower starts an election, and a leader sends heartbeats.
-// - "deliver 1 -> 2" delivers what is in flight on that link. "deliver everything" and "deliver among 1 2" go on
-//   delivering messages and completing disk writes until those nodes are idle.
-// - "run 60 ms" lets the cluster run normally. With "among 1 2", the other nodes are paused and cut off.
-// - "disk of 1 writes" completes node 1's pending write.
-// - A log (in memory) or a disk is written as its entries' terms: "1 1 2" is three entries, the last of term 2.
-// - "3/1" is index 3, term 1.
-// - "1 knows 2 at 3": leader 1's matchIndex for node 2 is 3.
-// - "expect 1 -> 2: ..." lists the messages in flight on that link. "append nothing" is an AppendEntries without
-//   entries. "match 2" acknowledges the log up to index 2. "conflict at 2" rejects an append that follows index 2, and
-//   its "hint" says where the logs may still agree.
 // The figures are those of the Raft paper, "In Search of an Understandable Consensus Algorithm". S1 is node 1.
 
 story(

@@ -1,22 +1,5 @@
 import { story } from "./story.js";
 
-// Each story is a script for a simulated Raft cluster, in which nothing happens until a line says so. README.md has
-// the full notation. In short:
-// - "1 times out": node 1's next timer fires. A follower starts an election, and a leader sends heartbeats.
-// - "deliver 1 -> 2" delivers what is in flight on that link. "deliver everything" and "deliver among 1 2" go on
-//   delivering messages and completing disk writes until those nodes are idle.
-// - "run 60 ms" lets the cluster run normally. With "among 1 2", the other nodes are paused and cut off.
-// - "disk of 1 writes" completes node 1's pending write.
-// - A log (in memory) or a disk is written as its entries' terms: "1 1 2" is three entries, the last of term 2.
-// - "3/1" is index 3, term 1. A log that begins with "[3/1]" is compacted up to and including that entry.
-// - In a list of members, "2v" is voter 2 and "4l" is learner 4.
-// - A "spare" is an empty node that isn't a member yet.
-// - "1 may not remove 2: reason" expects node 1 to reject the change for that reason.
-// - "1 knows 2 at 3": leader 1's matchIndex for node 2 is 3.
-// - "1 serves 3 by snapshot" (or "by replicate", with entries) is how leader 1 is bringing node 3 up to date.
-// - "expect 1 -> 2: ..." lists the messages in flight on that link. "match 2" acknowledges the log up to index 2.
-// Section numbers such as §4.1 refer to Ongaro's dissertation.
-
 story(
   "a leader rejects membership changes until an entry of its term has committed",
   `

@@ -1,18 +1,5 @@
 import { story } from "./story.js";
 
-// Each story is a script for a simulated Raft cluster, in which nothing happens until a line says so. README.md has
-// the full notation. In short:
-// - "1 times out": node 1's next timer fires. A follower starts an election, and a leader sends heartbeats.
-// - "1 looks at the clock": node 1 acts on timers that are already due, and no time passes.
-// - "deliver 1 -> 2" delivers what is in flight on that link. "deliver everything" and "deliver among 1 2" go on
-//   delivering messages and completing disk writes until those nodes are idle.
-// - "keep 1 -> 2 as x" sets those messages aside, and each "deliver x" delivers a copy of them.
-// - "disk of 1 writes" completes node 1's pending write.
-// - "3/1" is index 3, term 1.
-// - "1 reads r" starts a linearizable read named r. "ready at 3" means that it is confirmed with read index 3.
-// - "expect 1 -> 2: ..." lists the messages in flight on that link. "conflict at 2" rejects an append that follows
-//   index 2, and its "hint" says where the logs may still agree.
-
 story(
   "a new leader serves no reads until its term's first entry has committed",
   `

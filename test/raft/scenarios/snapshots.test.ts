@@ -1,22 +1,5 @@
 import { story } from "./story.js";
 
-// Each story is a script for a simulated Raft cluster, in which nothing happens until a line says so. README.md has
-// the full notation. In short:
-// - "1 times out": node 1's next timer fires. A follower starts an election, and a leader sends heartbeats.
-// - "deliver 1 -> 2" delivers what is in flight on that link. "deliver everything" and "deliver among 1 2" go on
-//   delivering messages and completing disk writes until those nodes are idle.
-// - "run 60 ms" lets the cluster run normally. With "among 1 2", the other nodes are paused and cut off.
-// - "keep 1 -> 2 as x" sets those messages aside, and each "deliver x" delivers a copy of them.
-// - "disk of 1 writes" completes node 1's pending write. "durable of 1" is the last index that it knows is on disk.
-// - A log (in memory) or a disk is written as its entries' terms: "1 1 2" is three entries, the last of term 2.
-// - "3/1" is index 3, term 1. A log that begins with "[3/1]" is compacted up to and including that entry.
-// - "1 knows 2 at 3": leader 1's matchIndex for node 2 is 3.
-// - "1 serves 3 by snapshot" (or "by replicate", with entries) is how leader 1 is bringing node 3 up to date.
-// - "3 installs in vain": node 3 has fetched a snapshot, but ignores it. The reply "installing" tells the leader
-//   that a snapshot is still being fetched.
-// - "expect 1 -> 2: ..." lists the messages in flight on that link. "match 2" acknowledges the log up to index 2.
-//   "conflict at 2" rejects an append that follows index 2, and its "hint" says where the logs may still agree.
-
 /**
  * The start of several scenarios. Node 3 has a long uncommitted tail of term 1. The leader has compacted the entries
  * that node 3 needs, so it offers a snapshot.

@@ -4,10 +4,6 @@ import { draw } from "../../sequence/world.js";
 import { LogWriter, nodeFromSnapshot, SequenceNode } from "./sequence-node.js";
 import { entry, group, levelRaise, registrationOf, TallyNode } from "./tally-node.js";
 
-// The helpers are `entry(index, time, ...groups)`, `group(session, lowWater, [[request, line]])` and
-// `registrationOf(nodeId, nonce)`. A registration opens a session whose id is its entry's index, and the nonce "this
-// life" marks it as the test node's own. Each command appends a line of text, and returns that line's number.
-
 const MEMBER = { id: 1, kind: "voter", storeId: "store-1", address: "node-1:7070" } as const;
 const hex = (node: TallyNode) =>
   `${node.replicated.digest.index} ${Buffer.from(node.replicated.digest.hash).toString("hex")}`;

@@ -4,10 +4,6 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { identityText } from "../storage/identity-text.js";
 import { entry, group, levelRaise, registrationOf, TallyNode } from "./tally-node.js";
 
-// The helpers are `entry(index, time, ...groups)`, `group(session, lowWater, [[request, line]])` and
-// `registrationOf(nodeId, nonce)`. A registration opens a session whose id is its entry's index, and the nonce "this
-// life" marks it as the test node's own. Each command appends a line of text, and returns that line's number.
-
 /** A machine that records the level of each command. */
 function witness(): { readonly machine: Machine; readonly levels: number[] } {
   const levels: number[] = [];

@@ -4,10 +4,6 @@ import { Batch, JournalBlock } from "../../../src/generated/folio/log/v1/log.js"
 import { journalKey, readJournal, scanProgress } from "../../../src/raft/state-machine/journal.js";
 import { entry, group, registrationOf, TallyNode } from "./tally-node.js";
 
-// The helpers are `entry(index, time, ...groups)`, `group(session, lowWater, [[request, line]])` and
-// `registrationOf(nodeId, nonce)`. A registration opens a session whose id is its entry's index, and the nonce "this
-// life" marks it as the test node's own. Each command appends a line of text, and returns that line's number.
-
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
 t.test(

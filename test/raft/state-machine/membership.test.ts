@@ -2,10 +2,6 @@ import t from "tap";
 import type { Entry, Member } from "../../../src/raft/core/types.js";
 import { entry, group, registrationOf, TallyNode } from "./tally-node.js";
 
-// The helpers are `entry(index, time, ...groups)`, `group(session, lowWater, [[request, line]])` and
-// `registrationOf(nodeId, nonce)`. A registration opens a session whose id is its entry's index, and the nonce "this
-// life" marks it as the test node's own. Each command appends a line of text, and returns that line's number.
-
 /** The store id matches the default of `registrationOf`, so that the member can register a session. */
 function member(id: number, more: Partial<Member> = {}): Member {
   return { id, kind: "voter", storeId: `store-${id}`, address: `node-${id}:7070`, ...more };

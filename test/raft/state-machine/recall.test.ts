@@ -1,9 +1,6 @@
 import t from "tap";
 import { entry, group, registrationOf, TallyNode } from "./tally-node.js";
 
-// The helpers are `entry(index, time, ...groups)`, `group(session, lowWater, [[request, line]])` and
-// `registrationOf(nodeId, nonce)`. A registration opens a session whose id is its entry's index, and the nonce "this
-// life" marks it as the test node's own. Each command appends a line of text, and returns that line's number.
 // `recall(session, request)` looks up a command: it has "acted" (executed), is "finished" (below the low-water mark),
 // is still "open", or its session is "closed".
 

@@ -4,11 +4,6 @@ import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { entry, group, registrationOf, TallyNode } from "./tally-node.js";
 
-// The helpers are `entry(index, time, ...groups)`, `group(session, lowWater, [[request, line]])` and
-// `registrationOf(nodeId, nonce)`. A registration opens a session whose id is its entry's index, and the nonce "this
-// life" marks it as the test node's own. Each command appends a line of text, and returns that line's number.
-// `node.completed` lists the [request, result] pairs of the node's own commands.
-
 const CONFIGURATION = {
   clusterId: "c",
   members: [{ id: 1, kind: "voter", storeId: "store-1", address: "node-1:7070" }],

@@ -98,6 +98,10 @@ export function group(
   return Group.encode({ session, lowWater, commands }).finish();
 }
 
+/**
+ * Encodes a registration, which opens a session whose id is its entry's index. The nonce "this life" marks it as a
+ * TallyNode's own.
+ */
 export function registrationOf(nodeId: number, nonce: string, storeId = `store-${nodeId}`): Uint8Array {
   const value = { nodeId, storeId, nonce };
   const payload = SessionCommand.encode({ body: { $case: "register", value } }).finish();

@@ -4,9 +4,6 @@ import { until } from "../../cluster/harness/wait.js";
 import { worldOf } from "./grpc-world.js";
 import { Witness } from "./witness.js";
 
-// A Witness records a transport's events as text, such as "connected 2" for a new stream with node 2. `untilSaw(event,
-// n)` waits for the nth such event.
-
 t.test("a duplicate node id is reported by both processes and by the peer they connect to", async (t) => {
   const world = worldOf(t);
   const one = await world.start(1, new Witness());

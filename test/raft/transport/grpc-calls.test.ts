@@ -12,9 +12,6 @@ import { callsContract } from "./calls-contract.js";
 import { GrpcWorld, worldOf } from "./grpc-world.js";
 import { Witness } from "./witness.js";
 
-// A Witness records a transport's events as text, such as "connected 2" for a new stream with node 2. `untilSaw(event,
-// n)` waits for the nth such event.
-
 callsContract(t, "gRPC", () => new GrpcWorld());
 
 /** Sends raw bytes as a membership change request, so that a test can send what our own client never would. */

@@ -3,9 +3,6 @@ import { StallingProxy } from "../../support/stalling-proxy.js";
 import { worldOf } from "./grpc-world.js";
 import { Witness } from "./witness.js";
 
-// A Witness records a transport's events as text, such as "connected 2" for a new stream with node 2. `untilSaw(event,
-// n)` waits for the nth such event.
-
 /** Less than the 8 s after which keepalive would close the connection anyway. `stop` must not wait for that. */
 const LIMIT_MS = 6000;
 

@@ -7,9 +7,6 @@ import { snapshotContract } from "./snapshot-contract.js";
 import { type TestNetwork, transportContract } from "./transport-contract.js";
 import { connect, forward, type Site, Witness } from "./witness.js";
 
-// A Witness records a transport's events as text, such as "connected 2" for a new stream with node 2. `untilSaw(event,
-// n)` waits for the nth such event.
-
 /**
  * A simulated network that runs by itself, one millisecond per iteration of the real event loop. The contract tests
  * need that, because they await promises instead of advancing the time.

@@ -13,7 +13,7 @@ import { sourceOf, within } from "../../cluster/harness/wait.js";
 
 /** Records a transport's events, and lets a test wait for them. */
 export class Witness implements TransportEvents {
-  /** "connected 2", "disconnected 2", "frame 2" in the order they came. */
+  /** The events in order: "connected 2" for a new stream with node 2, "frame 2" for its frames, "disconnected 2". */
   readonly log: string[] = [];
   readonly messages: { readonly from: NodeId; readonly message: PeerMessage; readonly clock: number }[] = [];
   readonly #waiting = new Set<() => void>();
@@ -70,6 +70,7 @@ export class Witness implements TransportEvents {
     );
   }
 
+  /** Waits until the event has been logged this many times. */
   untilSaw(event: string, times = 1): Promise<void> {
     return this.until(() => this.count(event) >= times, `"${event}" to happen ${times} times`);
   }
@@ -88,6 +89,7 @@ export interface Site {
   readonly witness: Witness;
 }
 
+/** Builds a message to send. */
 export function forward(forwardId: number, sizeBytes = 10): Forward {
   return { type: "forward", forwardId, group: new Uint8Array(sizeBytes).fill(forwardId % 251), commandCount: 1 };
 }

@@ -6,8 +6,6 @@ import { CLOSINGS_MAX, type ClosingMode, dayText, withDays } from "../../../src/
 import { holds } from "../holds.js";
 import { closePeriod, confirm, DAY_MS, draw, NOBODY, NumberingWorld, reserve, reset } from "../world.js";
 
-// In these tests, today is 2026-11-20.
-
 const ADMINISTRATOR = { ...NOBODY, isAdministrator: true };
 
 t.test(

@@ -22,8 +22,6 @@ import {
   reset,
 } from "../world.js";
 
-// In these tests, today is 2026-11-20.
-
 const APRIL = { resetRule: "yearly", fiscalYearStart: 4 } as const;
 /** A range of numbers that a tax authority has granted. */
 const GRANT = { start: 501, maximum: 1500, validUntil: "2026-12-31" } as const;

@@ -29,7 +29,6 @@ const [FIRST, SECOND] = [range(101, 200), range(501, 600)];
 const EXPIRED = "the range expired before these numbers were used";
 const ADDED = "the range was added after the counter had passed it";
 
-/** Today is 20 November 2026. */
 function withRanges(ranges: GrantedRanges, more: DefinitionChange = {}): NumberingWorld {
   const world = new NumberingWorld();
   world.configured("FE", { template: "FE{SEQ}", ranges, ...more });

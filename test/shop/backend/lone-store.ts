@@ -76,10 +76,12 @@ interface Answer {
 
 export interface Store {
   readonly app: RestApp;
+  /** The store's link to the cluster. */
   readonly line: Line;
   readonly backend: StoreBackend;
   readonly journal: SalesJournal;
   call(method: "GET" | "POST", url: string, body?: object, key?: string): Promise<Answer>;
+  /** Sells units of product A, given its expected version and an idempotency key. */
   sell(quantity: number, version: number, key: string): Promise<Answer>;
   stop(): Promise<void>;
 }

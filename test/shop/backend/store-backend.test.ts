@@ -4,9 +4,7 @@ import { until } from "../../cluster/harness/wait.js";
 import type { LoneReplica } from "../api/inventory/stock-edge.js";
 import { centralNodeWith, openStore } from "./lone-store.js";
 
-// `centralNodeWith(4)` has 10 units of product A, of which 4 are store s1's share. `store.sell(units, version, key)`
-// sells from the product's expected version with an idempotency key. `store.line` is the store's link to the cluster. A
-// store has registered once the cluster knows the id of its `journal`, where it records offline sales.
+// A store has registered once the cluster knows the id of its `journal`, where it records offline sales.
 
 /** The unsold units of product A, including the stores' shares. */
 function left(centre: LoneReplica): number {

@@ -8,9 +8,6 @@ import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { until } from "../../cluster/harness/wait.js";
 import { centralNodeWith, openStore } from "./lone-store.js";
 
-// `centralNodeWith(4)` has 10 units of product A, of which 4 are store s1's share. `store.sell(units, version, key)`
-// sells from the product's expected version with an idempotency key. `store.line` is the store's link to the cluster.
-
 const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /use a new key/ } };
 
 t.test("an idempotency key identifies a single sale whether the store is online, offline or reconnected", async (t) => {

@@ -4,7 +4,6 @@ import { configure, draw, voided } from "../../../sequence/world.js";
 
 // A pattern selects several sequences: "a:*" those of tenant a, "*:INV" every tenant's INV, and "*" those without a
 // tenant. A page's cursor starts with a sequence's prefix and "~", followed by the position in that sequence.
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
 
 const UNCONFIRMED = "drawn_before=2999-01-01T00:00:00Z";
 

@@ -4,8 +4,6 @@ import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { RateLimiter } from "../../../../src/api/auth/rate-limit.js";
 import { call, definition, startTestServer } from "../../../api/harness/rest.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 const CLIENT_CALLS: readonly InjectOptions[] = [
   { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } },
   { url: "/api/v1/next/SG" },

@@ -7,8 +7,6 @@ import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { fetch } from "../../../cluster/harness/wait.js";
 import { draw, NOBODY } from "../../../sequence/world.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 t.test("each role can make the calls it is allowed to, and permission errors name the missing role", async (t) => {
   const { callRest: request, make, app } = await startServerWithKeys(t);
   t.equal((await call(app, { url: "/api/v1/next/SG" })).status, 200, "draws need no key until one is created");

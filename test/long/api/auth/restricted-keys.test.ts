@@ -9,8 +9,6 @@ import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { stockOf } from "../../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../../shop/api/orders/services.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 interface Parameter {
   readonly name: string;
   readonly in: "path" | "query" | "header";

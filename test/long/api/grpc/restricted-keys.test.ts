@@ -9,8 +9,6 @@ import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { ownSigner } from "../../../api/harness/signer.js";
 import { LoneReplica, stockOf } from "../../../shop/api/inventory/stock-edge.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Builds a request for the RPC, with `prefix` in every field that can name a sequence. */

@@ -3,8 +3,6 @@ import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { reset } from "../../../sequence/world.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 /**
  * Starts a server with the yearly sequence INV. `send` imports rows such as "2026-1 a": a number and, optionally, its
  * document. The request's `last_numbers` announces the list ends, which later requests will reach.

@@ -5,8 +5,6 @@ import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { reset } from "../../../sequence/world.js";
 import { stopClock } from "../../../support/clock.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 /**
  * Starts a server with the yearly sequence INV. `send` imports rows such as "2026-1 a": a number and, optionally, its
  * document. The request's `last_numbers` announces list ends. `ends` returns those that no import has reached yet, and

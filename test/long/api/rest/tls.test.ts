@@ -13,8 +13,6 @@ import { folio } from "../../../cli/harness/command-line.js";
 import { fetch, once } from "../../../cluster/harness/wait.js";
 import { certifyNode, testAuthority, watched } from "../../../lib/certificates.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 const { authority, cert: ca } = await testAuthority();
 
 async function secured(t: Test, allowsPlain: boolean) {

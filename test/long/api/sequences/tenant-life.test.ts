@@ -14,8 +14,6 @@ import { until } from "../../../cluster/harness/wait.js";
 import { configure, draw, importing, NOBODY, NumberingWorld, reset } from "../../../sequence/world.js";
 import { openClient } from "../../../support/client.js";
 
-// `make(name, role, limits)` creates an API key and returns it. Requests use an administrator's key by default.
-
 const SHARED = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
 const WHY = { reason: "the old system" };
 

@@ -14,11 +14,6 @@ import { person } from "../../../cli/harness/terminal-user.js";
 import { holds } from "../../../sequence/holds.js";
 import { draw, NOBODY, NumberingWorld } from "../../../sequence/world.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal and types the given answer.
-// `world` gives direct access to the node's state machine. `make(name, role, limits)` creates an API key and returns
-// it. Requests use an administrator's key by default.
-
 const TEMPLATE = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
 
 /** Starts a server with the per-tenant definition INV. The tenants acme and globex have drawn one number each. */

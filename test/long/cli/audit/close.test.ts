@@ -6,11 +6,6 @@ import t from "tap";
 import { person } from "../../../cli/harness/terminal-user.js";
 import { batch, confirm, draw, voided } from "../../../sequence/world.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal and types the given answer.
-// `world` gives direct access to the node's state machine.
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check, 5 = access denied.
-
 t.test("a bookkeeper can review and close a month, then save a report for verifying exports", async (t) => {
   const { world, atTerminal, script, callRest } = await person(t);
   world.apply(batch("INV", 3));

@@ -5,8 +5,6 @@ import { folio, restNode } from "../../../cli/harness/command-line.js";
 import { backUp, createDataDir } from "../../../cli/harness/single-node.js";
 import { addStrayFiles } from "../../../support/stray-files.js";
 
-// The server's backend is a fake that records what it receives. Tests set `backend.result` to answer commands.
-
 /** Three states of one cluster, oldest first, and one of a cluster that started empty. */
 const STATES = ["early", "middle", "late", "empty"] as const;
 type State = (typeof STATES)[number];

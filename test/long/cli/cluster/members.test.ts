@@ -3,9 +3,6 @@ import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { folio, restNode } from "../../../cli/harness/command-line.js";
 import { lonelyNode } from "../../../client/lonely-node.js";
 
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check, 5 = access denied, 6 = not
-// executed, 7 = outcome unknown.
-
 t.test("members add, promote, remove and transfer send the matching requests", async (t) => {
   const { administration, url } = await restNode(t);
   const env = { FOLIO_SERVER: url, FOLIO_API_KEY: "admin-key" };

@@ -2,9 +2,6 @@ import t from "tap";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 import { workbook } from "../../../imports/number-lists/workbook.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `imported` lists what
-// was imported as "first..last date document". Without the options in WRITE, an import is only a preview.
-
 // Made-up data in the export formats of real accounting programs.
 
 /** The test replaces `@` with a prefix such as "ZOHO-", or with nothing. */

@@ -3,9 +3,6 @@ import fc from "fast-check";
 import t from "tap";
 import { importFixture } from "../../../cli/harness/import-fixture.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `runPlain` chooses no
-// output format.
-
 const TENANTS = ["acme", "globex", "initech"];
 const MONTHS = ["2026-09", "2026-10", "2026-11"];
 const SITES = ["HQ", "MUC"];

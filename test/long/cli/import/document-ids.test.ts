@@ -2,11 +2,6 @@ import t, { type Test } from "tap";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 import { workbook } from "../../../imports/number-lists/workbook.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `runPlain` chooses no
-// output format. `imported` lists what was imported as "first..last date document". Without the options in WRITE, an
-// import is only a preview.
-// Exit codes: 4 = a conflict or a failed check.
-
 const DAY = "2026-11-05";
 const uuid = (index: number) => `0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b${10 + index}`;
 

@@ -6,10 +6,6 @@ import { WRITE } from "../../../cli/harness/import-fixture.js";
 import { CUT_OFF, LONG_DEADLINE } from "../../../cli/harness/interrupted-import.js";
 import { tenantOffice } from "../../../cli/harness/tenant-office.js";
 
-// `tenantOffice` starts an in-memory node on which each tenant gets a copy of the yearly sequence INV. `list` writes a
-// CSV file and returns its path. `script` runs `folio` without a terminal. `world` gives direct access to the node's
-// state machine.
-
 const numberAt = (counter: number) => `INV2026-${String(counter).padStart(4, "0")}`;
 
 t.test("a draw after a partial import skips the listed numbers, and the rerun reports its document", async (t) => {

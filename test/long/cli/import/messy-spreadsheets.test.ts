@@ -4,11 +4,6 @@ import { readProductList } from "../../../../src/shop/lists/product-list.js";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 import { workbook } from "../../../imports/number-lists/workbook.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `imported` lists what
-// was imported as "first..last date document". Without the options in WRITE, an import is only a preview. `world` gives
-// direct access to the node's state machine.
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check.
-
 t.test("importing messy spreadsheets", async (t) => {
   const { world, folder, file, run, define, imported, voided } = await importFixture(t);
   const DASHED = "{PREFIX}-{SEQ}";

@@ -1,9 +1,6 @@
 import t, { type Test } from "tap";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `runPlain` chooses no
-// output format. Without the options in WRITE, an import is only a preview.
-
 const REASON = ["--reason", "redated"];
 
 t.test("every command that reconcile prints for redated documents works", async (t) => {

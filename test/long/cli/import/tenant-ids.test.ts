@@ -3,13 +3,6 @@ import { WRITE } from "../../../cli/harness/import-fixture.js";
 import { BY_COMPANY, tenantOffice } from "../../../cli/harness/tenant-office.js";
 import { reset } from "../../../sequence/world.js";
 
-// `tenantOffice` starts an in-memory node on which each tenant gets a copy of the yearly sequence INV. `list` writes a
-// CSV file and returns its path. `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal
-// and types the given answer. `world` gives direct access to the node's state machine.
-// BY_COMPANY reads each row's tenant from the column Company. Without the options in WRITE, an import is only a
-// preview.
-// Exit codes: 2 = invalid input or not confirmed, 3 = not found, 4 = a conflict or a failed check.
-
 t.test("an import rejects a tenant id that matches another except for zeros, punctuation or case", async (t) => {
   const { script, list, callRest } = await tenantOffice(t, { tenant_required: true });
   t.match(await script("tenants add 0010 acme 7"), { code: 0, stderr: /^$/ });

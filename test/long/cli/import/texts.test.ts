@@ -4,11 +4,6 @@ import { batch, configure, confirm, NOBODY, release, reserve, reset, voided } fr
 
 // Reconcile's findings here are "absent" (issued, but not listed), "ended" (listed, but released, void or expired),
 // "document" (issued for another document) and "ambiguous" (a bare counter that fits several numbers).
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `runPlain` chooses no
-// output format. `type` runs it at a terminal and types its first argument. `imported` lists what was imported as
-// "first..last date document". Without the options in WRITE, an import is only a preview. `world` gives direct access
-// to the node's state machine.
-// Exit codes: 2 = invalid input or not confirmed, 4 = a conflict or a failed check.
 
 t.test("import rejects a list that has two different formatted numbers for the same counter value", async (t) => {
   const { file, run, define, imported } = await importFixture(t);

@@ -7,11 +7,6 @@ import { CUT_OFF } from "../../../cli/harness/interrupted-import.js";
 import { tenantOffice } from "../../../cli/harness/tenant-office.js";
 import { stopClock } from "../../../support/clock.js";
 
-// `tenantOffice` starts an in-memory node on which each tenant gets a copy of the yearly sequence INV. `list` writes a
-// CSV file and returns its path. `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal
-// and types the given answer. `world` gives direct access to the node's state machine.
-// Exit codes: 2 = invalid input or not confirmed, 3 = not found, 4 = a conflict or a failed check.
-
 const TABLE = ["-o", "table"];
 const numberAt = (counter: number, year = 2026) => `INV${year}-${String(counter).padStart(4, "0")}`;
 

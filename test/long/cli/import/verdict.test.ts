@@ -7,11 +7,6 @@ import { Tally } from "../../../../src/imports/tally.js";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 import { workbook } from "../../../imports/number-lists/workbook.js";
 
-// `importFixture` starts an in-memory node, and `run` runs `folio` against it with table output. `runPlain` chooses no
-// output format. `imported` lists what was imported as "first..last date document". Without the options in WRITE, an
-// import is only a preview. `world` gives direct access to the node's state machine.
-// Exit codes: 4 = a conflict or a failed check.
-
 const COUNTERS = Array.from({ length: 10 }, (_, index) => index + 1);
 const lastLine = ({ stdout }: { readonly stdout: string }) => stdout.trimEnd().split("\n").at(-1) ?? "";
 const uuid = (name: unknown) =>

@@ -5,12 +5,7 @@ import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { WRITE } from "../../../cli/harness/import-fixture.js";
 import { BY_COMPANY, tenantOffice } from "../../../cli/harness/tenant-office.js";
 
-// `tenantOffice` starts an in-memory node on which each tenant gets a copy of the yearly sequence INV. `list` writes a
-// CSV file and returns its path. `script` runs `folio` without a terminal. `world` gives direct access to the node's
-// state machine.
-// BY_COMPANY reads each row's tenant from the column Company. Without the options in WRITE, an import is only a
-// preview. A pattern such as *:INV selects every tenant's copy of INV.
-// Exit codes: 7 = outcome unknown.
+// A pattern such as *:INV selects every tenant's copy of INV.
 
 /** A list whose rows trigger each of IMPORT_NOTES. */
 const LIST = [

@@ -2,11 +2,6 @@ import { join } from "node:path";
 import t from "tap";
 import { person } from "../../../cli/harness/terminal-user.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal and types the given answer.
-// `world` gives direct access to the node's state machine.
-// Exit codes: 2 = invalid input or not confirmed, 3 = not found, 4 = a conflict or a failed check.
-
 t.test("add-range keeps start and maximum as the first range, and remove-range removes a used-up one", async (t) => {
   const { script, world } = await person(t);
   world.configured("FE", { template: "FE{SEQ}", start: 101, maximum: 102 });

@@ -4,11 +4,6 @@ import t, { type Test } from "tap";
 import { person } from "../../../cli/harness/terminal-user.js";
 import { draw } from "../../../sequence/world.js";
 
-// `person` starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line.
-// `script` runs `folio` without a terminal, and `atTerminal` runs `folio` at a terminal and types the given answer.
-// `world` gives direct access to the node's state machine.
-// Exit codes: 2 = invalid input or not confirmed, 3 = not found, 4 = a conflict or a failed check.
-
 /** INV and CN are shared with tenants, and these tenants have drawn one invoice number each. */
 async function nodeWithTenants(t: Test, ...tenants: readonly string[]) {
   const node = await person(t);

@@ -5,9 +5,6 @@ import { readProductList } from "../../../../src/shop/lists/product-list.js";
 import { DN, errorMessage, INV, placed, summary } from "../../../imports/number-lists/placed.js";
 import { type Value, workbook } from "../../../imports/number-lists/workbook.js";
 
-// `placed` parses a list as `folio import` does, and works out each number's series and counter. `named` selects
-// columns by hand. `summary` shows the result as "number document".
-
 /**
  * One cell value, as each file format stores it. `text` is what the reader must return. It is undefined for a value
  * that the reader must reject: a nested value in JSON, or a formula without a result in a workbook. The CSV form of

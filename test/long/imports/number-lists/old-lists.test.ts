@@ -5,9 +5,6 @@ import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { errorMessage, INV, placed, summary } from "../../../imports/number-lists/placed.js";
 import { workbook } from "../../../imports/number-lists/workbook.js";
 
-// `placed` parses a list as `folio import` does, and works out each number's series and counter. `named` selects
-// columns by hand. `misfits` are the rows that don't match the format. `summary` shows the result as "number document".
-
 const digits = (template: string): Definition => ({ ...defaultDefinition("R", 0), template });
 const SEQ = digits("{SEQ}");
 const SEQ7 = digits("{SEQ:7}");

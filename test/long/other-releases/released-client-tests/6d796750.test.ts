@@ -1,5 +1,3 @@
 import { runClientTestsOf } from "../../../released/client-tests.js";
 
-// Runs the client tests of the release at this commit against the current code. The list names its files in test/client
-// that the first release did not have.
 runClientTestsOf("6d796750", ["arguments", "fetch", "token"]);

@@ -16,12 +16,6 @@ import {
 } from "../../../raft/replica/harness/dropped-end.js";
 import { readyCluster, type VirtualCluster, type VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
 
-// A node is "flagged" if it dropped an invalid last log record when it started. That record may have been an entry or
-// a vote that the node had acknowledged, so it compares logs with the other voters before it votes again.
-// The record was "torn" if a power cut during its write could explain it, and "damaged" if not. `dropEnd(n, kind)`
-// undoes a disk's last n writes and sets the flag. `loseLastDraw` commits "first" and "last", stops all nodes, and
-// drops "last" from the `flagged` node. The `holders` still have that entry, and the `lagging` nodes never got it.
-
 /** Removes `lastTerm` from all status messages, because version 0.11.0 doesn't send it. */
 function omitLastTerm({ network }: VirtualCluster): void {
   network.filter = (_from, _to, messages) =>

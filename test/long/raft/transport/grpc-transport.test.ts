@@ -9,10 +9,7 @@ import { connect, forward, meet, Witness } from "../../../raft/transport/witness
 import { listenOnLoopback } from "../../../support/grpc-port.js";
 import { withoutIpv6 } from "../../../support/probes.js";
 
-// A Witness records a transport's events as text, such as "connected 2" for a new stream with node 2. `untilSaw(event,
-// n)` waits for the nth such event. "frame 2" is a frame from node 2. `forward(id, bytes)` builds a message to send,
-// and `identify(id)` the metadata with which a node names itself. Nothing listens at 127.0.0.1:1, which stands for a
-// wrong address.
+// Nothing listens at 127.0.0.1:1, which stands for a wrong address.
 
 transportContract(t, "gRPC", () => new GrpcWorld());
 

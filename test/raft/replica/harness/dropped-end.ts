@@ -3,6 +3,10 @@ import type { DroppedEnd } from "../../../../src/raft/storage/log-store.js";
 import type { PeerMessage } from "../../../../src/raft/transport/transport.js";
 import { readyCluster, type VirtualCluster, type VirtualNode } from "./virtual-cluster.js";
 
+// A node is "flagged" if it dropped an invalid last log record when it started. That record may have been an entry or
+// a vote that the node had acknowledged, so it compares logs with the other voters before it votes again.
+// The record was "torn" if a power cut during its write could explain it, and "damaged" if not.
+
 /** How long a node whose last log record was torn waits for missing voters before it votes without them. */
 export const MINUTE_MS = LIMITS.missingVoterMs;
 export const ENDS: readonly DroppedEnd[] = ["torn", "damaged"];
@@ -14,6 +18,7 @@ export function draw(cluster: VirtualCluster, line: string, node = cluster.leade
 }
 
 export const hasLeader = ({ nodes }: VirtualCluster) => nodes.some(({ replica }) => replica?.isLeader === true);
+/** Why a node isn't ready. */
 export const reasonOf = ({ replica }: VirtualNode) => replica?.view().reason;
 export const warningOf = ({ replica }: VirtualNode) => replica?.view().warning;
 
@@ -30,7 +35,7 @@ export function untilUnflagged({ time, nodes }: VirtualCluster): void {
 }
 
 /**
- * Commits the line "last" on a bare majority, crashes all nodes, and drops that line from the log of one of them.
+ * Commits the line "first", then "last" on a bare majority, crashes all nodes, and drops "last" from one node's log.
  * @returns the nodes by role: `flagged` lost the line, `holders` still have it, and `lagging` never got it
  */
 export async function loseLastDraw(end: DroppedEnd, { size = 3, isLeaderHit = false } = {}) {

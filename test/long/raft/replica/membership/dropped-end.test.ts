@@ -12,10 +12,6 @@ import {
 } from "../../../../raft/replica/harness/dropped-end.js";
 import { readyCluster, type VirtualNode } from "../../../../raft/replica/harness/virtual-cluster.js";
 
-// A node is "flagged" if it dropped an invalid last log record when it started. That record may have been an entry or
-// a vote that the node had acknowledged, so it compares logs with the other voters before it votes again.
-// `dropEnd(n, kind)` undoes a disk's last n writes and sets the flag. `reasonOf` is why a node isn't ready.
-
 t.test("a node that lost its own promotion from its log also waits for missing voters before it votes", async (t) => {
   const cluster = await readyCluster(2);
   const { leader } = cluster;
