@@ -14,7 +14,7 @@ t.test("reconcile fails if --period can't be the list's", async (t) => {
   const plain = file("Invoice\nA-1\nA-3", "plain.csv");
   const fiscal = file("Invoice\nFY2027-1\nFY2027-3", "fiscal.csv");
 
-  await t.test("because it hasn't begun", async (t) => {
+  await t.test("reconcile fails for a period that hasn't begun", async (t) => {
     for (const more of [[], ["--period-only"]]) {
       t.match(await run("reconcile", "A", plain, "--period", "2027-12", ...more), {
         code: 4,
@@ -33,7 +33,7 @@ t.test("reconcile fails if --period can't be the list's", async (t) => {
     });
   });
 
-  await t.test("because it is a year that ends before the list begins", async (t) => {
+  await t.test("reconcile fails for a year that ends before the list begins", async (t) => {
     const { code, stdout } = await run("reconcile", "FY", fiscal, "--period", "2026");
     t.equal(code, 4);
     t.match(stdout, /2025-04-01 to 2026-03-31.*nothing was compared, because .* list begins on 2026-12-10/s);
@@ -41,14 +41,14 @@ t.test("reconcile fails if --period can't be the list's", async (t) => {
     t.match(await run("reconcile", "FY", fiscal, "--period", "2027"), { code: 4, stdout: /1 missing from the list/ });
   });
 
-  await t.test("but a quiet month or a year that has only just begun passes", async (t) => {
+  await t.test("reconcile passes for a quiet month, or a year that has only just begun", async (t) => {
     for (const period of ["2026-11", "2027-01", "2027"]) {
       const stdout = /has no numbers.*no differences/s;
       t.match(await run("reconcile", "A", plain, "--period", period), { code: 0, stdout }, period);
     }
   });
 
-  await t.test("and so does a future period that has numbers", async (t) => {
+  await t.test("reconcile passes for a future period that has numbers", async (t) => {
     world.apply(draw("A", { documentDate: "2027-02-01" }));
     t.match(await run("reconcile", "A", file("Invoice\nA-4"), "--period", "2027-02"), { code: 0 });
   });

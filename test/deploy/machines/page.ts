@@ -251,7 +251,7 @@ t.test("the production page leads to a secure cluster with a share, and keeps it
   await t.test("three new machines wait for the archive, even if their share is broken", (t) =>
     loseAllMachines(t, site),
   );
-  await t.test("they restore it", (t) => restore(t, site));
+  await t.test("three new machines restore the cluster from the archive", (t) => restore(t, site));
   for (const { name, numbers } of stopped) {
     const last = `${name}-${numbers.length - 1}`;
     t.equal(await draw(site, last), numbers.at(-1), `${name}'s last document keeps its number`);
@@ -261,7 +261,7 @@ t.test("the production page leads to a secure cluster with a share, and keeps it
 });
 
 t.test(
-  "the same commands work with S3, and with data on its own volume",
+  "the production page's commands work with S3, and with data on its own volume",
   { skip: skip || withoutSeaweed() },
   async (t) => {
     const site = await openSite(t);
@@ -279,7 +279,9 @@ t.test(
 
     t.equal(await draw(site, "before-the-restore"), "TEST-0002");
     await site.archived();
-    await t.test("the nodes' data is replaced", (t) => restore(t, site, () => failToMoveData(t, site.machine(2))));
+    await t.test("a restore on the same machines replaces the nodes' data", (t) =>
+      restore(t, site, () => failToMoveData(t, site.machine(2))),
+    );
     t.match(await site.machine(3).run("sudo ls -R /var/lib/folio"), /before-restore-\w+\/log:/, "the old data is kept");
     t.equal(await draw(site, "before-the-restore"), "TEST-0002");
     t.ok(counterOf(await draw(site, "after-the-restore")) > 100, "a new document skips the safety distance");

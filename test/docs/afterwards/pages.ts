@@ -95,7 +95,7 @@ export async function readsEachPageLate(t: Test, books: Books, recipe: Recipe): 
 }
 
 export async function savesOthers(t: Test, books: Books, recipe: Recipe): Promise<void> {
-  await t.test("a row that another transaction refers to", async (t) => {
+  await t.test("a row that another transaction refers to waits for the next run", async (t) => {
     const [locked] = await backlog(books, 3);
     const holder = await books.db.connect();
     t.teardown(() => holder.release(true));
@@ -110,7 +110,7 @@ export async function savesOthers(t: Test, books: Books, recipe: Recipe): Promis
     t.same(await waiting(books), [], "the next run numbers it");
   });
 
-  await t.test("a row that fails the UPDATE", async (t) => {
+  await t.test("a row that fails the UPDATE is reported, and the others are saved", async (t) => {
     const [, broken] = await backlog(books, 3);
     await books.db.query(`ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL OR id <> '${broken}')`);
     t.match(await runOnce(recipe), { [String(broken)]: 'constraint "broken"' });
@@ -118,7 +118,7 @@ export async function savesOthers(t: Test, books: Books, recipe: Recipe): Promis
     await books.db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
   });
 
-  await t.test("a row whose prefix changed after its draw", async (t) => {
+  await t.test("a row whose prefix changed after its draw is reported, and keeps waiting", async (t) => {
     await books.folio.updateConfig("CN", FORMAT);
     const [moved] = await backlog(books, 3, "CN");
     afterDrawOf(t, recipe, moved, () => repair(books, moved));

@@ -43,7 +43,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     return (await books.invoice(documentRef))?.number === null ? "pending" : "abandoned";
   };
 
-  await t.test("for each of several companies", async (t) => {
+  await t.test("the month closes for each of several companies", async (t) => {
     await folio.updateConfig("SALE", { ...FORMAT, perTenant: true });
     for (const prefix of ["acme:SALE", "globex:SALE"]) {
       await interrupted(t, books, recipe, prefix);
@@ -57,7 +57,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     }
   });
 
-  await t.test("after the switch from FolioTransactions, which voids no valid number", async (t) => {
+  await t.test("the switch from FolioTransactions voids no valid number, and the month closes", async (t) => {
     await folio.updateConfig("INV", { gapPolicy: "reuse" });
     // The old code's last four postings never reach their confirm.
     const documentDate = `${MAY}-31`;
@@ -88,7 +88,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     await closesCleanly(t, books, "INV", 2);
   });
 
-  await t.test("in a series that it shares with a system that confirms", async (t) => {
+  await t.test("the month closes in a series that is shared with a system that confirms", async (t) => {
     await folio.updateConfig("BOTH", { ...FORMAT, gapPolicy: "reuse" });
     const confirming = await books.load(t, RECIPE.replace("if (drawn.dated", "await folio.confirm(drawn);\n$&"));
     const other = transactions.begin();
@@ -100,6 +100,8 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     await closesCleanly(t, books, "BOTH", 2);
   });
 
-  await t.test("with the manual's export, which an import reads too", (t) => exportsList(t, books, recipe));
-  await t.test("after a failover lost commits of one of two services", (t) => survivesFailover(t, books, recipe));
+  await t.test("reconcile and import both read the manual's export", (t) => exportsList(t, books, recipe));
+  await t.test("reconcile finds the commits that one of two services lost in a failover", (t) =>
+    survivesFailover(t, books, recipe),
+  );
 });

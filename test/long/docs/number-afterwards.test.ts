@@ -30,13 +30,13 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
   const program = await compiledProgram(t, RECIPE, books.addresses);
   const pgTimer = { ...timerOf(program), skipsLocked: true } as const;
 
-  await t.test("the one for pg survives a crash, skips stuck invoices, and lets Folio date them", async (t) => {
+  await t.test("the pg example survives a crash, skips stuck invoices, and lets Folio date them", async (t) => {
     await survivesCrash(t, books, pgTimer);
     await skipsStuckInvoices(t, books, pgTimer);
     await datesInSequenceZone(t, books, pgTimer);
   });
 
-  await t.test("it also works behind PgBouncer in transaction mode", { skip: withoutPgBouncer() }, async (t) => {
+  await t.test("the pg example works behind PgBouncer in transaction mode", { skip: withoutPgBouncer() }, async (t) => {
     const bouncer = await pgBouncer(t, books.server);
     const timer = { ...pgTimer, env: environmentOf(bouncer) };
     await survivesCrash(t, books, timer);
@@ -49,7 +49,7 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     t.same((await db.query("SHOW lock_timeout")).rows, [{ lock_timeout: "0" }], "the shared connection has no timeout");
   });
 
-  await t.test("so does the one for Django, which waits for the commit", { skip: withoutDjango }, async (t) => {
+  await t.test("the Django example waits for the commit and survives a crash", { skip: withoutDjango }, async (t) => {
     const models = exampleOf("number_afterwards.py").replace(/127\.0\.0\.1:909\d/g, address);
     const env = { PYTHONPATH: `${t.testdir({ shop: { "models.py": models } })}:${join(root, "clients/python/src")}` };
     await books.folio.updateConfig("EDITED", FORMAT);
@@ -61,7 +61,7 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     await datesInSequenceZone(t, books, timer);
   });
 
-  await t.test("so does the one for Go", { skip: withoutGo }, async (t) => {
+  await t.test("the Go example survives a crash and skips stuck invoices", { skip: withoutGo }, async (t) => {
     const cwd = books.folder;
     cpSync(join(root, "clients/go"), join(cwd, "src/folio-numbers/folio"), { recursive: true });
     cpSync(join(root, "docs/examples/number_afterwards.go"), join(cwd, "src/invoices/invoices.go"));
@@ -82,7 +82,9 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
   await t.test("an invoice that was voided meanwhile doesn't draw", (t) => pages.readsEachPageLate(t, books, recipe));
   await t.test("one row doesn't hold up its page", (t) => pages.savesOthers(t, books, recipe));
   await t.test("rejected invoices wait, and can be repaired", (t) => pages.setsRejectedAside(t, books, recipe));
-  await t.test("with an older node, nothing is written", (t) => pages.needsDated(t, books, recipe));
+  await t.test("the pg example writes nothing if the node is too old to date a draw", (t) =>
+    pages.needsDated(t, books, recipe),
+  );
 
   await t.test("the table's trigger protects a final invoice", async (t) => {
     const id = await books.commit();
