@@ -56,7 +56,6 @@ async function openConsole(t: Test) {
 
 t.test("a bookkeeper closes the month of three tenants in the console", { skip: noBrowser }, async (t) => {
   const { world, callRest, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
-  // `shoot` saves a screenshot for the manual if FOLIO_SCREENSHOTS is set.
   const shoot = camera(page);
   const unconfirmed = (within = page.locator("main")) =>
     within.getByRole("table", { name: "Unconfirmed numbers" }).first();

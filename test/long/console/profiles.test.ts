@@ -16,7 +16,6 @@ t.test("profiles in the form of a sequence", { skip: noBrowser }, async (t) => {
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC", viewport: { width: 1000, height: 950 } });
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
-  // `shoot` saves a screenshot for the manual if FOLIO_SCREENSHOTS is set.
   const shoot = camera(page);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   await page.goto(`${home}#/sequences?key=${await make("maria", "operator")}`);
