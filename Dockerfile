@@ -9,7 +9,7 @@ RUN npm ci --omit=dev --ignore-scripts && mv node_modules /libraries && npm ci -
 COPY .ci/package.json .ci/
 COPY bench/package.json bench/
 COPY test/package.json test/
-COPY tsconfig.json buf.yaml buf.gen.yaml buf.gen.public.yaml buf.gen.health.yaml ./
+COPY tsconfig.json ./
 COPY scripts scripts
 COPY proto proto
 COPY docs/operations/alerts.md docs/operations/alerts.md

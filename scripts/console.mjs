@@ -9,7 +9,7 @@ import { root } from "./paths.mjs";
 const outdir = join(root, "dist/bin/console");
 
 /**
- * Files that must not end up in the browser. .dependency-cruiser.cjs lets the console import the server's types, so
+ * Files that must not end up in the browser. .ci/dependency-cruiser.cjs lets the console import the server's types, so
  * only the bundler can tell whether server code comes along with them.
  */
 const SERVER_CODE = /^src\/(api|legacy|config|recovery|node|cli|raft)\/|node_modules\/(typebox|fastify|@grpc)\//;

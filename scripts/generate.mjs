@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { filesUnder, root } from "./paths.mjs";
 
-const templates = ["buf.gen.yaml", "buf.gen.public.yaml", "buf.gen.health.yaml"];
+const templates = ["proto/buf.gen.yaml", "proto/buf.gen.public.yaml", "proto/buf.gen.health.yaml"];
 /** Everything in these folders is generated, so other files there are stale. */
 const generatedFolders = ["src/generated", "src/client/generated"];
 /** These folders also have handwritten files. A generated file is recognized by the comment in its first line. */

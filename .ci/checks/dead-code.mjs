@@ -4,10 +4,10 @@ import { typescriptSources } from "../../scripts/paths.mjs";
 import { atLeast, CheckFailure, runTool, withSeededCopy } from "./outcome.mjs";
 
 export const name = "dead-code";
-export const about = "there are no unused files, exports or dependencies (knip.json)";
+export const about = "there are no unused files, exports or dependencies (.ci/knip.json)";
 
 function knip(folder) {
-  const args = ["--no-progress", "--reporter", "./.ci/checks/knip-counts.mjs"];
+  const args = ["--config", ".ci/knip.json", "--no-progress", "--reporter", "./.ci/checks/knip-counts.mjs"];
   const { stdout, output } = runTool("knip/bin/knip.js", args, { cwd: folder });
   try {
     return JSON.parse(stdout.trim().split("\n").at(-1));

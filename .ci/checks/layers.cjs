@@ -1,4 +1,4 @@
-// The order of the folders, as import rules for .dependency-cruiser.cjs.
+// The order of the folders, as import rules for .ci/dependency-cruiser.cjs.
 
 const layers = [
   "lib",

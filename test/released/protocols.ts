@@ -29,7 +29,7 @@ export function compileProtocols(source: string, stdin?: Buffer): FileDescriptor
 /** The messages and calls of every protocol. */
 export function protocolSurface(): Surface {
   const surface = new Map<string, readonly Trait[]>();
-  for (const file of compileProtocols(".").file) {
+  for (const file of compileProtocols("proto").file) {
     for (const message of file.messageType) addMessage(surface, file.package, message);
     for (const service of file.service) addService(surface, file.package, service);
   }

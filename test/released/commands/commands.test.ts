@@ -16,7 +16,7 @@ if (last === undefined) throw new Error("releases.json is empty");
 const { commit, level } = last;
 
 t.test(`every command, field, value and token that release ${commit} lacks needs level ${level + 1}`, async (t) => {
-  const today = logContents(compileProtocols("."));
+  const today = logContents(compileProtocols("proto"));
   const released = releasedSurface(FROZEN);
   const additions = today.filter(({ id }) => !released.has(id));
   const found = objections(additions, level, HARMLESS[commit] ?? []);

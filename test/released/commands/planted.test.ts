@@ -19,7 +19,7 @@ import { objections } from "./objections.js";
 // plant additions that don't wait, to prove that the check (`objections`) reports them.
 
 const level = RELEASED_LEVELS.length;
-const protocols = compileProtocols(".");
+const protocols = compileProtocols("proto");
 const today = logContents(protocols);
 
 function notToday(contents: readonly Content[]): Content[] {

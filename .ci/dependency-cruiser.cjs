@@ -446,7 +446,7 @@ module.exports = {
         ],
       },
     },
-    ...require("./.ci/checks/layers.cjs"),
+    ...require("./checks/layers.cjs"),
     {
       name: "reference-trusts-no-code",
       comment: "The numbering model's judges compute what they expect, so they import only types from elsewhere.",
