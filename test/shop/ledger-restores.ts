@@ -17,7 +17,7 @@ import { type AppliedState, LoneReplica } from "./api/inventory/stock-edge.js";
 import { openShop, serveShop } from "./api/whole-shop.js";
 import { ShopLedger } from "./ledger.js";
 
-// The backups and restores of ledger.test.ts. A restore takes the shop and its model back to the last backup, but
+// The backups and restores of ledger-lives.ts. A restore takes the shop and its model back to the last backup, but
 // customers still know their ids.
 
 type Shop = Awaited<ReturnType<typeof openShop>>;

@@ -48,7 +48,7 @@ t.test("an accountant can act on attempts and reused numbers", { skip: noBrowser
     await shoot("month-end");
   });
 
-  await t.test("in such a month, only an attempt can be confirmed", async (t) => {
+  await t.test("in a month without confirmations, only an attempt can be confirmed", async (t) => {
     await go("numbers?q=CN-1");
     await confirmButton.waitFor();
     const report = page.waitForResponse(/2026-10/);

@@ -88,7 +88,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   {
     page: "docs/reference/cluster.md",
     line: /refresh-zones /,
-    test: "test/node/tasks/time-zone-check.test.ts",
+    test: "test/long/node/tasks/time-zone-check.test.ts",
     word: "refresh-zones",
   },
   // The first needs a TOKEN_SECRET that all nodes share, and the second needs Docker.

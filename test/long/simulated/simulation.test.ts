@@ -20,12 +20,18 @@ import { shrink } from "../../simulation/shrink.js";
 
 const outcomes = new Map<number, RunOutcome>();
 
-/** Runs a seed and caches the outcome for other tests, because each run takes a second or two. */
+/** Runs a seed and caches the outcome for other tests, because each run takes several seconds. */
 async function outcomeOf(seed: number): Promise<RunOutcome> {
   const outcome = outcomes.get(seed) ?? (await runSeed(seed, { isTraced: seed <= 2 }));
   outcomes.set(seed, outcome);
   return outcome;
 }
+
+t.test("the seeds after those of `npm test` violate no invariant", async (t) => {
+  for (const seed of [3, 4, 5]) {
+    t.equal((await outcomeOf(seed)).violation, undefined, `npm run simulate -- --seed ${seed} --trace`);
+  }
+});
 
 t.test("some runs have a node's default timing", async (t) => {
   const { electionTimeoutMs, heartbeatMs } = loadConfig({});

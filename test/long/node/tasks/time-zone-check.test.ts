@@ -1,12 +1,12 @@
 import { pino } from "pino";
 import t, { type Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
-import { expandZone, expandZoneInSteps } from "../../../src/api/sequences/zone-transitions.js";
-import { compareZones } from "../../../src/node/tasks/time-zone-check.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { configure, NumberingWorld } from "../../sequence/world.js";
+import type { Backend } from "../../../../src/api/backend.js";
+import { expandZone, expandZoneInSteps } from "../../../../src/api/sequences/zone-transitions.js";
+import { compareZones } from "../../../../src/node/tasks/time-zone-check.js";
+import { domainBackend } from "../../../api/harness/domain-backend.js";
+import { startTestServer } from "../../../api/harness/rest.js";
+import { folio } from "../../../cli/harness/command-line.js";
+import { configure, NumberingWorld } from "../../../sequence/world.js";
 
 const BERLIN = expandZone("Europe/Berlin");
 /** A definition from before a change of the zone's rules. */
