@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import type { Request } from "playwright-core";
 import t from "tap";
 import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
@@ -51,9 +52,14 @@ t.test("an accountant can act on attempts and reused numbers", { skip: noBrowser
   await t.test("in a month without confirmations, only an attempt can be confirmed", async (t) => {
     await go("numbers?q=CN-1");
     await confirmButton.waitFor();
-    const report = page.waitForResponse(/2026-10/);
+    // Chromium sometimes calls a response aborted that the page has read to its end, and then it never "finishes".
+    const isReport = (request: Request) => request.url().endsWith("/CN/report?period=2026-10");
+    const report = Promise.race([
+      page.waitForEvent("requestfinished", isReport),
+      page.waitForEvent("requestfailed", isReport),
+    ]);
     await go("numbers?q=CN-2");
-    await (await report).finished();
+    await report;
     await page.getByRole("heading", { name: "CN-2 of CN" }).waitFor();
     t.same(await page.locator(".lives button").allTextContents(), ["Explain", "Correct the date", "Release", "Void"]);
   });
