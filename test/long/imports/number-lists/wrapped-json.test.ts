@@ -1,9 +1,9 @@
 import { deepStrictEqual as deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { ListQuestion } from "../../../src/imports/number-lists/question.js";
-import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { errorMessage, placed, summary } from "./placed.js";
+import { ListQuestion } from "../../../../src/imports/number-lists/question.js";
+import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { errorMessage, placed, summary } from "../../../imports/number-lists/placed.js";
 
 const N = { ...defaultDefinition("N", 0), template: "N-{SEQ:4}" };
 const DIGITS = { ...N, template: "{SEQ}" };

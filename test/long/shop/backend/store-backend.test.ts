@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
-import { until } from "../../cluster/harness/wait.js";
-import type { LoneReplica } from "../api/inventory/stock-edge.js";
-import { centralNodeWith, openStore } from "./lone-store.js";
+import { until } from "../../../cluster/harness/wait.js";
+import type { LoneReplica } from "../../../shop/api/inventory/stock-edge.js";
+import { centralNodeWith, openStore } from "../../../shop/backend/lone-store.js";
 
 // A store has registered once the cluster knows the id of its `journal`, where it records offline sales.
 
