@@ -1,8 +1,8 @@
 import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { temporaryFolder } from "../../../support/temporary-folder.js";
-import { loseEveryDisk } from "./lose-every-disk.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { loseEveryDisk } from "../cluster/disaster/lose-every-disk.js";
 
 t.test(
   "when all disks are lost, restoring from a folder archive loses at most two seconds of data and repeats no number",
@@ -10,7 +10,6 @@ t.test(
     const root = temporaryFolder(t);
     const [folder, away] = [join(root, "archive"), join(root, "unmounted")];
     await mkdir(folder);
-    // `fail` makes the archive unreachable, as if it were unmounted, and returns a function that brings it back.
     await loseEveryDisk(t, {
       env: { BACKUP_TO: folder },
       fail: () => rename(folder, away).then(() => () => rename(away, folder)),
