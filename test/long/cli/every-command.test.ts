@@ -7,6 +7,16 @@ import { allCommands, FILES, hasOption, STEPS } from "../../cli/harness/command-
 import { gateway, signOnPage } from "../../cli/harness/gateway.js";
 import { folioProcess } from "../../cli/harness/subprocess.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { withFurtherCases } from "../../support/further-cases.js";
+
+/**
+ * All commands share one guard against closed pipes, so most need no process of their own. These print while they work,
+ * write files, or have a verdict. The others still run, in this process, because the steps build on each other.
+ */
+const WITH_CLOSED_PIPES = withFurtherCases(
+  ["next", "apply", "tenants add", "import", "reconcile", "close", "export", "verify", "demo", "doctor", "restore"],
+  Object.keys(STEPS),
+);
 
 /**
  * A gateway that answers with its own 200, but forwards reads if it is given a node. It rejects retries, which ends a
@@ -56,8 +66,10 @@ t.test("no command takes a gateway's 200 for success, or loses its work or verdi
       }
     }
     if (kind === "listing") continue;
-    const { code } = await folioProcess(line, at(node), { closed: ["stdout", "stderr"] });
-    t.equal(code, step.code ?? 0, `${line}: into a closed pipe`);
+    const { code } = WITH_CLOSED_PIPES.includes(name)
+      ? await folioProcess(line, at(node), { closed: ["stdout", "stderr"] })
+      : await folio(line, at(node));
+    t.equal(code, step.code ?? 0, `${line}: exit code`);
     if (step.shows) t.match(await folio(step.shows[0], at(node)), { code: 0, stdout: step.shows[1] }, `${line}: done`);
     if (step.creates) t.ok(existsSync(step.creates), `${line}: done`);
     if (step.on === "scripted") t.equal(scripted.administration.changes.splice(0).length, 1, `${line}: done`);
