@@ -23,8 +23,7 @@ t.test(
     await page.getByText("Draw the next number", { exact: true }).click();
     t.match(await page.locator('tr[data-code="401"] .example').textContent(), '"status": 401');
 
-    const triesOut = async (t: Test, address: string, base: string) => {
-      await page.goto(address);
+    const triesOut = async (t: Test, base: string) => {
       const operation = page.locator(".opblock", { has: page.locator('[data-path="/ready"]') });
       await operation.locator(".opblock-summary-control").click();
       await operation.getByRole("button", { name: "Try it out" }).click();
@@ -33,7 +32,7 @@ t.test(
       const response = await responded;
       t.same([response.url(), response.status()], [`${base}/ready`, 200]);
     };
-    await t.test("Try it out calls the node", (t) => triesOut(t, `${server}/swagger`, server));
+    await t.test("Try it out calls the node", (t) => triesOut(t, server));
     await t.test(
       "the page keeps a path prefix that the proxy doesn't announce",
       { skip: withoutNginx() },
@@ -43,7 +42,8 @@ t.test(
           ({ rest }) => `server { listen ${rest}; location /folio/ { proxy_pass ${server}/; } }`,
         );
         const base = `http://${rest}/folio`;
-        await triesOut(t, `${base}/swagger`, base);
+        await page.goto(`${base}/swagger`);
+        await triesOut(t, base);
         t.equal((await fetch(`${base}/`)).url, `${base}/console/`, "the root leads to the console, under the prefix");
       },
     );

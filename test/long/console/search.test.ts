@@ -21,8 +21,11 @@ t.test("the console's searches find results beyond the API's first page", { skip
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const home = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}/console/`;
+  const search = page.getByLabel("A number or a document");
   const go = async (route: string) => {
-    await page.goto("about:blank");
+    // Leaving the page discards the last results, and is quicker than loading the console again.
+    await page.goto(`${home}#/sequences`);
+    await search.waitFor({ state: "detached" });
     await page.goto(`${home}#/${route}`);
   };
   const activity = async (query: string) => {
@@ -38,8 +41,6 @@ t.test("the console's searches find results beyond the API's first page", { skip
     const found = page.locator("section.lives");
     await found.or(page.getByText("No number or document matches")).waitFor();
     t.equal(await found.getByRole("listitem").count(), 3);
-    await go("numbers?q=E");
-    await page.getByText("No number or document matches E.").waitFor();
   });
 
   await t.test("the Activity table searches the whole audit trail before it reports no matches", async (t) => {
@@ -59,7 +60,6 @@ t.test("the console's searches find results beyond the API's first page", { skip
     t.same(await table.locator('td[data-title="Site"]').allTextContents(), ["s0", "s1", "s2"]);
   });
 
-  // `shoot` saves a screenshot for the manual if FOLIO_SCREENSHOTS is set.
   const shoot = camera(page);
   const states = async (document: string) => {
     await go(`numbers?q=${document}`);
@@ -88,7 +88,6 @@ t.test("the console's searches find results beyond the API's first page", { skip
 
   await t.test("a search in one tenant can be widened or moved to another, and keeps its text", async (t) => {
     world.number("globex:INV", { documentRef: "G" });
-    const search = page.getByLabel("A number or a document");
     await go("numbers?q=1&prefix=acme:INV");
     await search.fill("G");
     await search.press("Enter");
@@ -103,7 +102,6 @@ t.test("the console's searches find results beyond the API's first page", { skip
   });
 
   await t.test("the search box follows Back and Forward", async (t) => {
-    const search = page.getByLabel("A number or a document");
     const boxAbove = async (document: string) => {
       await page.getByRole("heading", { name: document, exact: true }).waitFor();
       return search.inputValue();
@@ -120,7 +118,7 @@ t.test("the console's searches find results beyond the API's first page", { skip
 
   await t.test("a search for a document id in the wrong letter case says that ids must match exactly", async (t) => {
     await go("numbers?q=HEIR");
-    t.match(await page.getByText("No number or document matches").textContent(), "must match exactly");
+    t.match(await page.getByText("No number or document matches HEIR.").textContent(), "must match exactly");
   });
 
   await t.test("Activity shows a void at once, whether a number or its document was searched for", async (t) => {
