@@ -9,6 +9,7 @@ import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-versi
 import { next } from "../../cluster/harness/folio-cluster.js";
 import { agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
+import { withFurtherCases } from "../../support/further-cases.js";
 
 /** Enough draws to fill more than the last 4 KiB of the log, which is the part that the tests damage. */
 const DRAWS = 40;
@@ -57,8 +58,8 @@ async function startWithoutHolder({ cluster, damaged, holder, lagging }: Awaited
   return { started, draw, reason: await readiness(cluster, damaged) };
 }
 
-// The log's end gets a flipped bit, is truncated, or is overwritten with zeros.
-for (const damage of ["flipEnd", "cutEnd", "zeroEnd"] as const) {
+// A flipped bit counts as damage. Zeros and a truncated end both count as an incomplete write.
+for (const damage of withFurtherCases<Damage>(["flipEnd", "zeroEnd"], ["cutEnd"])) {
   t.test(
     `no number repeats when a node whose log end is damaged starts with only a lagging node: ${damage}`,
     async (t) => {

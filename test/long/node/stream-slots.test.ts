@@ -8,6 +8,7 @@ import { TestFolio } from "../../../src/node/embedded/testing.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
 import { fetch, once, within } from "../../cluster/harness/wait.js";
+import { withFurtherCases } from "../../support/further-cases.js";
 
 /** More than one caller may have open. */
 const TIMES = { exports: 20, events: 260 };
@@ -32,6 +33,8 @@ const ENDINGS = {
 } satisfies Record<string, Ending>;
 
 const EARLY = ["break", "abort", "abort during a read"] as const;
+/** With fetch, each early ending closes the connection, so the node sees no difference between them. */
+const EARLY_WITH_FETCH = withFurtherCases<keyof typeof ENDINGS>(["abort"], ["break", "abort during a read"]);
 const AT_ONCE = 5;
 
 async function reopen(t: Test, title: string, times: number, endings: readonly (keyof typeof ENDINGS)[], open: Open) {
@@ -72,9 +75,9 @@ async function reopenRequests(t: Test, port: number): Promise<void> {
     };
   for (const accept of ["*/*", "application/vnd.folio.download", "application/vnd.folio.frames"]) {
     await reopen(t, `an export as ${accept}`, TIMES.exports, ["finishing"], get("export/ONE", { accept }));
-    await reopen(t, `an export as ${accept}`, TIMES.exports, EARLY, get("export/MANY", { accept }));
+    await reopen(t, `an export as ${accept}`, TIMES.exports, EARLY_WITH_FETCH, get("export/MANY", { accept }));
   }
-  await reopen(t, "server-sent events", TIMES.events, EARLY, get("events?prefix=ONE", EVENT_STREAM));
+  await reopen(t, "server-sent events", TIMES.events, EARLY_WITH_FETCH, get("events?prefix=ONE", EVENT_STREAM));
   await reopen(t, "a page of events", TIMES.events, ["finishing"], get("events?prefix=ONE"));
 }
 

@@ -14,6 +14,7 @@ import {
 import { type Answer, VirtualCluster } from "../../raft/replica/harness/virtual-cluster.js";
 import { FLOW_MUTANTS } from "../../simulation/mutants/flow-mutants.js";
 import { withMutatedModule } from "../../simulation/mutants/mirror.js";
+import { withFurtherCases } from "../../support/further-cases.js";
 
 const THIN = { bitsPerSecond: 1_000_000, roundTripMs: 30 };
 /**
@@ -22,7 +23,13 @@ const THIN = { bitsPerSecond: 1_000_000, roundTripMs: 30 };
  */
 const LARGE_DRAW = "".padEnd(2000);
 
-for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, roundTripMs: 200 }]) {
+for (const shape of withFurtherCases(
+  [THIN],
+  [
+    { ...THIN, bitsPerSecond: 2_000_000 },
+    { ...THIN, roundTripMs: 200 },
+  ],
+)) {
   const link = `${shape.bitsPerSecond / 1e6} Mbit/s and ${shape.roundTripMs} ms`;
   const neededMs = (bytes: number) => (bytes * 8000) / shape.bitsPerSecond;
 
@@ -30,7 +37,7 @@ for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, rou
     t.match(await burst(shape), { failed: 0, campaigns: 0, resent: 0 });
   });
 
-  for (const afterMs of [500, 1000, 1500, 2000]) {
+  for (const afterMs of withFurtherCases([500, 1500], [1000, 2000])) {
     t.test(`at ${link}, a burst completes although the leader crashes after ${afterMs} ms`, async (t) => {
       const cluster = await shapedCluster(shape);
       const answers = drawAtOnce(cluster.followers, 100, LARGE_DRAW);
@@ -89,8 +96,8 @@ for (const shape of [{ ...THIN, bitsPerSecond: 2_000_000 }, THIN, { ...THIN, rou
   );
 }
 
-for (const bitsPerSecond of [1_000_000, 2_000_000]) {
-  for (const roundTripMs of [100, 200]) {
+for (const bitsPerSecond of withFurtherCases([1_000_000], [2_000_000])) {
+  for (const roundTripMs of withFurtherCases([200], [100])) {
     const link = `${bitsPerSecond / 1e6} Mbit/s and ${roundTripMs} ms`;
 
     t.test(`at ${link}, bursts at the only running follower cause no election`, async (t) => {
