@@ -1,6 +1,6 @@
 import { NO_SECRET } from "../../api/auth/caller-name.js";
 import { readKeyList } from "../../config/key-lists.js";
-import type { AccessProblem } from "../../lib/access-problem.js";
+import { ConfigError } from "../../config/parsers.js";
 
 /** Not a secret: the banner prints it, and a local cluster only listens on loopback. */
 export const adminKey = "admin-demo";
@@ -10,12 +10,13 @@ export interface AdminKeys {
   readonly variables: NodeJS.ProcessEnv;
   /** For the banner. It never contains the user's keys. */
   readonly description: string;
-  readonly problems: readonly AccessProblem[];
+  /** What is wrong with the user's keys. */
+  readonly notices: readonly string[];
 }
 
-/** The user's administrator keys, and `adminKey`, which the launcher and users' scripts rely on. @throws ConfigError */
+/** The user's administrator keys, and `adminKey`, which the launcher and users' scripts rely on. */
 export function readAdminKeys(env: NodeJS.ProcessEnv): AdminKeys {
-  const { keys, path, problems } = readKeyList("ADMIN_API_KEYS", env);
+  const { keys, path, notices } = readOwnKeys(env);
   const own = keys
     .filter((key) => key !== NO_SECRET)
     .map((key) => (typeof key === "string" ? key : `${key.name}: ${key.key}`));
@@ -27,6 +28,17 @@ export function readAdminKeys(env: NodeJS.ProcessEnv): AdminKeys {
       own.length === 0
         ? `administrators send X-API-Key: ${adminKey}`
         : `administrators send a key from ${source}. ${adminKey} still works, for scripts`,
-    problems,
+    notices,
   };
+}
+
+/** An invalid list doesn't stop the cluster, because releases before 0.20.0 started with any value. */
+function readOwnKeys(env: NodeJS.ProcessEnv) {
+  try {
+    const { keys, path, problems } = readKeyList("ADMIN_API_KEYS", env);
+    return { keys, path, notices: problems.map(({ problem, remedy }) => `${problem}: ${remedy}.`) };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return { keys: [], path: "", notices: [`${error.message} Only ${adminKey} works until you correct that.`] };
+  }
 }

@@ -11,7 +11,6 @@ import { exitCode } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { FolioRestClient } from "../../client/rest/client.js";
 import { nodeEnvironment, variableNames, variableNotices } from "../../config/config.js";
-import { ConfigError } from "../../config/parsers.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { byName } from "../base/connection.js";
@@ -269,7 +268,7 @@ async function runCluster(chosen: ClusterOptions): Promise<number> {
     const certificates = options.tls === true ? await createCertificates(options.dataDir) : undefined;
     return await new ClusterRun({ ...options, admins }, members, certificates).untilStopped();
   } catch (error) {
-    const isUsage = error instanceof FolderFailure || error instanceof ConfigError;
+    const isUsage = error instanceof FolderFailure;
     if (!(error instanceof LaunchError || error instanceof FolioError || isUsage)) throw error;
     const hint = error instanceof PortTaken ? portAdvice(chosen) : "";
     process.stderr.write(`folio cluster: ${error.message}${hint}\n`);
@@ -391,7 +390,7 @@ class ClusterRun {
     for (const signal of stopSignals) process.on(signal, () => this.#onSignal());
     try {
       for (const { message } of variableNotices(nodeEnvironment(process.env))) this.#say(message);
-      for (const { problem, remedy } of this.#options.admins.problems) this.#say(`${problem}: ${remedy}.`);
+      for (const notice of this.#options.admins.notices) this.#say(notice);
       this.#say(`Starting ${formatNodeCount(this.#cluster.ids.length)}, data in ${this.#options.dataDir} ...`);
       await Promise.race([this.#serve(), this.#stopped]);
       await this.#stopped;

@@ -14,6 +14,8 @@ t.test("a local cluster's nodes get admin-demo, and the user's own keys from a v
   t.same(keysOfNodes({ ADMIN_API_KEYS_FILE: join(folder, "empty") }), ["admin-demo"]);
 });
 
-t.test("an invalid key is reported by its position in the user's own list", async (t) => {
-  t.throws(() => readAdminKeys({ ADMIN_API_KEYS: "two words" }), { message: /ADMIN_API_KEYS: key 1 of 1/ });
+t.test("a local cluster reports an invalid list of keys, and starts with only admin-demo", async (t) => {
+  const env = { ADMIN_API_KEYS: "valid, two words" };
+  t.match(readAdminKeys(env).notices, [/^ADMIN_API_KEYS: key 2 of 2 .* Only admin-demo works/]);
+  t.same(keysOfNodes(env), ["admin-demo"]);
 });
