@@ -10,7 +10,7 @@ export interface AdminKeys {
   readonly variables: NodeJS.ProcessEnv;
   /** For the banner. It never contains the user's keys. */
   readonly description: string;
-  /** What is wrong with the user's keys. */
+  /** Warnings about invalid or doubtful keys, which the launcher prints at startup. */
   readonly notices: readonly string[];
 }
 

@@ -110,7 +110,7 @@ export async function savesOthers(t: Test, books: Books, recipe: Recipe): Promis
     t.same(await waiting(books), [], "the next run numbers it");
   });
 
-  await t.test("a row that fails the UPDATE is reported, and the others are saved", async (t) => {
+  await t.test("the timer reports an invoice that it can't save, and saves the others", async (t) => {
     const [, broken] = await backlog(books, 3);
     await books.db.query(`ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL OR id <> '${broken}')`);
     t.match(await runOnce(recipe), { [String(broken)]: 'constraint "broken"' });

@@ -32,7 +32,7 @@ t.test(
       const response = await responded;
       t.same([response.url(), response.status()], [`${base}/ready`, 200]);
     };
-    await t.test("Try it out calls the node", (t) => triesOut(t, server));
+    await t.test("Swagger's 'Try it out' button calls the node", (t) => triesOut(t, server));
     await t.test(
       "the page keeps a path prefix that the proxy doesn't announce",
       { skip: withoutNginx() },

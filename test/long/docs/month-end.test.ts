@@ -100,7 +100,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     await closesCleanly(t, books, "BOTH", 2);
   });
 
-  await t.test("reconcile and import both read the manual's export", (t) => exportsList(t, books, recipe));
+  await t.test("folio reconcile and import read the manual's invoice export", (t) => exportsList(t, books, recipe));
   await t.test("reconcile finds the commits that one of two services lost in a failover", (t) =>
     survivesFailover(t, books, recipe),
   );

@@ -27,7 +27,7 @@ async function outcomeOf(seed: number): Promise<RunOutcome> {
   return outcome;
 }
 
-t.test("the seeds after those of `npm test` violate no invariant", async (t) => {
+t.test("simulated clusters with random faults violate no invariant (seeds 3 to 5)", async (t) => {
   for (const seed of [3, 4, 5]) {
     t.equal((await outcomeOf(seed)).violation, undefined, `npm run simulate -- --seed ${seed} --trace`);
   }

@@ -6,7 +6,7 @@ import { testRecordedLogs } from "./replay-test.js";
 // test/long/released/logs replays the older levels.
 RELEASED_LEVELS.slice(-1).forEach(testRecordedLogs);
 
-t.test("the replay check detects a changed result or row", async (t) => {
+t.test("comparing a replay with its recorded log detects a changed result or row", async (t) => {
   // Any recording will do. This is the one of level 1.
   const [log] = readRecording(1).logs;
   if (log === undefined) throw new Error("level 1 has no log");

@@ -38,7 +38,7 @@ for (const { family, title, first, lives } of TESTED_FAMILIES) {
   });
 }
 
-t.test("the model judges most of what the general lives do", async (t) => {
+t.test("the reference model gives a definite verdict on nearly all random commands", async (t) => {
   const { lives, abandoned, verdicts, open } = general;
   t.ok(abandoned < lives / 10, "few histories end early because of a known bug in an older level");
   t.ok(open < verdicts * 0.03, `${open} of ${verdicts} verdicts accept either outcome`);
