@@ -217,7 +217,7 @@ export const GET_CLUSTER = defineEndpoint({
           applied_index: 31,
           match_index: 31,
           lag: 0,
-          version: "0.20.0",
+          version: "0.21.0",
           newest_level: 10,
         },
       ],
