@@ -76,7 +76,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   {
     page: "docs/operations/disasters.md",
     line: /^folio recover /,
-    test: "test/long/cli/recover.test.ts",
+    test: "test/long/cli/backup/recover.test.ts",
     word: "--new-cluster",
   },
   {

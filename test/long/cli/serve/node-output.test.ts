@@ -3,10 +3,10 @@ import { closeSync, openSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { fetch, once, serves, until } from "../../cluster/harness/wait.js";
-import { namedPipe } from "../../node/telemetry/pipe.js";
+import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
+import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
+import { fetch, once, serves, until } from "../../../cluster/harness/wait.js";
+import { namedPipe } from "../../../node/telemetry/pipe.js";
 
 const HOST = "127.0.0.1";
 

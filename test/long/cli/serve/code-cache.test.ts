@@ -3,13 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { host, next } from "../../cluster/harness/folio-cluster.js";
-import { until, WAIT_MS } from "../../cluster/harness/wait.js";
-import { addStrayFiles } from "../../support/stray-files.js";
+import { freePorts } from "../../../../cluster/free-ports.js";
+import { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import { host, next } from "../../../cluster/harness/folio-cluster.js";
+import { until, WAIT_MS } from "../../../cluster/harness/wait.js";
+import { addStrayFiles } from "../../../support/stray-files.js";
 
-const root = fileURLToPath(new URL("../../../../", import.meta.url));
+const root = fileURLToPath(new URL("../../../../../", import.meta.url));
 
 t.test("nodes with workers cache their code at the first start, and V8 accepts it at the next", async (t) => {
   // A copy of the build, because the nodes of other tests write the original's cache.

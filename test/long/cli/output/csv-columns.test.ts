@@ -3,12 +3,12 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import t from "tap";
-import { openSheets } from "../../../src/imports/spreadsheet/open-sheets.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { DEFINITION, DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "../../cli/harness/csv-headers.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch, once } from "../../cluster/harness/wait.js";
-import { startStockServer } from "../../shop/api/inventory/stock-edge.js";
+import { openSheets } from "../../../../src/imports/spreadsheet/open-sheets.js";
+import { folio } from "../../../cli/harness/command-line.js";
+import { DEFINITION, DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "../../../cli/harness/csv-headers.js";
+import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
+import { fetch, once } from "../../../cluster/harness/wait.js";
+import { startStockServer } from "../../../shop/api/inventory/stock-edge.js";
 
 // Scripts and spreadsheets read columns by position. Only ever add to the end of these headers.
 const DRAWN = "full_number,counter,prefix,period,generated_at,message_id";

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { foreignEnvironment, NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
-import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
-import { exitOf, fetch, once, serves, until } from "../../cluster/harness/wait.js";
-import { root } from "../../docs/page.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
+import { foreignEnvironment, NodeProcess, nodeCommand } from "../../../../src/cli/launcher/node-process.js";
+import { cliEntry, host } from "../../../cluster/harness/folio-cluster.js";
+import { exitOf, fetch, once, serves, until } from "../../../cluster/harness/wait.js";
+import { root } from "../../../docs/page.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 // Debugs the built node as an editor does: through the inspector, with the source maps that its scripts name.
 

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import { WRITE } from "../../cli/harness/import-fixture.js";
-import { person } from "../../cli/harness/terminal-user.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { WRITE } from "../../../cli/harness/import-fixture.js";
+import { person } from "../../../cli/harness/terminal-user.js";
 
 // `script` runs a `folio` command with piped output, and `atTerminal` as if on a terminal, with typed answers. `list`
 // writes the CSV file to import. Without the options in `WRITE`, an import is only a preview.

@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { verifyAuditorFile } from "../../../src/verify/auditor-file.js";
-import { parseCheckpoints } from "../../../src/verify/checkpoint.js";
-import { ReportCheck } from "../../../src/verify/report.js";
-import { ownSigner } from "../../api/harness/signer.js";
-import { folioProcess } from "../../cli/harness/subprocess.js";
-import { person } from "../../cli/harness/terminal-user.js";
-import { batch, DAY_MS, draw, NOBODY, release, reserve, voided } from "../../sequence/world.js";
+import { verifyAuditorFile } from "../../../../src/verify/auditor-file.js";
+import { parseCheckpoints } from "../../../../src/verify/checkpoint.js";
+import { ReportCheck } from "../../../../src/verify/report.js";
+import { ownSigner } from "../../../api/harness/signer.js";
+import { folioProcess } from "../../../cli/harness/subprocess.js";
+import { person } from "../../../cli/harness/terminal-user.js";
+import { batch, DAY_MS, draw, NOBODY, release, reserve, voided } from "../../../sequence/world.js";
 
 type Path = readonly string[];
 

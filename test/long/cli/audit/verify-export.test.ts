@@ -1,13 +1,13 @@
 import { deepStrictEqual as deepEqual, notDeepStrictEqual as notDeepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { nextLink, withLinks, withoutLinks } from "../../../src/sequence/machine/audit/hash-link.js";
-import type { QueryAnswer } from "../../../src/sequence/query.js";
-import type { ChainHead } from "../../../src/sequence/query-types/audit.js";
-import type { SignedCheckpoint } from "../../../src/verify/checkpoint.js";
-import { ExportCheck, type ExportReport } from "../../../src/verify/export.js";
-import { type ArbitraryEntry, arbitraryEntry } from "../../sequence/arbitrary-entries.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { nextLink, withLinks, withoutLinks } from "../../../../src/sequence/machine/audit/hash-link.js";
+import type { QueryAnswer } from "../../../../src/sequence/query.js";
+import type { ChainHead } from "../../../../src/sequence/query-types/audit.js";
+import type { SignedCheckpoint } from "../../../../src/verify/checkpoint.js";
+import { ExportCheck, type ExportReport } from "../../../../src/verify/export.js";
+import { type ArbitraryEntry, arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 
 // Property tests that export a sequence after a random history, and verify the export. Its records form a hash chain,
 // and a checkpoint proves the chain up to a record. Records from before feature level 3 are outside the chain, and have

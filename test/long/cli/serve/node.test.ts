@@ -2,12 +2,12 @@ import { readdirSync, renameSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import type { NodeProcess } from "../../../src/cli/launcher/node-process.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { folioProcess } from "../../cli/harness/subprocess.js";
-import { loneProcess } from "../../cluster/harness/lone-process.js";
-import { exitOf, fetch, once, until } from "../../cluster/harness/wait.js";
+import { freePorts } from "../../../../cluster/free-ports.js";
+import type { NodeProcess } from "../../../../src/cli/launcher/node-process.js";
+import { folio } from "../../../cli/harness/command-line.js";
+import { folioProcess } from "../../../cli/harness/subprocess.js";
+import { loneProcess } from "../../../cluster/harness/lone-process.js";
+import { exitOf, fetch, once, until } from "../../../cluster/harness/wait.js";
 
 const HOST = "127.0.0.1";
 

@@ -3,14 +3,14 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
-import { withoutFile, withoutFileModes } from "../../support/probes.js";
-import { addStrayFiles } from "../../support/stray-files.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { withoutFile, withoutFileModes } from "../../../support/probes.js";
+import { addStrayFiles } from "../../../support/stray-files.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 // To start faster, `folio` saves V8's compiled code in a folder beside its bundle. These tests use a tiny bundle of two
 // files, whose result shows which version of the code ran.
 
-const CODE_CACHE = new URL("../../../src/cli/serve/code-cache.js", import.meta.url);
+const CODE_CACHE = new URL("../../../../src/cli/serve/code-cache.js", import.meta.url);
 /** The user id of the Unix user "nobody". */
 const NOBODY = 65_534;
 /**

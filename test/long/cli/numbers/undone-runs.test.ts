@@ -1,15 +1,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
-import { FutureDateAdvice } from "../../../src/api/sequences/future-date.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { addDays } from "../../sequence/model/reference/calendar.js";
-import { NumberingWorld } from "../../sequence/world.js";
-import { stopClock } from "../../support/clock.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import type { Backend } from "../../../../src/api/backend.js";
+import { FutureDateAdvice } from "../../../../src/api/sequences/future-date.js";
+import { domainBackend } from "../../../api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
+import { folio } from "../../../cli/harness/command-line.js";
+import { addDays } from "../../../sequence/model/reference/calendar.js";
+import { NumberingWorld } from "../../../sequence/world.js";
+import { stopClock } from "../../../support/clock.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 const TODAY = Date.UTC(2027, 0, 10, 9);
 const LIMIT = /only remembers its last 62 dates/;
