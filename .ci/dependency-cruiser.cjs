@@ -126,6 +126,11 @@ module.exports = {
       { path: "^(src|cluster)/", pathNot: "^src/recovery/" },
       { path: "^src/sequence/public/offline\\.ts$" },
     ),
+    never(
+      "bounds-have-one-entry",
+      { path: "^src/", pathNot: "^src/sequence/bounds/" },
+      { path: "^src/sequence/bounds/(?!bounds\\.ts$)" },
+    ),
     never("sequence-skips-its-entry-points", { path: "^src/sequence/" }, { path: "^src/sequence/public/" }),
     only(
       "sequence-proofs-need-no-store",

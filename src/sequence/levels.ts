@@ -144,7 +144,7 @@ const SINCE = {
   /** A tenant's prefix in the wrong letter case gets a suggestion with its tenant. */
   suggestsTenant: 10,
 
-  /** An import announces the last number of its list, and draws skip past that (draws/list-ends.ts). */
+  /** An import announces the last number of its list, and draws skip past that (bounds/list-ends.ts). */
   notesListEnds: 11,
   /** A reset that recreates a tenant's deleted sequence needs `force` to go below that sequence's last number. */
   resetsCheckDeleted: 11,
@@ -175,7 +175,7 @@ const SINCE = {
 
   /** An administrator can change AUTO_CREATE and IDEMPOTENCY_KEYS_MAX. */
   settingsChanges: 13,
-  /** After a restore, a counter skips again where a change of its ranges takes it (draws/skip-points.ts). */
+  /** After a restore, a counter skips again where a change of its ranges takes it (bounds/skip-points.ts). */
   skipsAtChangedRanges: 13,
   /** New ranges needn't include the counter if only a restore's safety distance moved it there. */
   rangesIgnoreRestore: 13,
@@ -189,14 +189,14 @@ const SINCE = {
   /** A counter can have letters, as in {SEQ:AA001..ZZ999}. */
   letters: 14,
 
-  /** A change of the reset rule or scope continues from where resets left the counters (draws/carried-counters.ts). */
+  /** A change of the reset rule or scope continues from where resets left the counters (bounds/carried-counters.ts). */
   carriesResets: 15,
   /** A reset can have a key, so that sending it again changes nothing. */
   resetKeys: 15,
 
   /**
    * A carried counter is tied to its formats, and a restore's skip is no reset. A change that is taken back moves
-   * nothing, and one that raises a counter after a restore makes it skip again (draws/carry-over.ts).
+   * nothing, and one that raises a counter after a restore makes it skip again (bounds/carry-over.ts).
    */
   tiesCarriedCounters: 16,
   /** A reset reports the exact carried counter, and a draw that it leaves no number names the reset that helps. */
@@ -207,9 +207,9 @@ const SINCE = {
    */
   reuseInOrder: 16,
 
-  /** Until the skipping ends, no change of a format, reset rule or scope lowers a counter (draws/carry-over.ts). */
+  /** Until the skipping ends, no change of a format, reset rule or scope lowers a counter (bounds/carry-over.ts). */
   carriesWhileSkipping: 17,
-  /** Imports and resets leave the skip that such a change has caused to the next draw (draws/position.ts). */
+  /** Imports and resets leave the skip that such a change has caused to the next draw (bounds/position.ts). */
   keepsSecondSkip: 17,
   /** A chronological series remembers 62 dates instead of 8. */
   remembersTwoMonths: 17,

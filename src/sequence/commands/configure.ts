@@ -1,4 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
+import { addSkipPoints, carryOver, isOutdated, owesRestoreSkip, type ResetCounters } from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
 import { carryWithoutTies } from "../compat/carried-counters.js";
 import { renewSkipForFirstRanges } from "../compat/old-rules.js";
@@ -24,10 +25,6 @@ import {
   tenantCopy,
   versionRefusal,
 } from "../definition-checks/validate.js";
-import { isOutdated, type ResetCounters } from "../draws/carried-counters.js";
-import { carryOver } from "../draws/carry-over.js";
-import { addSkipPoints } from "../draws/skip-points.js";
-import { owesRestoreSkip } from "../draws/skips.js";
 import { type Rules, supports } from "../levels.js";
 import { isRefused, type Refused, refused } from "../refusal.js";
 import { recordUnused, type UnusedNumbers } from "../slots/added-ranges.js";
@@ -152,7 +149,7 @@ function define(
 }
 
 /**
- * After a restore, makes the series skip its safety distance again if the granted ranges change (draws/skip-points.ts).
+ * After a restore, makes the series skip its safety distance again if the granted ranges change (bounds/skip-points.ts).
  * Before the rule `skipsAtChangedRanges`, that only happened when an expired sequence got its first ranges.
  */
 function renewSkip(state: SequenceState, before: Definition, next: Definition, context: CommandContext): void {
@@ -204,7 +201,7 @@ function knownChange(change: DefinitionChange, rules: Rules): DefinitionChange {
   return Object.fromEntries(Object.entries(change).filter(([name]) => !tooNew.some((other) => other === name)));
 }
 
-/** Like `amend`, and carries over the counters that resets have moved (draws/carry-over.ts). */
+/** Like `amend`, and carries over the counters that resets have moved (bounds/carry-over.ts). */
 function amendAndCarry(
   state: SequenceState,
   sequence: Sequence,

@@ -1,7 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
+import { SKIP_FIELDS, skipDetails } from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import { SKIP_FIELDS, skipDetails } from "../draws/skip-records.js";
 import { invalid, isRefused, type Refused } from "../refusal.js";
 import { type NumberRef, settleNumber } from "../settlement/number.js";
 import { documentHolder, type ReservationRef, settleReservation } from "../settlement/reservation.js";

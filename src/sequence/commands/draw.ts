@@ -1,5 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext, CommandPlace } from "../apply-context.js";
+import { SKIP_FIELDS, skipDetails, skipOf, withSkip } from "../bounds/bounds.js";
 import type { AuditDetails, CommandKind, History, Whole } from "../command-kind.js";
 import { formatCivilDate, isSameDay } from "../definition/civil-date.js";
 import {
@@ -12,7 +13,6 @@ import {
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
-import { SKIP_FIELDS, skipDetails, skipOf, withSkip } from "../draws/skip-records.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused } from "../refusal.js";
 import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";

@@ -1,8 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
+import { awaitsRestoreSkip, endOf, openEnd, openEnds, putEnd } from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
 import { indexInAudit } from "../draws/allocate.js";
-import { endOf, openEnd, openEnds, putEnd } from "../draws/list-ends.js";
-import { awaitsRestoreSkip } from "../draws/skips.js";
 import { type Refused, refused } from "../refusal.js";
 import { messageIdOf } from "../state/idempotency-record.js";
 import type { Provenance } from "../state/provenance.js";

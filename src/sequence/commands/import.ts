@@ -1,5 +1,15 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
+import {
+  advanceToEnd,
+  ENDS_MAX,
+  firstSlot,
+  type LastListed,
+  locate,
+  noteEnds,
+  noteImport,
+  notGrantedIn,
+} from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import { closedRefusal } from "../definition/closed-periods.js";
@@ -12,19 +22,13 @@ import { tenantCopy, unusedCopy, versionRefusal } from "../definition-checks/val
 import { type Allocation, createSequence, indexInAudit, takeNumbers } from "../draws/allocate.js";
 import {
   drawnMeanwhile,
-  futureRefusal,
   grantRefusal,
-  hasDrawn,
   holeAfter,
   type ImportRequest,
   importParts,
   orderRefusal,
 } from "../draws/import-rules.js";
-import { advanceToEnd, ENDS_MAX, type LastListed, noteEnds } from "../draws/list-ends.js";
-import { firstSlot, locate } from "../draws/position.js";
-import { dateOf, resolveDrawTarget } from "../draws/select-series.js";
-import { noteImport } from "../draws/since-restore.js";
-import { notGrantedIn } from "../draws/skip-records.js";
+import { dateOf, futureRefusal, resolveDrawTarget } from "../draws/select-series.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
@@ -42,7 +46,7 @@ import {
   storedCase,
 } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
-import { NO_DAYS, type NumberRange, recordedStep, type Series } from "../state/series.js";
+import { hasDrawn, NO_DAYS, type NumberRange, recordedStep, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import { sizeOf } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
@@ -76,7 +80,7 @@ export interface Import extends NormalForms {
   /** The sequence didn't exist yet, so the numbers were parsed with this version of the per-tenant definition. */
   readonly sharedVersion?: number | undefined;
   /**
-   * The list's last number in each series (draws/list-ends.ts). Stored if the command is accepted, even if it adds no
+   * The list's last number in each series (bounds/list-ends.ts). Stored if the command is accepted, even if it adds no
    * numbers.
    */
   readonly ends?: readonly LastListed[];

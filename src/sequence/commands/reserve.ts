@@ -1,5 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
+import { skipDetails, skipOf, withSkip } from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
 import { EMPTY_SCOPE, givenScope, presentScope, type ScopeValues } from "../definition/template/template.js";
 import { profiledReserveRefusal } from "../definition-checks/profiles.js";
@@ -12,7 +13,6 @@ import {
   takeNumbers,
 } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
-import { skipDetails, skipOf, withSkip } from "../draws/skip-records.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { type EarlierDraw, partlyEndedRefusal, replay, toIdempotencyRecord } from "../retries/earlier-draw.js";

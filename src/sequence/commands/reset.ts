@@ -1,4 +1,19 @@
 import type { CommandContext } from "../apply-context.js";
+import {
+  forgetEnd,
+  goBelowCarried,
+  locate,
+  notGrantedIn,
+  openEnd,
+  openSeries,
+  type Position,
+  raisedToCarried,
+  recordSkip,
+  resetToRemember,
+  type SeriesLookup,
+  textFloor,
+  waiveSkipIfForced,
+} from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
 import { closedForGood } from "../compat/old-rules.js";
 import type { CivilDate } from "../definition/civil-date.js";
@@ -10,14 +25,7 @@ import { localDate } from "../definition/time-zone.js";
 import { profiledResetRefusal } from "../definition-checks/profiles.js";
 import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
-import { goBelowCarried, raisedToCarried } from "../draws/carried-counters.js";
-import { forgetEnd, openEnd } from "../draws/list-ends.js";
-import { locate, openSeries, type Position, type SeriesLookup } from "../draws/position.js";
-import { recordSkip, resetToRemember } from "../draws/restored-counters.js";
 import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
-import { notGrantedIn } from "../draws/skip-records.js";
-import { waiveSkipIfForced } from "../draws/skips.js";
-import { textFloor } from "../draws/text-floor.js";
 import type { Rules } from "../levels.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";

@@ -1,6 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
+import { isSkipping } from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
-import { isSkipping } from "../draws/since-restore.js";
 import type { Provenance } from "../state/provenance.js";
 import type { HistoryEnd, Restore, RestoreSkip, SequenceState } from "../state/state.js";
 import { CLUSTER } from "../text.js";

@@ -1,3 +1,4 @@
+import { isSkipping } from "../bounds/bounds.js";
 import { type Days, dayText } from "../definition/closed-periods.js";
 import {
   DEFINITION_SETTINGS,
@@ -9,7 +10,6 @@ import {
 } from "../definition/definition.js";
 import { hasExpired } from "../definition/ranges.js";
 import { todayOf } from "../draws/ranges.js";
-import { isSkipping } from "../draws/since-restore.js";
 import { type Rules, supports } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
 import { runOf } from "../slots/slots.js";

@@ -1,5 +1,15 @@
 import { invariant } from "../../lib/assert.js";
 import type { CommandContext } from "../apply-context.js";
+import {
+  assertSkipped,
+  firstFresh,
+  freeingReset,
+  locate,
+  openSeries,
+  type PendingSkip,
+  type Position,
+  recordRestoreSkip,
+} from "../bounds/bounds.js";
 import { closedRefusal } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import { lettersOf } from "../definition/definition-template.js";
@@ -23,7 +33,6 @@ import { DEFAULT_SETTINGS } from "../state/settings.js";
 import type { SlotRange } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { localName, tenantOf, withTenant } from "../tenants.js";
-import { firstFresh, freeingReset, locate, openSeries, type Position } from "./position.js";
 import { mayReuseOn, rangeToDrawFrom } from "./ranges.js";
 import {
   backdatingRefusal,
@@ -32,7 +41,6 @@ import {
   resolveDrawTarget,
   validityRefusal,
 } from "./select-series.js";
-import { assertSkipped, type PendingSkip, recordRestoreSkip } from "./skips.js";
 
 /** A request for numbers, with its scope normalized (state/normalize.ts). */
 export type NormalizedRequest = Pick<Draw, "prefix" | "count" | "contiguous" | "scope" | "documentDate">;

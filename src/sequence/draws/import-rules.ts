@@ -1,9 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
+import { rejectsImportsAboveCounter, textFloor } from "../bounds/bounds.js";
 import { wereImported } from "../compat/old-rules.js";
-import { daysFromCivil } from "../definition/civil-date.js";
-import type { Definition } from "../definition/definition.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
-import { localDate } from "../definition/time-zone.js";
 import { numberRenderer } from "../format/render.js";
 import type { Rules } from "../levels.js";
 import { invalid, messageOf, type Refused, refused } from "../refusal.js";
@@ -22,15 +20,13 @@ import {
 import { fillFrom, isImportedSlot, markOf, runFrom, runOf, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Drawn } from "../state/draw-request.js";
 import type { Sequence } from "../state/ledger.js";
-import { NO_FLOOR, type NumberRange, nextCounter, type Series } from "../state/series.js";
+import { hasDrawn, NO_FLOOR, type NumberRange, nextCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { ChangePosition } from "../state/slot-mark.js";
 import { type SlotRange, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
 import { ownRangeRefusal } from "./ranges.js";
-import { type DrawTarget, farDateRefusal } from "./select-series.js";
-import { isSkipping } from "./since-restore.js";
-import { textFloor } from "./text-floor.js";
+import type { DrawTarget } from "./select-series.js";
 
 // The checks of an import (commands/import.ts). The list comes from another system, or from the operator's own records
 // after a restore. The checks make sure that no number ends up on two documents, and that none is drawn again later.
@@ -135,20 +131,6 @@ function wasImported(state: SequenceState, { prefix, period, epoch, definition, 
 
 function firstNumberOf({ definition, date, scope, ranges }: Drawn): string {
   return numberRenderer(definition, date, scope)(ranges[0]?.first ?? 0);
-}
-
-/**
- * Rejects an import dated too far in the future, which is probably a typo. Imports may be dated any distance in the
- * past.
- */
-export function futureRefusal(
-  definition: Definition,
-  documentDate: string,
-  day: number,
-  time: number,
-): Refused | undefined {
-  const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
-  return isAhead ? farDateRefusal(definition, documentDate, day, time) : undefined;
 }
 
 /**
@@ -268,22 +250,6 @@ export function holeAfter(
   const bounds = { first: range.last + 1, last: knownFrom - 1 };
   const hole = within({ first: range.first, last: bounds.last, step }, bounds);
   return hole && { first: hole.first, last: hole.last };
-}
-
-/** Whether Folio itself drew the numbers at the end of the last run. */
-export function hasDrawn(series: Series): boolean {
-  return series.run !== undefined && series.run.last !== series.takenUntil;
-}
-
-/**
- * Whether imports above the counter must be rejected, because Folio drew the latest number itself: two systems would be
- * issuing numbers at once. That doesn't apply while skipping after a restore, when the list holds Folio's own lost
- * draws. Say a retry has drawn 21, and the list has 501 to 503. If those were rejected, Folio would issue them again
- * later.
- */
-export function rejectsImportsAboveCounter(state: SequenceState, series: Series | undefined, rules: Rules): boolean {
-  if (rules.importsPastRetries && isSkipping(state.restore())) return false;
-  return series !== undefined && hasDrawn(series) && series.current === series.run?.last;
 }
 
 /** Rejects new numbers that are outside the granted ranges, or whose range isn't valid on their date. */

@@ -1,4 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
+import { firstFresh, locate, raisedToCarried, skipsWithin } from "../bounds/bounds.js";
 import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import { periodOf } from "../definition/period.js";
 import { rangeHolding } from "../definition/ranges.js";
@@ -16,12 +17,9 @@ import { currentCounter, type Series } from "../state/series.js";
 import { scopeKeyOf } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { type Allocation, planAllocation, planInSequence, rangesOf } from "./allocate.js";
-import { raisedToCarried } from "./carried-counters.js";
-import { firstFresh, locate } from "./position.js";
 import { mayReuseOn, nextGranted, rangeToDrawFrom } from "./ranges.js";
 import { type RangeUse, rangeUse } from "./remaining.js";
 import { dateRefusal, scopeRefusal } from "./select-series.js";
-import { skipsWithin } from "./skips.js";
 
 // Predicts the next draw, for statuses, previews and warnings. It plans the draw as apply would, but changes no state.
 

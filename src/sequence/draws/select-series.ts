@@ -63,6 +63,20 @@ export function farDateRefusal(
   return invalid("documentDate", "farDate", { documentDate, far, prefix: definition.prefix });
 }
 
+/**
+ * Rejects an import dated too far in the future, which is probably a typo. Imports may be dated any distance in the
+ * past.
+ */
+export function futureRefusal(
+  definition: Definition,
+  documentDate: string,
+  day: number,
+  time: number,
+): Refused | undefined {
+  const isAhead = day > daysFromCivil(localDate(time, definition.zoneTransitions));
+  return isAhead ? farDateRefusal(definition, documentDate, day, time) : undefined;
+}
+
 /** Rejects dates outside the sequence's validity, such as the days for which a range was granted. */
 export function validityRefusal({ prefix, validFrom, validUntil }: Definition, date: CivilDate): Refused | undefined {
   if (validFrom === "" && validUntil === "") return undefined;

@@ -1,10 +1,9 @@
 import type { StateStore } from "../../raft/machine.js";
 import type { CommandContext } from "../apply-context.js";
+import { covering, owesRestoreSkip, readingPoint } from "../bounds/bounds.js";
 import { CONFIGURE, type Configure } from "../commands/configure.js";
 import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/correct-date.js";
 import { IMPORT, type Import, type Imported } from "../commands/import.js";
-import { covering, readingPoint } from "../draws/carried-counters.js";
-import { owesRestoreSkip } from "../draws/skips.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun, MovedNumber } from "../query-types/dry-runs.js";
 import { type Refused, refused } from "../refusal.js";

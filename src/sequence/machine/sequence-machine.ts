@@ -10,10 +10,9 @@ import type {
   PrepareResult,
   StateStore,
 } from "../../raft/machine.js";
+import { isSkipping, totalDistance } from "../bounds/bounds.js";
 import { applyCommand, type Command, type CommandResult } from "../command.js";
 import type { History } from "../command-kind.js";
-import { isSkipping } from "../draws/since-restore.js";
-import { totalDistance } from "../draws/skips.js";
 import { NumberRenderers } from "../format/render.js";
 import { rulesAt } from "../levels.js";
 import { keylessRefusal, keyRefusal } from "../state/api-keys.js";

@@ -2,6 +2,7 @@
 
 // Commands and their results
 
+export type { LastListed, UnfinishedImport } from "../bounds/bounds.js";
 export {
   type ChangeKey,
   type Command,
@@ -18,7 +19,6 @@ export {
 } from "../command.js";
 export { FORMAT_CHANGES_FIELD, RESET_COUNTERS_FIELD, restartRefusal } from "../commands/configure.js";
 export type { Reserved } from "../commands/reserve.js";
-export type { LastListed, UnfinishedImport } from "../draws/list-ends.js";
 export type {
   ClockSetBack,
   CommandResult,

@@ -1,9 +1,9 @@
+import type { ResetCounters } from "../bounds/bounds.js";
 import type { Configure, Configured } from "../commands/configure.js";
 import type { CorrectDate, DateCorrected } from "../commands/correct-date.js";
 import type { Import, Imported } from "../commands/import.js";
 import type { Definition } from "../definition/definition.js";
 import type { SharedNumber } from "../definition/overlap-index.js";
-import type { ResetCounters } from "../draws/carried-counters.js";
 import type { PortalWarnings } from "../format/portals.js";
 import type { Absent, Kind } from "../query-kind.js";
 import type { Refused } from "../refusal.js";
@@ -105,7 +105,7 @@ export interface ConfigureDryRun {
   readonly reset?: DatedCounter & { readonly isCarried: boolean };
   /** Present if the change gives the sequence new series while a restore may have lost some of its numbers. */
   readonly followsRestore?: true;
-  /** Replaces `followsRestore` and `reset` if the new series continue above all counters (draws/carry-over.ts). */
+  /** Replaces `followsRestore` and `reset` if the new series continue above all counters (bounds/carry-over.ts). */
   readonly carriesHighest?: true;
 }
 

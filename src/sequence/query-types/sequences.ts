@@ -1,7 +1,7 @@
+import type { UnfinishedImport } from "../bounds/bounds.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template/template.js";
-import type { UnfinishedImport } from "../draws/list-ends.js";
 import type { Limit, Stop } from "../draws/stops.js";
 import type { Absent, Kind, OrShared } from "../query-kind.js";
 import type { Refused } from "../refusal.js";

@@ -1,10 +1,10 @@
 import type { Settled as SettledRecord } from "../../generated/folio/sequence/v1/sequence.js";
 import { invariant } from "../../lib/assert.js";
+import { skipOf, withSkip } from "../bounds/bounds.js";
 import type { History } from "../command-kind.js";
 import { type CivilDate, formatCivilDate, parseCivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { EMPTY_SCOPE, presentScope, type ScopeValues } from "../definition/template/template.js";
-import { skipOf, withSkip } from "../draws/skip-records.js";
 import type { LastChange } from "../slots/slots.js";
 import type { DrawSkip, NumberRange } from "../state/series.js";
 

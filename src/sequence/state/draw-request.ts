@@ -61,7 +61,7 @@ export interface Drawn {
   readonly created: boolean;
   /** The numbers that came from the pool; absent if none did. */
   readonly reused?: readonly LastChange[];
-  /** The slots that the series skipped first (draws/skips.ts); absent if it skipped none. */
+  /** The slots that the series skipped first (bounds/skips.ts); absent if it skipped none. */
   readonly skipped?: DrawSkip;
 }
 

@@ -69,7 +69,7 @@ export interface DatedCounter {
   readonly lastDay: number;
 }
 
-/** Where a reset had left a counter when the reset rule or scope changed (draws/carried-counters.ts). */
+/** Where a reset had left a counter when the reset rule or scope changed (bounds/carried-counters.ts). */
 export interface CarriedCounter extends DatedCounter {
   /** The `identityText` of the settings that the counter belongs to; "" if it was merged, or is for a restore. */
   readonly identity: string;
@@ -122,7 +122,7 @@ export interface Floor {
   readonly latestDay: number;
   /** 0 if there is no floor. Each new floor gets the next number, so that a series applies it once. */
   readonly generation: number;
-  /** A series that hasn't applied this generation skips a restore's safety distance again (draws/skips.ts); 0 if none. */
+  /** A series that hasn't applied this generation skips a restore's safety distance again (bounds/skips.ts); 0 if none. */
   readonly skipGeneration: number;
 }
 

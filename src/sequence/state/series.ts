@@ -86,11 +86,11 @@ export interface Series extends SeriesRef {
   wasRestored: boolean;
   /** Counters from this one on were skipped by the latest restore, or drawn after it; undefined if that is unknown. */
   firstAfterRestore: number | undefined;
-  /** The entry in which this epoch last skipped a whole safety distance (draws/skips.ts); 0 if it never did. */
+  /** The entry in which this epoch last skipped a whole safety distance (bounds/skips.ts); 0 if it never did. */
   restoredIndex: number;
-  /** Set by an import that hasn't reached the end of its list (draws/list-ends.ts). */
+  /** Set by an import that hasn't reached the end of its list (bounds/list-ends.ts). */
   listEnd: ListEnd | undefined;
-  /** The definition's version when a reset last went below a carried counter (draws/carried-counters.ts); 0 if none did. */
+  /** The definition's version when a reset last went below a carried counter (bounds/carried-counters.ts); 0 if none did. */
   loweredVersion: number;
   /**
    * Where a reset had left the counter before a restore's skip moved it on; NO_FLOOR if no reset held it. undefined if
@@ -338,4 +338,9 @@ export function guardCurrent(series: Series): void {
 export function applyFloor(series: Series, floor: number, generation: number): void {
   series.floorGeneration = generation;
   if (floor > series.guard) series.guard = floor;
+}
+
+/** Whether Folio itself drew the numbers at the end of the last run. */
+export function hasDrawn(series: Series): boolean {
+  return series.run !== undefined && series.run.last !== series.takenUntil;
 }

@@ -61,7 +61,7 @@ export interface SinceRestore {
   /** The log entry that last wrote this row. */
   readonly index: number;
   /**
-   * The counters from which the series skips the safety distance again (draws/skip-points.ts). Ascending, at most one
+   * The counters from which the series skips the safety distance again (bounds/skip-points.ts). Ascending, at most one
    * per range.
    */
   readonly skipPoints: readonly number[];
@@ -179,7 +179,7 @@ export interface SequenceState {
   restore(): Restore | undefined;
   putRestore(restore: Restore): void;
   /**
-   * Can return a leftover from an earlier restore or a deleted sequence. Use draws/since-restore.ts, which ignores
+   * Can return a leftover from an earlier restore or a deleted sequence. Use bounds/since-restore.ts, which ignores
    * those.
    */
   sinceRestore(series: SeriesRef): SinceRestore | undefined;

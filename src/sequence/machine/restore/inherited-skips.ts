@@ -1,6 +1,5 @@
 import { eachRow, type StateStore } from "../../../raft/machine.js";
-import { isSkipping } from "../../draws/since-restore.js";
-import { totalDistance } from "../../draws/skips.js";
+import { isSkipping, totalDistance } from "../../bounds/bounds.js";
 import { NO_FLOOR, type SeriesRef } from "../../state/series.js";
 import type { LostCounter, Restore, RestoreSkip } from "../../state/state.js";
 import { ALL_SERIES } from "../codec/row-keys.js";

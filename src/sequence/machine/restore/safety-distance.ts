@@ -1,13 +1,12 @@
 import { invariant } from "../../../lib/assert.js";
 import type { StateStore } from "../../../raft/machine.js";
+import { firstSlot, locate, openEnd } from "../../bounds/bounds.js";
 import type { Command, Provenance, Reset } from "../../command.js";
 import type { Definition } from "../../definition/definition.js";
 import { isSameFormat } from "../../definition/overlap-index.js";
 import { dayOfPeriod } from "../../definition/period.js";
 import { countUngranted } from "../../definition/ranges.js";
 import { localDate } from "../../definition/time-zone.js";
-import { openEnd } from "../../draws/list-ends.js";
-import { firstSlot, locate } from "../../draws/position.js";
 import { distanceInSlots } from "../../draws/ranges.js";
 import { reaches } from "../../draws/select-series.js";
 import { NEWEST_RULES } from "../../levels.js";

@@ -1,9 +1,15 @@
+import {
+  covering,
+  lastSkippedDay,
+  type ResetCounters,
+  readingPoint,
+  resetBelowSkip,
+  withinLimit,
+} from "../../../bounds/bounds.js";
 import type { Configure } from "../../../command.js";
 import { daysFromCivil } from "../../../definition/civil-date.js";
 import { dayOfPeriod, periodEndDays } from "../../../definition/period.js";
 import { localDate } from "../../../definition/time-zone.js";
-import { covering, type ResetCounters, readingPoint, withinLimit } from "../../../draws/carried-counters.js";
-import { lastSkippedDay, resetBelowSkip } from "../../../draws/restored-counters.js";
 import { reaches } from "../../../draws/select-series.js";
 import type { Rules } from "../../../levels.js";
 import { BEFORE_ALL_DAYS, type DatedCounter, type Sequence } from "../../../state/ledger.js";

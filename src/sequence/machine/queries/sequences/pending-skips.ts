@@ -1,9 +1,8 @@
+import { isSkipping, owesRestoreSkip, skipsWithin, wasImportedSinceRestore } from "../../../bounds/bounds.js";
 import { isHardClosed } from "../../../definition/closed-periods.js";
 import { periodOf } from "../../../definition/period.js";
 import { localDate } from "../../../definition/time-zone.js";
 import { reaches } from "../../../draws/select-series.js";
-import { isSkipping, wasImportedSinceRestore } from "../../../draws/since-restore.js";
-import { owesRestoreSkip, skipsWithin } from "../../../draws/skips.js";
 import type { Found } from "../../../query.js";
 import type { SeriesRef } from "../../../state/series.js";
 import { definitionRange, rangeBySeries, seriesKey } from "../../codec/row-keys.js";

@@ -1,9 +1,9 @@
 import { StoredUnfinished } from "../../../../generated/folio/sequence/v1/sequence.js";
+import { endOf, openEnd, type UnfinishedImport } from "../../../bounds/bounds.js";
 import { civilFromDays } from "../../../definition/civil-date.js";
 import { ALL_DAYS, type Days, daysOfPeriod } from "../../../definition/closed-periods.js";
 import type { Definition } from "../../../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodStartDays } from "../../../definition/period.js";
-import { endOf, openEnd, type UnfinishedImport } from "../../../draws/list-ends.js";
 import { dateRefusal, scopeRefusal } from "../../../draws/select-series.js";
 import { numberRenderer } from "../../../format/render.js";
 import type { Found, Query } from "../../../query.js";

@@ -1,10 +1,10 @@
 import { StoredAuditLink, StoredSlotIndex } from "../../../../generated/folio/sequence/v1/sequence.js";
 import type { StateRange, StateRow } from "../../../../raft/machine.js";
 import type { AuditRecord } from "../../../audit-trail.js";
+import { SKIP_REASONS } from "../../../bounds/bounds.js";
 import { type CivilDate, parseCivilDate } from "../../../definition/civil-date.js";
 import type { Definition } from "../../../definition/definition.js";
 import type { ScopeValues } from "../../../definition/template/template.js";
-import { SKIP_REASONS } from "../../../draws/skip-records.js";
 import type { NumberSlot } from "../../../format/parse.js";
 import { type Rules, rulesAt } from "../../../levels.js";
 import type { FoundNumber } from "../../../query-types/numbers.js";

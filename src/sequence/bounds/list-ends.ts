@@ -4,6 +4,7 @@ import { periodEndDays, periodStartDays } from "../definition/period.js";
 import { rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
+import { type DrawTarget, futureRefusal, resolveDrawTarget } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
 import { isRefused } from "../refusal.js";
 import { keyRefusal } from "../state/api-keys.js";
@@ -20,8 +21,7 @@ import {
   type SeriesRef,
 } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-import { futureRefusal, rejectsImportsAboveCounter } from "./import-rules.js";
-import { type DrawTarget, resolveDrawTarget } from "./select-series.js";
+import { rejectsImportsAboveCounter } from "./since-restore.js";
 
 // An import takes many commands, and may stop after any of them. So its first command announces the last number that
 // the list has for each series: the list end. A draw that comes before the import has finished skips past that end

@@ -2,9 +2,9 @@ import type { CommandContext } from "../apply-context.js";
 import type { Definition } from "../definition/definition.js";
 import { hasExpired, rangeHolding, rangeIndex } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
+import { nextGranted, nextRange, todayOf } from "../draws/ranges.js";
 import { NO_FLOOR } from "../state/series.js";
 import type { Restore, SequenceState } from "../state/state.js";
-import { nextGranted, nextRange, todayOf } from "./ranges.js";
 import { isSkipping, sinceRestore } from "./since-restore.js";
 
 // A restore counts its safety distance within the granted ranges that are in the backup. But the lost entries may have

@@ -1,4 +1,5 @@
-import type { SeriesRef } from "../state/series.js";
+import type { Rules } from "../levels.js";
+import { hasDrawn, type Series, type SeriesRef } from "../state/series.js";
 import type { Restore, SequenceState, SinceRestore } from "../state/state.js";
 
 const NOTHING: SinceRestore = { index: 0, skipPoints: [], importedIndex: 0 };
@@ -33,4 +34,15 @@ export function wasImportedSinceRestore(state: SequenceState, name: SeriesRef): 
 export function noteImport(state: SequenceState, name: SeriesRef, index: number): void {
   if (!isSkipping(state.restore()) || wasImportedSinceRestore(state, name)) return;
   state.putSinceRestore(name, { ...sinceRestore(state, name), index, importedIndex: index });
+}
+
+/**
+ * Whether imports above the counter must be rejected, because Folio drew the latest number itself: two systems would be
+ * issuing numbers at once. That doesn't apply while skipping after a restore, when the list holds Folio's own lost
+ * draws. Say a retry has drawn 21, and the list has 501 to 503. If those were rejected, Folio would issue them again
+ * later.
+ */
+export function rejectsImportsAboveCounter(state: SequenceState, series: Series | undefined, rules: Rules): boolean {
+  if (rules.importsPastRetries && isSkipping(state.restore())) return false;
+  return series !== undefined && hasDrawn(series) && series.current === series.run?.last;
 }

@@ -1,4 +1,3 @@
-import { mayStemFromSkip } from "../compat/carried-counters.js";
 import { daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { localDate } from "../definition/time-zone.js";
@@ -16,6 +15,7 @@ import { NO_FLOOR } from "../state/series.js";
 import { identityText } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 import { appendCarried, withAdded } from "./carried-counters.js";
+import { mayStemFromSkip } from "./dormant-counters.js";
 import { issuedExtent } from "./restored-counters.js";
 import { isSkipping } from "./since-restore.js";
 

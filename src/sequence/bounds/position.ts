@@ -1,4 +1,3 @@
-import { dormantSinceRestore } from "../compat/carried-counters.js";
 import { highestOfOtherSpellings } from "../compat/spellings.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
@@ -10,6 +9,7 @@ import type { NormalForms } from "../state/normalize.js";
 import { applyFloor, NO_FLOOR, nextCounter, type Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
 import { carriedCounter } from "./carried-counters.js";
+import { dormantSinceRestore } from "./dormant-counters.js";
 import { type PendingSkip, skipBeforeDraw, wasRaised } from "./skips.js";
 
 // Where a series continues. Usually that is one step after its counter, but five things can hold it higher:
@@ -78,7 +78,7 @@ export function firstSlot(definition: Definition, { found, floor }: Bounded): nu
   return nextCounter(definition, found?.current, floor);
 }
 
-/** The first slot after the pending skip. Granted ranges can move a draw further (ranges.ts). */
+/** The first slot after the pending skip. Granted ranges can move a draw further (draws/ranges.ts). */
 export function firstFresh(definition: Definition, { found, floor, pending }: Bounded): number | undefined {
   return nextCounter(definition, pending?.range?.last ?? found?.current, floor);
 }

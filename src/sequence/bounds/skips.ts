@@ -1,5 +1,6 @@
 import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../definition/definition.js";
+import { distanceInSlots } from "../draws/ranges.js";
 import {
   type DrawSkip,
   NO_FLOOR,
@@ -11,7 +12,6 @@ import {
 } from "../state/series.js";
 import type { Restore, RestoreSkip, SequenceState } from "../state/state.js";
 import { endOf, openEnd } from "./list-ends.js";
-import { distanceInSlots } from "./ranges.js";
 import { isSkipping } from "./since-restore.js";
 import { passSkipPoints, reachedSkipPoint, skipPoints } from "./skip-points.js";
 
