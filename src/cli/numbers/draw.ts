@@ -1,14 +1,13 @@
 import { type Command, Option } from "@commander-js/extra-typings";
 import type { Body, Replayable } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
-import { unfinishedLines } from "../../imports/unfinished.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";
 import { count } from "../base/option-values.js";
 import { addAuthorOptions, addScopeOptions, authorFields, scopeFields } from "../base/scope-options.js";
-import { type Effect, LISTING, remoteWrite } from "../effects.js";
-import { DRAW_CODES, SEQUENCE_READ_CODES } from "../exit-codes.js";
+import { type Effect, remoteWrite } from "../effects.js";
+import { DRAW_CODES } from "../exit-codes.js";
 import { type OutputFormat, writeLine, writeListing, writeNumbers, writeRecord } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";
 import { confirmNewPrefix, YES_OPTION } from "./confirm-new-prefix.js";
@@ -143,36 +142,4 @@ function writeBatch(output: OutputFormat, body: Body<"drawNumbers">): void {
     );
     writeRows(ranges, rangeColumns);
   });
-}
-
-/** Redundant status fields that only exist for clients of the older counter service. */
-const LEGACY_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
-
-const STATUS_CSV = [
-  ...["prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released"],
-  ...["reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id"],
-  ...["applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"],
-  ...["refusal", "refusal_code", "unfinished_imports"],
-];
-
-export function statusCommand() {
-  const command = defineCommand("status", { effect: LISTING, exitCodes: SEQUENCE_READ_CODES })
-    .description("show a sequence's next number and status")
-    .argument("<prefix>", "the sequence");
-  const scoped = addScopeOptions(command).addOption(
-    new Option(
-      "--consistency <kind>",
-      "the read consistency: linearizable, or local (reads this node's own state, which may be stale)",
-    ).choices(["linearizable", "local"]),
-  );
-  return addServerOptions(scoped, ["folio status SG", "folio status SG --consistency local -o json"]).action(
-    async (prefix, options) => {
-      const request = { prefix, consistency: options.consistency, ...scopeFields(options) };
-      const body = await connect(options).call("getStatus", request);
-      if (options.output !== "table") return writeRecord(options.output, body, STATUS_CSV);
-      const { unfinished_imports: unfinished = [], ...status } = body;
-      writeRecord(options.output, status, STATUS_CSV, process.stdout.isTTY ? LEGACY_FIELDS : []);
-      for (const line of unfinishedLines(unfinished)) writeLine(line);
-    },
-  );
 }

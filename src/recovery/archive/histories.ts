@@ -30,21 +30,21 @@ export interface History {
   readonly state: Pick<StateStore, "get">;
 }
 
-type Position = Pick<BlockId, "index" | "entryHash">;
+type HashedEntry = Pick<BlockId, "index" | "entryHash">;
 
 /**
  * Whether the node has applied the block's entry. It compares the entry's hash, and not the journal's, which also
  * covers the results. If only the results differ, either this node or the archive's writer computed them wrongly. The
  * nodes' digests decide which, and a mismatch here would let one faulty leader stop a healthy cluster.
  */
-export function hasApplied({ state, appliedIndex }: History, block: Position): boolean {
+export function hasApplied({ state, appliedIndex }: History, block: HashedEntry): boolean {
   return block.index <= appliedIndex && blockIdAt(state, block.index)?.entryHash === block.entryHash;
 }
 
 /**
  * A record of where a cluster's history ended. A restore stores one for each history whose numbers it accounted for.
  */
-export function endAt(clusterId: string, { index, entryHash }: Position): HistoryEnd {
+export function endAt(clusterId: string, { index, entryHash }: HashedEntry): HistoryEnd {
   return { clusterId, index, entryHash };
 }
 

@@ -33,8 +33,8 @@ export {
   freeingReset,
   locate,
   openSeries,
-  type Position,
   type SeriesLookup,
+  type SeriesPosition,
 } from "./position.js";
 export { lastSkippedDay, recordSkip, resetBelowSkip, resetToRemember } from "./restored-counters.js";
 export { isSkipping, noteImport, rejectsImportsAboveCounter, wasImportedSinceRestore } from "./since-restore.js";

@@ -36,7 +36,7 @@ export interface SeriesLookup {
 }
 
 /** A series and its bounds. A bound that doesn't exist is NO_FLOOR. */
-export interface Position {
+export interface SeriesPosition {
   /** The stored series; undefined before its first draw, import or reset. */
   readonly found: Series | undefined;
   /** Other series may have issued the same texts up to this counter. */
@@ -54,7 +54,7 @@ export function locate(
   sequence: Sequence,
   lookup: SeriesLookup,
   { rules, time }: { readonly rules: Rules; readonly time: number },
-): Position {
+): SeriesPosition {
   const { definition, ledger } = sequence;
   const { place } = lookup;
   const found = state.series(definition.prefix, place.period, place.scopeKey);
@@ -71,7 +71,7 @@ export function locate(
   return { found, issued, carried, floor, pending };
 }
 
-type Bounded = Pick<Position, "found" | "floor" | "pending">;
+type Bounded = Pick<SeriesPosition, "found" | "floor" | "pending">;
 
 /** The first slot above the counter and the floor; undefined if it would exceed the maximum. */
 export function firstSlot(definition: Definition, { found, floor }: Bounded): number | undefined {
@@ -86,7 +86,7 @@ export function firstFresh(definition: Definition, { found, floor, pending }: Bo
 /**
  * If only a carried counter leaves a series without numbers, the value to which a reset frees it; otherwise undefined.
  */
-export function freeingReset(definition: Definition, { found, issued, carried }: Position): number | undefined {
+export function freeingReset(definition: Definition, { found, issued, carried }: SeriesPosition): number | undefined {
   const own = firstSlot(definition, { found, floor: issued });
   if (own === undefined || firstSlot(definition, { found, floor: Math.max(issued, carried) }) !== undefined) {
     return undefined;

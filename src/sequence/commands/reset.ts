@@ -6,11 +6,11 @@ import {
   notGrantedIn,
   openEnd,
   openSeries,
-  type Position,
   raisedToCarried,
   recordSkip,
   resetToRemember,
   type SeriesLookup,
+  type SeriesPosition,
   textFloor,
   waiveSkipIfForced,
 } from "../bounds/bounds.js";
@@ -203,7 +203,7 @@ function targetOf(
 function planMove(
   state: SequenceState,
   { sequence, days }: Target,
-  { found, floor }: Position,
+  { found, floor }: SeriesPosition,
   wanted: Parameters<typeof planReset>[3],
 ): SeriesReset | Refused {
   const frozen = frozenResetRefusal(state, { sequence, found, days, floor }, wanted);
@@ -215,7 +215,7 @@ function finishMove(
   state: SequenceState,
   { sequence, days }: Target,
   series: Series,
-  plan: SeriesReset & Pick<Position, "carried">,
+  plan: SeriesReset & Pick<SeriesPosition, "carried">,
   context: CommandContext,
 ): ResetDone {
   goBelowCarried(sequence, series, days);

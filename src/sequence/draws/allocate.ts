@@ -7,8 +7,8 @@ import {
   locate,
   openSeries,
   type PendingSkip,
-  type Position,
   recordRestoreSkip,
+  type SeriesPosition,
 } from "../bounds/bounds.js";
 import { closedRefusal } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
@@ -154,7 +154,7 @@ export function planInSequence(
 }
 
 /** Names the reset that helps, if only a carried counter leaves the series without numbers. */
-function carriedRefusal(definition: Definition, position: Position, rules: Rules): Refused | undefined {
+function carriedRefusal(definition: Definition, position: SeriesPosition, rules: Rules): Refused | undefined {
   const newValue = rules.namesCarriedCounters ? freeingReset(definition, position) : undefined;
   if (newValue === undefined) return undefined;
   return refused("EXHAUSTED", "", "carriedPastEnd", { prefix: definition.prefix, counter: position.carried, newValue });

@@ -27,7 +27,7 @@ const EMPTY = reasonWith(
 const AWAITS_VOTE = reasonWith("awaitingPromotion", "The node has caught up, and is waiting to become a voter.");
 
 /** What the node's status depends on in other subsystems. */
-export interface Progress {
+export interface LoopState {
   readonly hasSession: boolean;
   readonly isFetching: boolean;
   /** Also true between attempts to fetch it, such as while the leader is sending snapshots to two other nodes. */
@@ -195,22 +195,22 @@ export class Health implements ApplyObserver {
   }
 
   /** Called periodically. */
-  watch(core: RaftCore, now: number, progress: Progress): void {
+  watch(core: RaftCore, now: number, loop: LoopState): void {
     this.#skew.watch(core, { now, wall: this.#context.ports.clock.wall() });
     this.#slowDisk.watch(core, now);
     this.#stalledCommit.watch(core, now);
-    this.#watchReplication(core, now, progress);
+    this.#watchReplication(core, now, loop);
     this.alarm.watch(core, now);
     this.#clockAhead.watch();
     this.#check.judge();
-    this.report(core, now, progress);
+    this.report(core, now, loop);
   }
 
   /**
    * Checks whether replication to this node has stalled. It compares with the highest commit index that any member
    * reports, because the leader's own status may be stuck on the same bad link as its entries.
    */
-  #watchReplication(core: RaftCore, now: number, { needsSnapshot }: Progress): void {
+  #watchReplication(core: RaftCore, now: number, { needsSnapshot }: LoopState): void {
     const thisNode = { appliedIndex: this.#context.replicated.applied.index, needsSnapshot };
     const statuses = core.configuration.members.flatMap(({ id }) => this.#membership.peers.statusOf(id) ?? []);
     // Ignore statuses from other terms. They may name entries that were lost when disks were rolled back, and would keep
@@ -228,7 +228,7 @@ export class Health implements ApplyObserver {
   }
 
   /** Sends the status to all peers if that is due. Called in every turn. */
-  report(core: RaftCore, now: number, progress: Progress): void {
+  report(core: RaftCore, now: number, loop: LoopState): void {
     const { replicated, scheduler } = this.#context;
     this.#elections.watch(core, now);
     if (replicated.applied.index !== this.#reportedIndex) {
@@ -238,15 +238,15 @@ export class Health implements ApplyObserver {
     }
     if (now - this.#statusSentAt < (this.isBusy(now) ? LIMITS.busyStatusIntervalMs : LIMITS.statusIntervalMs)) return;
     this.#statusSentAt = now;
-    this.sendStatus(this.#membership.peers.connectedPeers, core, progress);
+    this.sendStatus(this.#membership.peers.connectedPeers, core, loop);
   }
 
   /**
    * Also called as soon as a peer connects, so that it can check its log against what it had acknowledged
    * (`lostEntries`).
    */
-  sendStatus(peers: readonly NodeId[], core: RaftCore, progress: Progress): void {
-    const status = buildStatus(core, this.#selfReport(progress), {
+  sendStatus(peers: readonly NodeId[], core: RaftCore, loop: LoopState): void {
+    const status = buildStatus(core, this.#selfReport(loop), {
       ...this.#check.reported,
       // How this node's log compares with its backup archive.
       witness: this.alarm.report,
@@ -254,11 +254,11 @@ export class Health implements ApplyObserver {
     const { transport, clock } = this.#context.ports;
     const { links, isStopAnnounced: isStopping } = this.#membership.peers;
     const toVoters = voterIds(core.configuration).flatMap((id) => (id === core.id ? [] : links.reportOn(id)));
-    const vitals = { sentAtMs: clock.monotonic(), links: toVoters, syncMs: progress.syncMs, isStopping };
+    const vitals = { sentAtMs: clock.monotonic(), links: toVoters, syncMs: loop.syncMs, isStopping };
     for (const peer of peers) transport.send(peer, [{ ...status, vitals: { ...vitals, echoMs: links.echoFor(peer) } }]);
   }
 
-  view(progress: Progress): ReplicaView {
+  view(loop: LoopState): ReplicaView {
     const membership = this.#membership;
     const timeAheadMs = this.#clockAhead.aheadMs;
     const { clock } = this.#context.ports;
@@ -267,7 +267,7 @@ export class Health implements ApplyObserver {
     const current = this.#clockAhead.warning || membership.warning || skew;
     // A dropped end's warning lasts until the next start, so it must not hide another.
     const warning = [current, this.droppedEnd?.warning].filter(Boolean).join(" ");
-    const report = this.#selfReport(progress);
+    const report = this.#selfReport(loop);
     const self = {
       ...report,
       refusal: this.#refusal(report),
@@ -275,17 +275,17 @@ export class Health implements ApplyObserver {
       level: membership.level.current,
       timeAheadMs,
       clockSkewMs: membership.core && membership.peers.clocks.ownSkew(voterIds(membership.core.configuration), at),
-      syncMs: progress.syncMs,
+      syncMs: loop.syncMs,
       recentElections: this.#elections.count(clock.monotonic()),
       warning,
     };
     return membership.core === undefined ? nonMemberView(self) : buildView(membership.core, self, membership);
   }
 
-  #selfReport(progress: Progress): SelfReport {
+  #selfReport(loop: LoopState): SelfReport {
     const { nodeId, restAddress, grpcAddress } = this.#context.options;
     const appliedIndex = this.#context.replicated.applied.index;
-    const reason = this.#unreadyReason(progress);
+    const reason = this.#unreadyReason(loop);
     return { nodeId, restAddress, grpcAddress, appliedIndex, reason, blockage: this.#blockage() };
   }
 
@@ -317,7 +317,7 @@ export class Health implements ApplyObserver {
     return core?.leader !== undefined && core.hasQuorum ? blockage : reasonFor("noLeader");
   }
 
-  #unreadyReason(progress: Progress): Reason {
+  #unreadyReason(loop: LoopState): Reason {
     const { lifecycle, gate, options } = this.#context;
     if (!lifecycle.isServing) return reasonWith("stopping", STOPPING);
     if (this.#remedy.text !== "") {
@@ -336,10 +336,10 @@ export class Health implements ApplyObserver {
     // so `core.leader` stays set.
     if (!core.hasQuorum && !isVoter(core.configuration, core.id))
       return reasonWith("leaderSilent", "The node has not heard from the leader recently.");
-    const snapshot = snapshotReason(progress);
+    const snapshot = snapshotReason(loop);
     if (snapshot !== "") return reasonWith("needsSnapshot", snapshot);
     if (this.#stallReason.text !== "") return this.#stallReason;
-    if (!progress.hasSession) return this.#noSessionReason(core);
+    if (!loop.hasSession) return this.#noSessionReason(core);
     if (gate.unreadiness.text !== "") return gate.unreadiness;
     const lacksVote = options.awaitsVote === true && !isVoter(core.configuration, core.id);
     return lacksVote ? AWAITS_VOTE : NO_REASON;
@@ -421,7 +421,7 @@ function lostEntries(from: NodeId, status: PeerStatus, core: RaftCore): StorageF
   return new StorageFailure("DAMAGED", explain("acknowledgedEntriesLost", { finding }));
 }
 
-function snapshotReason({ isFetching, needsSnapshot }: Progress): string {
+function snapshotReason({ isFetching, needsSnapshot }: LoopState): string {
   if (isFetching) return "The node is too far behind and is fetching a snapshot.";
   return needsSnapshot ? "The node is too far behind and is waiting for a snapshot." : "";
 }
