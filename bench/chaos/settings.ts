@@ -6,9 +6,10 @@ import { UsageError } from "../lib/usage.js";
 export type Settings = Readonly<Record<string, string>>;
 
 /** The benchmark's callers and proxies depend on these. */
+// biome-ignore format: several to a line
 const RESERVED = [
-  ...["NODE_ID", "PEERS", "JOIN", "DATA_DIR", "ADMIN_API_KEYS"],
-  ...["HOST", "ADVERTISE_ADDRESS", "PORT", "GRPC_PORT", "PEER_PORT", "TLS_DIR"],
+  "NODE_ID", "PEERS", "JOIN", "DATA_DIR", "ADMIN_API_KEYS",
+  "HOST", "ADVERTISE_ADDRESS", "PORT", "GRPC_PORT", "PEER_PORT", "TLS_DIR",
 ];
 /** Local nodes also get these from the benchmark's environment. */
 const INHERITED = ["ELECTION_TIMEOUT_MS", "FRONT_PROCESSES"];

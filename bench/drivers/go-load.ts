@@ -15,10 +15,11 @@ const GRACE_MS = 20_000;
  * Debian's packages for etcd's Go client. They are only unpacked, because installing them would replace the
  * golang/protobuf that Folio's client needs with an older one.
  */
+// biome-ignore format: several to a line
 const ETCD_PACKAGES = [
-  ...["etcd-server", "github-golang-protobuf-1-3", "github-gogo-protobuf", "github-google-uuid"],
-  ...["github-coreos-go-semver", "github-coreos-go-systemd", "github-coreos-pkg"],
-  ...["go.uber-zap", "go.uber-atomic", "go.uber-multierr"],
+  "etcd-server", "github-golang-protobuf-1-3", "github-gogo-protobuf", "github-google-uuid",
+  "github-coreos-go-semver", "github-coreos-go-systemd", "github-coreos-pkg",
+  "go.uber-zap", "go.uber-atomic", "go.uber-multierr",
 ].map((name) => `golang-${name}-dev`);
 
 export type Draws = (counter: string, inFlight: number, seconds: number) => Promise<LoadOutcome>;

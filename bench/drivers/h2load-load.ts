@@ -40,10 +40,11 @@ export const h2loadLoad: LoadGenerator = {
       const log = join(folder, "log");
       writeFileSync(data, call.frame);
       const { connections, streams } = spread(inFlight);
+      // biome-ignore format: several to a line
       const parameters = [
-        ...["-D", String(seconds), "-t", "1", "-c", String(connections), "-m", String(streams)],
-        ...["-d", data, "-H", "content-type: application/grpc", "-H", "te: trailers"],
-        ...["--log-file", log, `http://${host}:${port}${call.path}`],
+        "-D", String(seconds), "-t", "1", "-c", String(connections), "-m", String(streams),
+        "-d", data, "-H", "content-type: application/grpc", "-H", "te: trailers",
+        "--log-file", log, `http://${host}:${port}${call.path}`,
       ];
       await runProgram("h2load", parameters, seconds * 1000 + graceMs);
       return parseH2load(readFileSync(log, "utf8"), seconds, connections * streams);

@@ -29,9 +29,10 @@ import { tenants } from "./tenants.js";
 import { transfer } from "./transfer.js";
 import { twoFailures } from "./two-failures.js";
 
+// biome-ignore format: several to a line
 const scenarios: readonly Scenario[] = [
-  ...[draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials],
-  ...[archive, scale, sequences, tenants, tenantImport, oldBooks, largeBooks, cutOff],
+  draws, transfer, restart, join, twoFailures, growth, bounded, flips, backup, stores, orders, credentials,
+  archive, scale, sequences, tenants, tenantImport, oldBooks, largeBooks, cutOff,
 ];
 
 function write(text: string): void {

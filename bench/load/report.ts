@@ -146,9 +146,10 @@ function spreadTable(spread: readonly Spread[]): string {
 
 export function table(rows: readonly Row[]): string {
   const output = new Table({
+    // biome-ignore format: several to a line
     head: [
-      ...["load", "in flight", "draws/s", "p50 ms", "p95", "p99", "max", "failed"],
-      ...["commands/entry", "entries/sync", "bare/s", "ratio", "status"],
+      "load", "in flight", "draws/s", "p50 ms", "p95", "p99", "max", "failed",
+      "commands/entry", "entries/sync", "bare/s", "ratio", "status",
     ],
     style: { head: [], border: [], compact: true },
     colAligns: ["left", ...Array.from({ length: 11 }, () => "right" as const), "left"],

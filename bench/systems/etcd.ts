@@ -101,11 +101,12 @@ export function spawnEtcd(
   members: readonly EtcdMember[],
   flags: readonly string[] = [],
 ): ServerProcess {
+  // biome-ignore format: several to a line
   const parameters = [
-    ...["--name", name, "--data-dir", join(folder, name), "--logger", "zap", "--log-level", "error"],
-    ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
-    ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", advertisedPeerUrl],
-    ...["--initial-cluster", members.map((member) => `${member.name}=${member.advertisedPeerUrl}`).join(",")],
+    "--name", name, "--data-dir", join(folder, name), "--logger", "zap", "--log-level", "error",
+    "--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl,
+    "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", advertisedPeerUrl,
+    "--initial-cluster", members.map((member) => `${member.name}=${member.advertisedPeerUrl}`).join(","),
     ...flags,
   ];
   // Linux's scheduler shares the CPU equally between sessions. `detached` gives etcd its own, like each Folio node.

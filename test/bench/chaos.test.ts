@@ -200,9 +200,10 @@ t.test("the page leads with each fault's pause in plain words, with all systems 
 t.test("downtime is measured until the next new number is issued, or until the run ends", async (t) => {
   const fault = (index: number, fromMs: number) =>
     ({ index, kind: "kill", nodes: [1], hitsLeader: true, fromMs, toMs: fromMs + 50 }) as const;
+  // biome-ignore format: several to a line
   const calls = [
-    ...[call(0, "draw", 1), call(110, "draw", "failed"), call(120, "draw", "unknown"), call(150, "read", 1)],
-    ...[call(200, "draw", 1, "d0"), call(298, "draw", 2), call(398, "draw", 3)],
+    call(0, "draw", 1), call(110, "draw", "failed"), call(120, "draw", "unknown"), call(150, "read", 1),
+    call(200, "draw", 1, "d0"), call(298, "draw", 2), call(398, "draw", 3),
   ];
   const { faults, byKind, timeline, checked } = summarize(runWith(calls, [fault(0, 100), fault(1, 400)]));
   t.same(

@@ -17,8 +17,9 @@ export interface FileResult extends FileReport {
 
 const HAS_PROCESS_GROUPS = process.platform !== "win32";
 /** V8's background threads take CPU time from the other workers, and most test code doesn't run long enough to repay it. */
+// biome-ignore format: several to a line
 const V8_FLAGS = [
-  ...["--min-semi-space-size=32", "--max-semi-space-size=32", "--single-threaded-gc"],
+  "--min-semi-space-size=32", "--max-semi-space-size=32", "--single-threaded-gc",
   // Keep the bytecode of idle functions, because later test files will call them again.
   "--no-flush-bytecode",
   // Makes V8 wait longer before it optimizes a function. Newer versions of Node don't have this flag.

@@ -8,14 +8,16 @@ import { type SuspiciousId, suspiciousId } from "../../src/sequence/suspicious-i
  */
 const ZERO = "00000000-0000-0000-0000-000000000000";
 const EXAMPLES: Record<SuspiciousId, readonly string[]> = {
+  // biome-ignore format: several to a line
   expression: [
-    ...["{{ $json.id }}", "${id}", "#{id}", "{row.id}", "{0}", "{}", "<%= id %>", "$(uuidgen)", "$id", "%ID%", "%s"],
-    ...["[object Object]", "<function uuid4 at 0x7f3a>", "System.Object[]", "<invoice id>", "{!Invoice.Id}"],
-    ...["System.Byte[]", "System.String[]", "[B@1b6d3586", "[Ljava.lang.String;@4554617c", "Array", "Resource id #5"],
+    "{{ $json.id }}", "${id}", "#{id}", "{row.id}", "{0}", "{}", "<%= id %>", "$(uuidgen)", "$id", "%ID%", "%s",
+    "[object Object]", "<function uuid4 at 0x7f3a>", "System.Object[]", "<invoice id>", "{!Invoice.Id}",
+    "System.Byte[]", "System.String[]", "[B@1b6d3586", "[Ljava.lang.String;@4554617c", "Array", "Resource id #5",
   ],
+  // biome-ignore format: several to a line
   no_value: [
-    ...["undefined", "NULL", "None", "NaN", "nan", "#N/A", "#REF!", "#NAME?", "(null)", "<nil>", "<no value>"],
-    ...[ZERO, `{${ZERO}}`, ZERO.replaceAll("-", "")],
+    "undefined", "NULL", "None", "NaN", "nan", "#N/A", "#REF!", "#NAME?", "(null)", "<nil>", "<no value>",
+    ZERO, `{${ZERO}}`, ZERO.replaceAll("-", ""),
   ],
   bare_prefix: ["invoice-", "INV_", "creditNote:", "credit-1-", "INV/2026/", "Order # ", "счёт-", "-"],
   rounded: ["1.28570E+18", "1,2857E+18", "1e+21", "1.2857E18"],
@@ -34,10 +36,11 @@ t.test("0 is suspicious only as the whole id", async (t) => {
 });
 
 t.test("ordinary ids are not suspicious", async (t) => {
+  // biome-ignore format: several to a line
   const ids = [
-    ...["", "7", "#1001", "nullable-1", "Hernan", "order-17-NA", "4711-2026-12-18T06:05:24.749Z", "1e18", "a%20b%20c"],
-    ...["gid://shopify/Order/450789469", "https://erp.example/invoices/17/", "<a1@mail.example>", '{"id":17}'],
-    ...["00000001-0000-0000-0000-000000000000", "9007199254740993001", "Array-17", "SolarArray"],
+    "", "7", "#1001", "nullable-1", "Hernan", "order-17-NA", "4711-2026-12-18T06:05:24.749Z", "1e18", "a%20b%20c",
+    "gid://shopify/Order/450789469", "https://erp.example/invoices/17/", "<a1@mail.example>", '{"id":17}',
+    "00000001-0000-0000-0000-000000000000", "9007199254740993001", "Array-17", "SolarArray",
   ];
   t.same(ids.filter(suspiciousId), []);
 });

@@ -41,8 +41,9 @@ const AUTH_FAILURES: ReadonlySet<string> = new Set(["UNAUTHENTICATED", "FORBIDDE
 const URL_LENGTH_MAX = 200;
 
 /** The gRPC statuses that are the server's fault, by OpenTelemetry's conventions. */
+// biome-ignore format: several to a line
 const FAULTS: ReadonlySet<string | number> = new Set([
-  ...["UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS"],
+  "UNKNOWN", "DEADLINE_EXCEEDED", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS",
 ]);
 
 /** undefined if the call succeeded or the caller was at fault: the span is then not an error. */

@@ -302,9 +302,10 @@ function listReportPaths(wanted: string): readonly string[] {
   }
 }
 
+// biome-ignore format: several to a line
 const GAP_NAMES = [
-  ...["first_full_number", "last_full_number", "count", "state", "time", "reason"],
-  ...["document_ref", "generated_by", "principal", "record"],
+  "first_full_number", "last_full_number", "count", "state", "time", "reason",
+  "document_ref", "generated_by", "principal", "record",
 ];
 
 function writeReport(report: PeriodReport, { output }: ConnectionOptions, name?: string): void {

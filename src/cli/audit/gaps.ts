@@ -85,19 +85,10 @@ const GAPS: Listing = {
     ["BY", "generated_by"],
     ["DOCUMENT", "document_ref"],
   ],
+  // biome-ignore format: several to a line
   names: [
-    ...["first_full_number", "last_full_number", "first_counter", "last_counter", "count", "period", "scope_key"],
-    ...[
-      "state",
-      "since",
-      "reason",
-      "document_ref",
-      "principal",
-      "client_id",
-      "generated_by",
-      "message_id",
-      "declare_by",
-    ],
+    "first_full_number", "last_full_number", "first_counter", "last_counter", "count", "period", "scope_key",
+    "state", "since", "reason", "document_ref", "principal", "client_id", "generated_by", "message_id", "declare_by",
   ],
 };
 

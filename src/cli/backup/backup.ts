@@ -14,9 +14,10 @@ import { writeRecord } from "../output/output.js";
 import { Progress } from "../output/progress.js";
 import { asFailure, notice } from "./terminal.js";
 
+// biome-ignore format: several to a line
 const BACKUP_CSV = [
-  ...["file", "server", "cluster_id", "node_id", "index", "term", "time", "version", "rows", "bytes"],
-  ...["may_be_stale", "removed"],
+  "file", "server", "cluster_id", "node_id", "index", "term", "time", "version", "rows", "bytes",
+  "may_be_stale", "removed",
 ];
 
 function declareBackup() {

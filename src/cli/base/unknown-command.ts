@@ -62,14 +62,16 @@ export function withHint(message: string): string {
 }
 
 /** Commands that are safe to run by mistake. New commands count as unsafe until they are added here. */
+// biome-ignore format: several to a line
 const HARMLESS: ReadonlySet<string> = new Set([
-  ...["next", "batch", "preview", "status", "find", "gaps", "validate", "audit", "events", "export", "checkpoints"],
-  ...["verify", "reconcile", "config", "members", "periods", "node", "cluster", "backup", "list", "get", "set"],
-  ...["completion", "report", "tenants"],
+  "next", "batch", "preview", "status", "find", "gaps", "validate", "audit", "events", "export", "checkpoints",
+  "verify", "reconcile", "config", "members", "periods", "node", "cluster", "backup", "list", "get", "set",
+  "completion", "report", "tenants",
 ]);
+// biome-ignore format: several to a line
 const DANGEROUS_OPTIONS: ReadonlySet<string> = new Set([
-  ...["--force", "--hard", "--write", "--yes", "--allow-overlap", "--skip-others", "--no-documents", "--no-active"],
-  ...["--close", "--new-cluster", "--rejoin", "--safety-distance", "--void", "--no-tenant-column", "--no-word-check"],
+  "--force", "--hard", "--write", "--yes", "--allow-overlap", "--skip-others", "--no-documents", "--no-active",
+  "--close", "--new-cluster", "--rejoin", "--safety-distance", "--void", "--no-tenant-column", "--no-word-check",
   "--skip-bad-rows",
 ]);
 const SUGGESTION = /\n\(Did you mean (?:one of )?(.*)\?\)/;

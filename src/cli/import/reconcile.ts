@@ -311,9 +311,10 @@ function toJson(finding: Finding): object {
 const FINDINGS: Listing = {
   list: "findings",
   columns: [],
+  // biome-ignore format: several to a line
   names: [
-    ...["kind", "first_full_number", "last_full_number", "count", "lines", "listed_documents", "document_ref"],
-    ...["time", "reason", "listed_dates", "document_date"],
+    "kind", "first_full_number", "last_full_number", "count", "lines", "listed_documents", "document_ref",
+    "time", "reason", "listed_dates", "document_date",
   ],
 };
 

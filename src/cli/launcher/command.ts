@@ -240,10 +240,11 @@ const NODES_CERTIFIED = 20;
 /** The sample sequences. The package's root is three folders above both dist/src/cli and dist/bin/folio. */
 const samples = fileURLToPath(new URL("../../../cluster/sequences.yaml", import.meta.resolve("#folio")));
 /** Variables that the launcher sets for each node. All others are passed on from this command's environment. */
+// biome-ignore format: several to a line
 const launcherVariables: readonly string[] = [
-  ...["NODE_ID", "HOST", "ADVERTISE_ADDRESS", "PORT", "GRPC_PORT", "PEER_PORT", "PEERS", "JOIN", "VOTER", "LEAVE"],
-  ...["OTHER_PEERS", "DATA_DIR", "ADMIN_API_KEYS", "PEER_TLS_DIR", "TLS_DIR"],
-  ...["STORE_ID", "STORE_PORT", "STORE_PAGE_PORT", ...SERVICE_PORTS],
+  "NODE_ID", "HOST", "ADVERTISE_ADDRESS", "PORT", "GRPC_PORT", "PEER_PORT", "PEERS", "JOIN", "VOTER", "LEAVE",
+  "OTHER_PEERS", "DATA_DIR", "ADMIN_API_KEYS", "PEER_TLS_DIR", "TLS_DIR",
+  "STORE_ID", "STORE_PORT", "STORE_PAGE_PORT", ...SERVICE_PORTS,
 ];
 
 function nodeSettings(): NodeJS.ProcessEnv {

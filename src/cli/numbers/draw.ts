@@ -55,9 +55,10 @@ const DRAW_EFFECT: Effect = {
   ifUnsaved: "The numbers were drawn: `folio audit PREFIX --newest-first` shows them",
 };
 
+// biome-ignore format: several to a line
 const DRAWN_CSV = [
-  ...["full_number", "counter", "prefix", "period", "generated_at", "message_id"],
-  ...["created", "remaining", "replayed", "document_date", "dated"],
+  "full_number", "counter", "prefix", "period", "generated_at", "message_id",
+  "created", "remaining", "replayed", "document_date", "dated",
 ];
 
 export function nextCommand() {

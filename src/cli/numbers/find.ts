@@ -115,9 +115,10 @@ const FOUND: Listing = {
     ["MESSAGE ID", "message_id"],
     ["STATE", "state"],
   ],
+  // biome-ignore format: several to a line
   names: [
-    ...["full_number", "prefix", "counter", "period", "generated_at", "document_ref", "document_date"],
-    ...["generated_by", "client_id", "principal", "correlation_id", "request_id", "message_id", "count", "state"],
+    "full_number", "prefix", "counter", "period", "generated_at", "document_ref", "document_date",
+    "generated_by", "client_id", "principal", "correlation_id", "request_id", "message_id", "count", "state",
   ],
 };
 

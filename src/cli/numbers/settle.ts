@@ -17,9 +17,10 @@ import { writeLine, writeNumbers, writeRecord } from "../output/output.js";
 import { confirmNewPrefix, YES_OPTION } from "./confirm-new-prefix.js";
 import { typedNumber, type WhichNumber } from "./typed-number.js";
 
+// biome-ignore format: several to a line
 const RESERVED_CSV = [
-  ...["reservation_id", "prefix", "binding", "count", "counter", "full_number", "period", "expires_at"],
-  ...["created", "replayed"],
+  "reservation_id", "prefix", "binding", "count", "counter", "full_number", "period", "expires_at",
+  "created", "replayed",
 ];
 
 function declareReserve() {

@@ -10,11 +10,12 @@ import { writeLine, writeRecord } from "../output/output.js";
 /** Redundant status fields that only exist for clients of the older counter service. */
 const LEGACY_FIELDS = ["redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"];
 
+// biome-ignore format: several to a line
 const STATUS_CSV = [
-  ...["prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released"],
-  ...["reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id"],
-  ...["applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter"],
-  ...["refusal", "refusal_code", "unfinished_imports"],
+  "prefix", "current_counter", "next_counter", "next_full_number", "period", "total_generated", "released",
+  "reserved", "remaining", "is_active", "last_generated", "version", "cluster_healthy", "served_by", "leader_id",
+  "applied_index", "lag", "redis_healthy", "queue_healthy", "database_healthy", "last_audit_counter",
+  "refusal", "refusal_code", "unfinished_imports",
 ];
 
 export function statusCommand() {

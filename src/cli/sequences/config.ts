@@ -87,15 +87,17 @@ export function configCommand() {
 }
 
 /** Don't add to these: that would shift the CSV columns that follow them, which scripts read by position. */
+// biome-ignore format: several to a line
 const FIRST_SETTINGS = [
-  ...["format_template", "padding_length", "separator", "start", "step", "maximum", "reset_rule", "time_zone"],
-  ...["fiscal_year_start", "fiscal_year_start_day", "scope", "gap_policy", "profile", "is_active", "description"],
-  ...["any_date", "days_ahead", "days_back", "chronological", "valid_from", "valid_until", "suppressed_seconds"],
-  ...["series_code", "document_required", "per_tenant"],
+  "format_template", "padding_length", "separator", "start", "step", "maximum", "reset_rule", "time_zone",
+  "fiscal_year_start", "fiscal_year_start_day", "scope", "gap_policy", "profile", "is_active", "description",
+  "any_date", "days_ahead", "days_back", "chronological", "valid_from", "valid_until", "suppressed_seconds",
+  "series_code", "document_required", "per_tenant",
 ];
+// biome-ignore format: several to a line
 const DEFINITION_CSV = [
-  ...["prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning"],
-  ...["tenant_required", "ranges", "start_text", "maximum_text", "next_full_number", "notice"],
+  "prefix", ...FIRST_SETTINGS, "version", "explicit", "created_at", "updated_at", "message", "warning",
+  "tenant_required", "ranges", "start_text", "maximum_text", "next_full_number", "notice",
 ];
 
 function getCommand() {

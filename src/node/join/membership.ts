@@ -39,7 +39,17 @@ interface JoinContext {
 export function memberOptions({ config, logger, security, stopping }: JoinContext) {
   const { nodeId, dataDir, peers, join, otherAddresses, voter, leave, autoRejoin, learnerExpiryMs } = config;
   return {
-    ...{ nodeId, dataDir, peers, join, otherAddresses, voter, leave, autoRejoin, learnerExpiryMs, logger, stopping },
+    nodeId,
+    dataDir,
+    peers,
+    join,
+    otherAddresses,
+    voter,
+    leave,
+    autoRejoin,
+    learnerExpiryMs,
+    logger,
+    stopping,
     address: ownPeerAddress(config),
     tls: security.peers,
     async whileJoining(wait) {

@@ -128,7 +128,9 @@ export class ReplicaHost {
     const { sequencesHash = "", memberChangeStarted = () => undefined, bootstrapVeto } = hooks;
     const replica = new Replica(
       {
-        ...{ version: "", restAddress: "", grpcAddress: "" },
+        version: "",
+        restAddress: "",
+        grpcAddress: "",
         ...options,
         founders: peers,
         sequencesHash,

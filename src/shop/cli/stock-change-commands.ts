@@ -124,10 +124,11 @@ const CHANGES: Listing = {
     ],
     ["REASON", "reason"],
   ],
+  // biome-ignore format: several to a line
   names: [
-    ...["id", "time", "product_id", "kind", "pieces", "set_aside", "available", "by", "generated_by"],
-    ...["store_id", "reference", "reason", "document_number", "moved", "from_store", "to_store"],
-    ...["sold", "sold_at", "missing"],
+    "id", "time", "product_id", "kind", "pieces", "set_aside", "available", "by", "generated_by",
+    "store_id", "reference", "reason", "document_number", "moved", "from_store", "to_store",
+    "sold", "sold_at", "missing",
   ],
 };
 

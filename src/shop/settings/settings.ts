@@ -82,10 +82,11 @@ export const shopSettings: PluginSettings<typeof variables, ShopConfig> = {
     DATA_PATH: "DATA_DIR",
   },
   obsolete: {
+    // biome-ignore format: several to a line
     names: [
-      ...["INVENTORY_WORKER_COUNT", "INVENTORY_QUEUE_BUFFER_SIZE", "ENABLE_JSON_PERSISTENCE", "MAX_EVENTS_IN_QUEUE"],
-      ...["EVENTS_FILE_PATH", "IDEMPOTENCY_CACHE_TTL", "IDEMPOTENCY_CACHE_CLEANUP_INTERVAL", "CENTRAL_API_KEY"],
-      ...["SYNC_INTERVAL_SECONDS", "SYNC_INTERVAL_MINUTES", "EVENT_WAIT_TIMEOUT_SECONDS", "EVENT_BATCH_LIMIT"],
+      "INVENTORY_WORKER_COUNT", "INVENTORY_QUEUE_BUFFER_SIZE", "ENABLE_JSON_PERSISTENCE", "MAX_EVENTS_IN_QUEUE",
+      "EVENTS_FILE_PATH", "IDEMPOTENCY_CACHE_TTL", "IDEMPOTENCY_CACHE_CLEANUP_INTERVAL", "CENTRAL_API_KEY",
+      "SYNC_INTERVAL_SECONDS", "SYNC_INTERVAL_MINUTES", "EVENT_WAIT_TIMEOUT_SECONDS", "EVENT_BATCH_LIMIT",
     ],
     why: "Folio doesn't need this setting of the old inventory system. See docs/shop/settings.md for the valid ones.",
   },

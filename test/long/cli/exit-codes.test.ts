@@ -202,10 +202,11 @@ t.test("a prefix that the server rejects is reported as a usage error", async (t
 });
 
 t.test("every command's help has examples and exit codes", async (t) => {
+  // biome-ignore format: several to a line
   const names = [
-    ...["next", "batch", "status", "config get", "config set", "config list", "reset", "audit", "events", "backup"],
-    ...["members list", "members add", "members promote", "members remove", "members transfer"],
-    ...["clock set-back", "config refresh-zones", "config export"],
+    "next", "batch", "status", "config get", "config set", "config list", "reset", "audit", "events", "backup",
+    "members list", "members add", "members promote", "members remove", "members transfer",
+    "clock set-back", "config refresh-zones", "config export",
   ];
   const outcomes = await Promise.all(names.map((name) => folio([...name.split(" "), "--help"])));
   for (const [index, { code, stdout }] of outcomes.entries()) {

@@ -88,12 +88,13 @@ const RECORD = ["name", "available", "price", "setAside", "lastUpdated"];
  * so `qty` is rejected where the route takes `delta`. `instead` has the hint for a field that belongs elsewhere.
  */
 const older: OlderService = {
+  // biome-ignore format: several to a line
   synonyms: [
     "delta available quantity qty amount count counted pieces stock newQuantity",
     "version expectedVersion newVersion initialVersion ifVersion",
     "updates products productIds items changes lines ids",
-    ...["productId sku product", "name title", "price unitPrice totalPrice", "storeId store", "idempotencyKey key"],
-    ...["numberSequence sequence prefix", "limit pageSize perPage size", "offset page cursor after nextOffset"],
+    "productId sku product", "name title", "price unitPrice totalPrice", "storeId store", "idempotencyKey key",
+    "numberSequence sequence prefix", "limit pageSize perPage size", "offset page cursor after nextOffset",
     "wait waitSeconds timeout",
   ],
   instead: {

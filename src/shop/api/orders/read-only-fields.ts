@@ -11,9 +11,10 @@ import type { ServiceDialect } from "./dialects.js";
  */
 const FIXED = {
   user: ["id", "email", "created_at", "created_by"],
+  // biome-ignore format: several to a line
   order: [
-    ...["id", "user_id", "product_id", "quantity", "total_price", "invoice_number", "created_at", "created_by"],
-    ...["lines", "currency", "taxes_included", "billing_address", "held_until"],
+    "id", "user_id", "product_id", "quantity", "total_price", "invoice_number", "created_at", "created_by",
+    "lines", "currency", "taxes_included", "billing_address", "held_until",
   ],
 };
 /** Read-only fields that Folio itself updates. A client's copy may be outdated, so their values aren't compared. */
