@@ -6,7 +6,7 @@ import { withMutatedModule } from "../../simulation/mutants/mirror.js";
 type Histories = typeof import("../../raft/replica/harness/wrong-clock.js");
 const HISTORIES = "test/raft/replica/harness/wrong-clock.js";
 
-/** Each round has 24 histories. Set FOLIO_CLOCK_ROUNDS to run more. */
+/** Each round has 30 histories. Set FOLIO_CLOCK_ROUNDS to run more. */
 const ROUNDS = Number(process.env["FOLIO_CLOCK_ROUNDS"] ?? 1);
 const MUTANT_ROUNDS_MAX = 20;
 

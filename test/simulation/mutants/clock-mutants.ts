@@ -17,6 +17,12 @@ export const CLOCK_MUTANTS: readonly (Mutant & { readonly failure: RegExp })[] =
     failure: /in the future/,
   },
   {
+    name: "a leader whose clock hasn't moved follows a slow clock",
+    bug: "unmoved clock",
+    patches: [{ file: WATCHDOGS, find: "Math.abs(wall - now - this.#agreedWallMs)", replace: "Infinity" }],
+    failure: /suspend \d.* before its unmoved clock/,
+  },
+  {
     name: "a leader that knows only two clocks rejects commands and hands over",
     bug: "two clocks stop",
     patches: [

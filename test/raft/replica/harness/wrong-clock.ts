@@ -1,5 +1,6 @@
 import { Batch } from "../../../../src/generated/folio/log/v1/log.js";
 import { DAY_MS, HOUR_MS } from "../../../../src/lib/time.js";
+import { majority } from "../../../../src/raft/core/quorum.js";
 import type { RaftCore } from "../../../../src/raft/core/raft.js";
 import { Random } from "../../../simulation/engine/random.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "./virtual-cluster.js";
@@ -9,6 +10,9 @@ import { type Answer, VirtualCluster, type VirtualNode } from "./virtual-cluster
 
 const YEAR_MS = 365 * DAY_MS;
 const STEPS = 12;
+/** How long a suspended machine and its clock stand still. The log stands still too, so it can't expose that clock. */
+const SUSPENDED_MS = 70_000;
+const OFFSETS_MS = [HOUR_MS, -HOUR_MS, YEAR_MS, -YEAR_MS, -SUSPENDED_MS];
 /** How early a correct timestamp may be, because a peer's clock arrives with a delay. */
 const DELAY_MAX_MS = 1000;
 /** Two nodes know each other's clocks once both have run undisturbed for this long. */
@@ -35,7 +39,7 @@ export interface ClockOutcome {
 /** Every combination of size, clock error and abstention, each with its own seed from `firstSeed` on. */
 export function clockHistories(firstSeed: number): readonly ClockHistory[] {
   return [2, 3, 5]
-    .flatMap((voters) => [HOUR_MS, -HOUR_MS, YEAR_MS, -YEAR_MS].map((offsetMs) => ({ voters, offsetMs })))
+    .flatMap((voters) => OFFSETS_MS.map((offsetMs) => ({ voters, offsetMs })))
     .flatMap((shape) => [false, true].map((hasAbstainer) => ({ ...shape, hasAbstainer })))
     .map((shape, place) => ({ ...shape, seed: firstSeed + place }));
 }
@@ -54,6 +58,8 @@ class ClockRun {
   readonly #watched = new WeakSet<RaftCore>();
   /** Since when each node has run undisturbed. */
   readonly #steadySince = new Map<VirtualNode, number>();
+  /** The nodes that saw a majority agree with their clocks, and have neither restarted nor skipped time since. */
+  readonly #confirmed = new Set<VirtualNode>();
   /** The time that all clocks have skipped while the log was idle. */
   #skippedMs = 0;
   #errorMs = 0;
@@ -77,6 +83,7 @@ class ClockRun {
     await this.#begin();
     const frequent = [this.#kill, this.#handOver];
     const steps = [...frequent, ...frequent, this.#restart, this.#restartAll, this.#pause, this.#idle, this.#setClock];
+    if (this.#history.offsetMs === -SUSPENDED_MS) steps.push(this.#suspendFollower, this.#suspendFollower);
     for (let step = 0; step < STEPS && this.#failure === undefined; step++) {
       await this.#random.pick(steps).call(this);
       this.#drawsResume();
@@ -126,6 +133,7 @@ class ClockRun {
 
   async #start(node: VirtualNode): Promise<void> {
     this.#steadySince.set(node, this.#cluster.time.nowMs);
+    this.#confirmed.delete(node);
     await node.start();
   }
 
@@ -184,10 +192,34 @@ class ClockRun {
     node.time.resume();
   }
 
+  /** While all clocks agree and the majority needs it, a follower's machine is suspended. Its clock wakes up slow. */
+  async #suspendFollower(): Promise<void> {
+    const follower = this.#wrong;
+    this.#steps.push(`suspend ${follower.id}`);
+    this.#errorMs = 0;
+    this.#showTime();
+    if (follower.replica === undefined) await this.#start(follower);
+    this.#pass(3000);
+    if (this.#leader === follower) follower.replica?.transferLeadership();
+    this.#pass(3000);
+    const others = this.#running.filter((node) => node !== follower);
+    for (const node of others) this.#confirmed.add(node);
+    const spare = this.#running.length - majority(this.#cluster.nodes.length);
+    for (const node of others.filter((other) => other !== this.#leader).slice(0, spare)) await node.crash("durable");
+    follower.time.pause();
+    this.#pass(SUSPENDED_MS);
+    this.#errorMs = -SUSPENDED_MS;
+    this.#showTime();
+    this.#steadySince.set(follower, this.#cluster.time.nowMs);
+    follower.time.resume();
+    this.#drawUntil(() => false, 5000);
+  }
+
   /** No draws for so long that even the slow clock passes the log. All clocks skip that time. */
   #idle(): void {
     this.#steps.push("idle");
     this.#pass(500);
+    this.#confirmed.clear();
     this.#skippedMs += 2 * Math.abs(this.#history.offsetMs);
     this.#staleUntil = this.#cluster.time.nowMs + ACQUAINTED_MS;
     this.#showTime();
@@ -253,7 +285,8 @@ class ClockRun {
     if (aheadMs >= -DELAY_MAX_MS || nowMs < this.#staleUntil) return;
     const isSteady = (node: VirtualNode) => nowMs - (this.#steadySince.get(node) ?? nowMs) >= ACQUAINTED_MS;
     const clocks = isSteady(leader) ? this.#running.filter(isSteady).length : 1;
-    if (clocks < 3 && this.#history.offsetMs < 0) this.#datedEarly++;
+    if (this.#confirmed.has(leader)) this.#fail(`node ${leader.id} stamped ${-aheadMs} ms before its unmoved clock`);
+    else if (clocks < 3 && this.#history.offsetMs < 0) this.#datedEarly++;
     else this.#fail(`node ${leader.id} stamped ${-aheadMs} ms in the past, with ${clocks} clocks in reach`);
   }
 

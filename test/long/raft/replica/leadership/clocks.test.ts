@@ -159,9 +159,21 @@ t.test("with one follower down, a leader's clock that drifts ahead takes the log
   t.ok(secondsEarly(cluster) >= -30, `the log is ${-secondsEarly(cluster)} s ahead`);
 });
 
-t.test("with one follower down, a slow clock dates an entry early, unless it is behind the log", async (t) => {
+t.test("with one follower down, a leader whose clock hasn't moved ignores the other's slow clock", async (t) => {
   const { cluster, leader, follower, failures } = await twoOfThree();
   follower.time.wallOffsetMs = -180_000;
+  cluster.time.advance(205_000);
+  t.same(failures(), []);
+  t.equal(secondsEarly(cluster), 0, "although the slow clock has passed the idle log");
+  t.equal(cluster.leader, leader);
+});
+
+t.test("a leader that restarted beside a slow clock dates an entry early, unless that is behind the log", async (t) => {
+  const { cluster, leader, follower, failures } = await twoOfThree();
+  follower.time.wallOffsetMs = -180_000;
+  await leader.restart();
+  cluster.untilReady();
+  cluster.changed({ kind: "transfer", nodeId: leader.id });
   cluster.time.advance(5000);
   t.same(failures(), []);
   t.equal(secondsEarly(cluster), 0, "the log shows which clock is wrong");
