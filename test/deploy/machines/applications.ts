@@ -7,6 +7,7 @@ import { outputOf } from "../../clients/language.js";
 import { until } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 import type { Machine } from "./machine.js";
+import { file } from "./site.js";
 
 // Programs that draw from the workstation, each with its client's default retries. They print one line per draw, stop
 // when the file `stop` appears, and exit at the first error.
@@ -70,7 +71,7 @@ func main() {
 `;
 
 const COMMANDS = {
-  TypeScript: "ln -s /usr/local/lib/node_modules .; node draw.mjs",
+  TypeScript: "node draw.mjs",
   Python: "python3 draw.py",
   Go: "SSL_CERT_FILE=certs/ca.crt ./draw",
   // Unlike the others, this one makes a new connection for each draw.
@@ -83,14 +84,15 @@ const COMMANDS = {
 
 interface Application {
   readonly name: string;
-  /** The number at index N belongs to the document NAME-N. */
+  /** Its lines of output. For this file's programs, line N is the number of the document NAME-N. */
   readonly numbers: string[];
   errors: string;
   /** undefined while it runs. */
   exitCode?: number | null;
 }
 
-function start(workstation: Machine, name: string, script: string): Application {
+/** Runs a script in the background, with the application's key in BILLING_KEY. */
+export function start(workstation: Machine, name: string, script: string): Application {
   const key = "export BILLING_KEY=$(sed -n 's/^billing: //p' folio-config/client-keys)";
   const { program, parameters, env } = workstation.command(`${key}\n${script}`);
   const child = spawn(program, parameters, { env });
@@ -105,10 +107,15 @@ function start(workstation: Machine, name: string, script: string): Application 
   return application;
 }
 
-/** @param connect the page's module that creates a client */
-export async function startApplications(workstation: Machine, connect: string) {
+/** Saves the page's module that creates a client as `connect.mjs`. */
+export async function installClient(workstation: Machine): Promise<void> {
+  writeFileSync(join(workstation.home, "connect.mjs"), file("ts", /FolioClient/));
+  await workstation.run("ln -sf /usr/local/lib/node_modules .");
+}
+
+export async function startApplications(workstation: Machine) {
   const at = (name: string) => join(workstation.home, name);
-  writeFileSync(at("connect.mjs"), connect);
+  await installClient(workstation);
   writeFileSync(at("draw.mjs"), TYPESCRIPT);
   writeFileSync(at("draw.py"), PYTHON);
   cpSync(join(root, "clients/python/src"), workstation.home, { recursive: true });

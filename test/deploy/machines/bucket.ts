@@ -1,4 +1,4 @@
-import { connect, createServer } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import type { Test } from "tap";
@@ -14,7 +14,13 @@ import { file } from "./site.js";
 export async function startBucket(t: Test, shared: string) {
   const { env } = await seaweed(t);
   const { host, hostname, port } = new URL(env.AWS_ENDPOINT_URL);
-  const relay = createServer((socket) => pipeline(socket, connect(Number(port), hostname), socket, () => undefined));
+  const sockets = new Set<Socket>();
+  let isCut = false;
+  const relay = createServer((socket) => {
+    if (isCut) return void socket.destroy();
+    sockets.add(socket);
+    pipeline(socket, connect(Number(port), hostname), socket, () => sockets.delete(socket));
+  });
   await once(relay.listen(join(shared, "s3.sock")), "listening");
   t.teardown(() => void relay.close());
   const filledIn = file("ini", /^BACKUP_TO=s3:/)
@@ -26,6 +32,14 @@ export async function startBucket(t: Test, shared: string) {
     async connect(machine: Machine): Promise<void> {
       const proxy = "/usr/lib/systemd/systemd-socket-proxyd /mnt/test/s3.sock";
       await machine.run(`sudo systemd-run --quiet systemd-socket-activate --listen ${host} ${proxy}`);
+    },
+    /** Closes every connection of the machines, until `mend` is called. */
+    cut(): void {
+      isCut = true;
+      for (const socket of sockets) socket.destroy();
+    },
+    mend(): void {
+      isCut = false;
     },
   };
 }

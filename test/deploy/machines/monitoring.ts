@@ -1,11 +1,9 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { startPostgresql } from "../../../bench/systems/postgresql-server.js";
-import { outputOf } from "../../clients/language.js";
 import { until } from "../../cluster/harness/wait.js";
-import { exampleOf } from "../../docs/page.js";
 import type { Sample } from "../monitoring/prometheus.js";
+import { startDatabase } from "./database.js";
 import type { Machine } from "./machine.js";
 import { block, file, IDS, type Site, SLOWLY } from "./site.js";
 
@@ -18,19 +16,8 @@ async function bootWith(site: Site, host: number, unit: string): Promise<Machine
 
 /** Starts the recipe's database with two overdue invoices among others, and the page's exporter for it. */
 async function startExporter(t: Test, site: Site): Promise<void> {
-  const folder = join(site.network.shared, "postgresql");
-  mkdirSync(folder);
-  const server = await startPostgresql(folder, { fsync: "off" });
-  t.teardown(() => server.stop());
-  const psql = (database: string, ...statements: string[]) =>
-    outputOf({
-      program: "psql",
-      parameters: ["-h", folder, "-U", server.address.user, database, ...statements.flatMap((sql) => ["-c", sql])],
-    });
-  await psql(server.address.database, "CREATE ROLE postgres SUPERUSER LOGIN", "CREATE DATABASE billing");
-  await psql(
-    "billing",
-    exampleOf("number-afterwards.sql"),
+  const sql = await startDatabase(t, site, "postgresql");
+  await sql(
     `INSERT INTO invoices (prefix, final_at, dated, number) VALUES
       ('INV', now() - interval '1 hour', NULL, NULL), ('INV', now() - interval '2 hours', NULL, NULL),
       ('INV', now() - interval '3 hours', current_date, 'INV-1'), ('INV', NULL, NULL, NULL)`,

@@ -4,9 +4,11 @@ import t, { type Test } from "tap";
 import { until } from "../../cluster/harness/wait.js";
 import { withoutSeaweed } from "../../support/seaweedfs.js";
 import { startApplications } from "./applications.js";
+import { startBilling } from "./billing.js";
 import { startBucket } from "./bucket.js";
 import { canBoot, type Machine } from "./machine.js";
 import { startMonitoring } from "./monitoring.js";
+import { restore } from "./restore.js";
 import { breakShare, serveWithBrokenShare } from "./share.js";
 import { block, file, IDS, openSite, type Site, SLOWLY, unused } from "./site.js";
 
@@ -159,15 +161,37 @@ async function addNode(t: Test, site: Site): Promise<void> {
   t.same((await site.membersWith(1)).voters, IDS);
 }
 
-async function loseAllMachines(t: Test, site: Site): Promise<void> {
+async function moveData(t: Test, site: Site): Promise<void> {
+  const machine = site.machine(3);
+  await machine.run("echo 'volume /var/lib/folio tmpfs size=200m,mode=755' | sudo tee -a /etc/fstab");
+  await machine.run(block(/folio-old/));
+  t.same((await site.membersWith(3)).voters, IDS);
+  t.equal(await machine.run("findmnt --noheadings --output SOURCE /var/lib/folio"), "volume");
+  t.notMatch(await machine.run("ls /var/lib"), "folio-old");
+
+  const lastError = () => machine.run(block(/journalctl/));
+  t.notMatch(await lastError(), /space/);
+  await t.rejects(machine.run("sudo cp /dev/zero /var/lib/folio/filler"), /No space left/);
+  await until(async () => /space/.test(await lastError()), SLOWLY);
+  t.match(JSON.parse(await lastError()), { code: "WRITE_FAILED" }, "the page's command shows why the node stopped");
+  await machine.run("sudo rm /var/lib/folio/filler");
+  t.same((await site.membersWith(3)).voters, IDS);
+}
+
+/** Loses all machines, and installs new ones. */
+async function replaceMachines(site: Site): Promise<void> {
+  await Promise.all(IDS.map((id) => site.machine(id).destroy()));
+  await Promise.all(IDS.map((id) => site.install(id)));
+}
+
+/** An operator starts the new machines' nodes, although the page says not to. */
+async function startTooEarly(t: Test, site: Site): Promise<void> {
   const waitsBecause = async (id: number, reason: RegExp) => {
     const status = () => site.machine(id).run("sudo systemctl show --property=StatusText folio");
     await until(async () => reason.test(await status()), SLOWLY);
     t.equal(await site.machine(id).run("sudo systemctl is-active folio || true"), "activating");
   };
-  await site.archived();
-  await Promise.all(IDS.map((id) => site.machine(id).destroy()));
-  await Promise.all(IDS.map((id) => site.setUp(id)));
+  for (const id of IDS) await site.machine(id).run(block(/enable --now --no-block/));
   for (const id of IDS) await waitsBecause(id, /holds the numbers .* a new cluster would issue them again/);
 
   for (const id of IDS) await site.machine(id).run("sudo systemctl stop folio");
@@ -183,15 +207,6 @@ async function loseAllMachines(t: Test, site: Site): Promise<void> {
   for (const id of [1, 2]) await site.machine(id).run(block(/umount/));
   await site.machine(3).run("sudo mount /mnt/backups");
   for (const id of IDS) await waitsBecause(id, /holds the numbers/);
-}
-
-/** @param beforeOthers runs once the first node is restored */
-async function restore(t: Test, site: Site, beforeOthers = async () => {}): Promise<void> {
-  for (const id of IDS) await site.machine(id).run(block(/^sudo systemctl stop folio$/));
-  await site.machine(1).run(block(/--replace/));
-  await beforeOthers();
-  for (const id of [2, 3]) await site.machine(id).run(block(/before-restore/));
-  t.same((await site.membersWith(3)).voters, IDS);
 }
 
 async function failToMoveData(t: Test, machine: Machine): Promise<void> {
@@ -215,6 +230,7 @@ const TASKS: Readonly<Record<string, (t: Test, site: Site) => Promise<void>>> = 
   "a new machine replaces the leader's": replaceLeader,
   "a repaired node rejoins": repair,
   "the service writes to another folder only with the page's setting": allowAnotherFolder,
+  "a node moves to another volume, and says why it stops when that is full": moveData,
   "a fourth node joins with the same settings": addNode,
 };
 const chosen = Object.entries(TASKS).filter(([name]) => new RegExp(process.env["FOLIO_PAGE_TASKS"] ?? "").test(name));
@@ -232,7 +248,7 @@ t.test("the production page leads to a secure cluster with a share, and keeps it
   if (!t.passing()) return;
   const monitoring = await startMonitoring(t, site);
 
-  const applications = await startApplications(site.workstation, file("ts", /FolioClient/));
+  const applications = await startApplications(site.workstation);
   t.same(await applications.failures(), [], "every client draws");
   for (const [name, task] of chosen) {
     await t.test(name, (t) => task(t, site));
@@ -248,10 +264,12 @@ t.test("the production page leads to a secure cluster with a share, and keeps it
     await t.test("nodes reject a deleted key", (t) => removeOldKey(t, site));
   await t.test("Prometheus watches the nodes and the waiting invoices", (t) => monitoring.check(t));
 
-  await t.test("three new machines wait for the archive, even if their share is broken", (t) =>
-    loseAllMachines(t, site),
-  );
-  await t.test("three new machines restore the cluster from the archive", (t) => restore(t, site));
+  const billing = await startBilling(t, site);
+  await billing.drawUnarchived(() => Promise.all(IDS.map((id) => breakShare(site.machine(id), "fails"))));
+  await replaceMachines(site);
+  await t.test("three new machines wait for the archive, even if their share is broken", (t) => startTooEarly(t, site));
+  await t.test("three new machines restore the cluster from an archive that lags", (t) => restore(t, site, billing));
+  await billing.stop();
   for (const { name, numbers } of stopped) {
     const last = `${name}-${numbers.length - 1}`;
     t.equal(await draw(site, last), numbers.at(-1), `${name}'s last document keeps its number`);
@@ -278,10 +296,24 @@ t.test(
     await t.test("a rehearsed restore has the first number", (t) => rehearse(t, site));
 
     t.equal(await draw(site, "before-the-restore"), "TEST-0002");
-    await site.archived();
-    await t.test("a restore on the same machines replaces the nodes' data", (t) =>
-      restore(t, site, () => failToMoveData(t, site.machine(2))),
-    );
+    const billing = await startBilling(t, site);
+    await billing.drawUnarchived(async () => bucket.cut());
+    await replaceMachines(site);
+    await t.test("with a distance of 1, the counters that lost draws have no gap", async (t) => {
+      await restore(t, site, billing, { distance: "1", whenStopped: bucket.mend });
+      t.same(await billing.gaps(), []);
+    });
+    if (!t.passing()) return;
+
+    await billing.drawUnarchived(async () => bucket.cut());
+    await t.test("a restore on the same machines replaces the nodes' data", async (t) => {
+      await restore(t, site, billing, {
+        whenStopped: bucket.mend,
+        beforeOthers: () => failToMoveData(t, site.machine(2)),
+      });
+      t.not((await billing.gaps()).length, 0, "the rest of the automatic distance is a gap");
+    });
+    await billing.stop();
     t.match(await site.machine(3).run("sudo ls -R /var/lib/folio"), /before-restore-\w+\/log:/, "the old data is kept");
     t.equal(await draw(site, "before-the-restore"), "TEST-0002");
     t.ok(counterOf(await draw(site, "after-the-restore")) > 100, "a new document skips the safety distance");

@@ -50,6 +50,12 @@ export class Site {
 
   /** Steps 1 and 4, on a new machine. */
   async setUp(id: number): Promise<void> {
+    await this.install(id);
+    await this.machine(id).run(block(/enable --now --no-block/));
+  }
+
+  /** The same steps, without starting the node. */
+  async install(id: number): Promise<void> {
     const machine = await this.network.boot(id);
     await this.prepare(machine);
     this.#machines.set(id, machine);

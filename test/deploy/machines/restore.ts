@@ -1,0 +1,54 @@
+import type { Test } from "tap";
+import { until } from "../../cluster/harness/wait.js";
+import type { Billing } from "./billing.js";
+import { block, IDS, type Site } from "./site.js";
+
+interface Variation {
+  /** Replaces the page's safety distance. */
+  readonly distance?: string;
+  /** Runs once no node is left that could catch up with archiving. */
+  readonly whenStopped?: () => void;
+  /** Runs once the first node is restored. */
+  readonly beforeOthers?: () => Promise<void>;
+}
+
+/** Takes the steps of "Restore after losing all disks", while the application has invoices to number. */
+export async function restore(
+  t: Test,
+  site: Site,
+  billing: Billing,
+  { distance = "auto", whenStopped, beforeOthers }: Variation = {},
+): Promise<void> {
+  const { workstation } = site;
+  // An operator who starts again repeats this step, which must not lose the keys.
+  for (const id of [...IDS, 1]) await site.machine(id).run(block(/disable --now/));
+  whenStopped?.();
+  const drawCount = billing.drawCount();
+  await billing.saveEachKind();
+
+  await site.machine(1).run(block(/--dry-run/));
+  await site.machine(1).run(block(/--replace/).replace("--safety-distance auto", `--safety-distance ${distance}`));
+  await beforeOthers?.();
+  for (const id of [2, 3]) await site.machine(id).run(block(/before-restore/));
+  await workstation.run(block(/folio backup/));
+  t.same((await site.membersWith(3)).voters, IDS);
+  const rejections = billing.rejections();
+  await until(() => billing.rejections() > rejections || billing.drawCount() > drawCount);
+
+  t.match(await workstation.run(block(/psql/)), /lists\/CN\/billing.csv\n.* lists\/INV\/billing.csv/);
+  const reconcile = () => workstation.run(block(/folio reconcile/));
+  t.match(
+    await reconcile(),
+    /^Failed comparisons: lists\/CN lists\/INV$/m,
+    "the restored cluster lacks the last numbers",
+  );
+  t.match(await workstation.run(block(/folio import/)), /^Failed imports: none$/m);
+  t.match(await reconcile(), /^Failed comparisons: none$/m);
+  await workstation.run(block(/end-skipping/));
+  t.equal(billing.drawCount(), drawCount, "the application has drawn nothing so far");
+
+  for (const id of IDS) await site.machine(id).run(block(/^sudo mv .*aside/));
+  await billing.numbered();
+  t.same(billing.repeats(), [], "no number was issued twice");
+  for (const id of IDS) t.equal(await site.machine(id).run("sudo systemctl is-enabled folio"), "enabled");
+}
