@@ -43,7 +43,7 @@ export async function dateAdvice(
   { isImportable, hasAmbiguousDates }: Reconciliation,
   { isPeriodOnly }: { readonly isPeriodOnly: boolean },
 ): Promise<readonly string[]> {
-  const wrong = findings.filter(({ kind }) => kind === "date");
+  const wrong = wrongDates(findings);
   if (wrong.length === 0) return [];
   if (hasAmbiguousDates) return ["The list's dates are ambiguous. Set the date order before you correct any of them."];
   const [{ prefix }] = formats;
@@ -87,6 +87,16 @@ export async function dateAdvice(
       : []),
     ...section("These dates can't be corrected in Folio now:", [...blocked, ...refusals]),
   ];
+}
+
+/**
+ * The findings about a date, without the numbers that the list has for another document than Folio, or for several.
+ * Two documents have their own dates, and a correction would give one of them the other's.
+ */
+function wrongDates(findings: readonly Finding[]): readonly Finding[] {
+  const shared = findings.filter(({ kind, respelling }) => kind === "twice" || (kind === "document" && !respelling));
+  const numbers = new Set(shared.map(({ firstFullNumber }) => firstFullNumber));
+  return findings.filter(({ kind, firstFullNumber }) => kind === "date" && !numbers.has(firstFullNumber));
 }
 
 /**

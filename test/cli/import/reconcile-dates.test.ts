@@ -96,6 +96,17 @@ t.test("reconcile reports any dates in a list that it doesn't compare", async (t
     t.notMatch(result.notes, /date/);
   });
 
+  await t.test("no correction is advised for a number that Folio issued for another document", async (t) => {
+    await define("E", "{PREFIX}-{SEQ}");
+    const rows = (...lines: string[]) => file(["Invoice,Date,document_ref", ...lines].join("\n"));
+    await run("import", "E", rows("E-1,2025-12-01,order-1", "E-2,2025-12-02,order-2"), ...WRITE);
+    const { code, stdout } = await run("reconcile", "E", rows("E-1,2025-12-05,order-1", "E-2,2025-12-06,order-9"));
+    t.equal(code, 4);
+    t.match(stdout, /issued for a different document/);
+    t.match(stdout, "correct-date E E-1 2025-12-05");
+    t.notMatch(stdout, /correct-date E E-2|all at once/);
+  });
+
   await t.test("the JSON also notes documents that weren't compared", async (t) => {
     await define("D", "{PREFIX}-{SEQ}");
     await run("import", "D", file("Invoice,Order\nD-1,order-1\nD-2,order-2"), ...WRITE);

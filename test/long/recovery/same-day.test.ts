@@ -43,9 +43,9 @@ async function office(t: Test) {
       await node.stop();
       node = await world.start("old", { ...env, BACKUP_TO: "" });
     },
-    async restore() {
+    async restore(distance = "1000") {
       await node.stop();
-      t.match(await world.restore(world.archive, "new", "--safety-distance", "1000"), { code: 0 });
+      t.match(await world.restore(world.archive, "new", "--safety-distance", distance), { code: 0 });
       node = await world.start("new", env);
     },
     async file(content: string) {
@@ -141,6 +141,24 @@ t.test(
     t.equal(await bill("FE"), 503);
   },
 );
+
+t.test("if a client drew a lost number before the import, the reference's steps prevent further repeats", async (t) => {
+  const { folio, draw, stopArchiving, restore, file } = await office(t);
+  await folio("config", "set", "INV", ...FORMAT);
+  await draw("INV", "order-1");
+  await stopArchiving();
+  for (const order of [2, 3, 4, 5]) await draw("INV", `order-${order}`);
+  await restore("1");
+  t.equal(await draw("INV", "too-early"), 3);
+  const importOf = async (...orders: number[]) => {
+    const list = await file(["Number,Order", ...orders.map((order) => `INV-0000${order},order-${order}`)].join("\n"));
+    return folio("import", "INV", list, "--write", "--reason", "lost");
+  };
+  t.match(await importOf(1, 2, 3, 4, 5), { code: 4, stderr: /INV-00003 was already drawn from Folio/ });
+  t.match(await folio("void", "INV", "INV-00003", "--reason", "issued twice"), { code: 0 });
+  t.match(await importOf(1, 2, 4, 5), { code: 0 });
+  t.same([await draw("INV", "order-5"), await draw("INV", "too-early")], [5, 6]);
+});
 
 t.test("a client whose key is revoked, or whose port has moved, can't draw before the import", async (t) => {
   const world = await archiveWorld(t);
