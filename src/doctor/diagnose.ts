@@ -5,7 +5,7 @@ import { accessFindings } from "./access.js";
 import type { Finding } from "./finding.js";
 import { LinkSurvey } from "./links.js";
 import { describeNode, type FullReport, hasCluster, type NodeReport } from "./node-report.js";
-import { explainOutage, isArchiveExplained, issuesNumbers, mergeNodes, SEE_REASONS } from "./outage.js";
+import { explainOutage, isArchiveExplained, issuesNumbers, mergeNodes, SEE_REASONS, WHY_IT_STOPPED } from "./outage.js";
 import { checkOwnClock } from "./own-clock.js";
 import { checkScaleDown } from "./scale-down.js";
 
@@ -28,6 +28,8 @@ const DEPENDS_ON_CLOCK: readonly (string | undefined)[] = [
   "FolioClockAhead",
   "FolioClockSkewed",
 ];
+
+const START_THE_NODE = `find out why the node stopped (${WHY_IT_STOPPED}), and start it`;
 
 /**
  * Finds a cluster's problems in its nodes' reports, most serious first.
@@ -145,7 +147,7 @@ function diagnoseOutage(
   const hasMajority = 2 * voters.filter(({ reachable }) => reachable).length > voters.length;
   const down = nodes
     .filter(({ reachable }) => hasMajority && !reachable)
-    .map((node) => reportMissing(node, probed, "start the node"));
+    .map((node) => reportMissing(node, probed, START_THE_NODE));
   const archives = checkArchive(reports.filter((report) => !isArchiveExplained(report, reports)));
   const related = [...archives, ...reports.flatMap(checkMetrics)].filter(({ alert }) =>
     RELEVANT_IN_OUTAGE.includes(alert),
@@ -251,7 +253,7 @@ function checkMember(node: Member, reports: readonly NodeReport[]): readonly Fin
   const about = `node ${id} (${node.address})`;
   if (!node.reachable) {
     const remedy =
-      `start the node. If its machine is lost for good, start a new one with the same address, NODE_ID=${id}, AUTO_REJOIN=true and an empty data folder. ` +
+      `${START_THE_NODE}. If its machine is lost for good, start a new one with the same address, NODE_ID=${id}, AUTO_REJOIN=true and an empty data folder. ` +
       `To use another address, first run folio members remove ${id} --final, and then add a node (docs/operations/production.md#replace-a-machine)`;
     return [reportMissing(node, reports, remedy)];
   }

@@ -43,6 +43,9 @@ function hasUnheardMember({ nodes }: Cluster, responding: readonly FullReport[])
   return nodes.some(({ id, reachable }) => reachable && responding.every(({ cluster }) => cluster.node_id !== id));
 }
 
+/** Where the manual says how to find a node's last error under each service manager. */
+export const WHY_IT_STOPPED = "docs/troubleshooting.md#why-a-node-stopped";
+
 /**
  * The errors that show that a node isn't serving. Authentication and TLS errors don't: such a node may be serving
  * others.
@@ -55,7 +58,7 @@ export function outageVerdict(reports: readonly NodeReport[]): string | undefine
   if (responding.length === 0) {
     if (!reports.every(({ failure, failureStatus }) => failureStatus === 503 || NOT_SERVING.test(failure)))
       return undefined;
-    return "Draws have stopped at these addresses: no node is serving. If a node has exited, its last log line says why.";
+    return `Draws have stopped at these addresses: no node is serving. If a node has exited, its log says why (${WHY_IT_STOPPED}).`;
   }
   const sources = responding.map(({ address }) => address).join(", ");
   // An empty or removed node knows nothing of the others, which may well be serving.
@@ -188,6 +191,6 @@ function checkMajority(reports: readonly FullReport[]): readonly Finding[] {
   const names = down.map(({ id, address }) => `${id} (${address})`).join(", ");
   return finding(
     problem,
-    `start the nodes that are down: ${names}, and check that they can reach each other. If they are lost for good, see docs/operations/disasters.md`,
+    `start the nodes that are down: ${names}, and check that they can reach each other. Their logs say why they stopped (${WHY_IT_STOPPED}). If they are lost for good, see docs/operations/disasters.md`,
   );
 }

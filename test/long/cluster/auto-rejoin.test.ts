@@ -43,8 +43,8 @@ t.test("a cluster grows, shrinks and replaces a lost volume using a single confi
   await nodes.until(1, (view) => view.nodes[2]?.reachable === false);
   t.match(
     (await nodes.folio("doctor")).stdout,
-    "with the same address, NODE_ID=3, AUTO_REJOIN=true and an empty data folder",
-    "doctor advises the replacement that follows",
+    /#why-a-node-stopped.*with the same address, NODE_ID=3, AUTO_REJOIN=true and an empty data folder/s,
+    "doctor says where to read why the node stopped, and then advises the replacement that follows",
   );
   await nodes.start(3);
   await nodes.logged(3, /unreachable for 10 s/);

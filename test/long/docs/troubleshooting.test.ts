@@ -11,7 +11,7 @@ const VALUE = "\0";
  * capitals, "…"), and at punctuation, where the source may join two strings.
  */
 const SEAM = /…|[^\s(]*\d[^\s,.:)]*|\b[A-Z][A-Z_-]+\b|[.:;] /;
-const COMMAND = /^(npx|npm|folio|curl|--)\s/;
+const COMMAND = /^(docker|kubectl|npx|npm|folio|curl|--)\s/;
 
 /** The code spans in the first column of a table of messages, and all other spans that read like a sentence. */
 function findQuotes(page: string): string[] {

@@ -179,7 +179,7 @@ t.test(
     // This is how a restore skips its safety distance: `mayBeIssued` makes the skipped numbers count as issued.
     world.reset("INV", 13, { mayBeIssued: true, reason: "restored" });
     t.match(await send(["2026-1", "2026-2", "2026-3"]), { body: { taken_over: 2 } });
-    t.match(world.refused(reset("INV", 11)), { detail: /^numbers up to 13 were already issued/ });
+    t.match(world.refused(reset("INV", 11)), { detail: /^numbers up to 13 were already issued or skipped:/ });
     t.equal(world.number("INV"), "2026-14");
     t.match((await callRest("GET", "/gaps/INV")).body["gaps"], [
       { first_counter: 4, last_counter: 13, reason: "restored" },
