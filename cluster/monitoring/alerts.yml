@@ -62,6 +62,15 @@ groups:
           description: The other nodes keep serving as long as they form a majority.
           runbook: docs/operations/alerts.md#folionodedown
 
+      # A node that is back within a minute never fires FolioNodeDown. Three restarts leave room for a few rollouts.
+      - alert: FolioNodeRestarting
+        expr: changes(process_start_time_seconds{job="folio"}[30m]) > 3
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in 30 minutes"
+          description: Its log says why it stopped. See docs/troubleshooting.md#why-a-node-stopped
+          runbook: docs/operations/alerts.md#folionoderestarting
+
       - alert: FolioVoterMissing
         expr: >-
           max by (cluster, namespace) (raft_voters{job="folio"})
@@ -103,12 +112,13 @@ groups:
           description: Look for a stalled disk, CPU starvation, or packet loss between the nodes.
           runbook: docs/operations/alerts.md#folioleaderchangesoften
 
+      # After a restart, Prometheus may only see that one of the two counters was reset, so the ratio can exceed 1.
       - alert: FolioDrawsFail
         expr: >-
-          sum by (cluster, namespace) (rate(
+          clamp_max(sum by (cluster, namespace) (rate(
             {__name__=~"sequential_ids_generated_total|indirect_numbers_total",job="folio",status=~"not_executed|outcome_unknown|failed"}[5m]))
           / sum by (cluster, namespace) (rate(
-            {__name__=~"sequential_id_generation_duration_seconds_count|indirect_number_duration_seconds_count",job="folio"}[5m])) > 0.01
+            {__name__=~"sequential_id_generation_duration_seconds_count|indirect_number_duration_seconds_count",job="folio"}[5m])), 1) > 0.01
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -239,6 +249,19 @@ groups:
           summary: "The certificate of {{ $labels.instance }} for {{ $labels.to }}, or its CA, expires in {{ $value | humanizeDuration }}"
           description: Renew it; nodes reload certificates within a minute. See docs/security.md#renew-certificates
           runbook: docs/operations/alerts.md#foliocertificateends
+
+      # A cluster that has always been open is a choice. While its first keys are rolled out, some nodes require them
+      # and others don't yet, so the alert waits.
+      - alert: FolioDrawsUnprotected
+        expr: >-
+          unprotected_access{job="folio",to="draws"} == 1
+          and on (cluster, namespace) min_over_time(unprotected_access{job="folio",to="draws"}[1d]) == 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} lets anyone draw without a key"
+          description: A node of this cluster required a key within the last day. Check this node's API_KEYS or API_KEYS_FILE.
+          runbook: docs/operations/alerts.md#foliodrawsunprotected
 
       - alert: FolioDiskFull
         expr: storage_disk_free_bytes{job="folio"} / storage_disk_size_bytes{job="folio"} < 0.1

@@ -26,6 +26,8 @@ const HEALTHY: Series = {
   'raft_cluster_healthy{job="folio",instance="a"}': `1x${STEPS}`,
   'raft_node_ready{job="folio",instance="a"}': `1x${STEPS}`,
   'raft_node_ready{job="folio",instance="b"}': `1x${STEPS}`,
+  'process_start_time_seconds{job="folio",instance="a"}': `1x${STEPS}`,
+  'unprotected_access{job="folio",instance="a",to="draws"}': `0x${STEPS}`,
   'raft_term{job="folio",instance="a"}': `7x${STEPS}`,
   'raft_member_lag_entries{job="folio",instance="a",member="2"}': `12x${STEPS}`,
   'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0x${STEPS}`,
@@ -82,6 +84,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       'raft_role{job="folio",instance="b",role="follower"}': "1",
     },
   },
+  FolioNodeRestarting: { series: { 'process_start_time_seconds{job="folio",instance="a"}': `1+60x${STEPS}` } },
   FolioVoterMissing: { series: { 'raft_voters{job="folio",instance="a"}': `3x${STEPS}` } },
   FolioNodeNotReady: { series: { 'raft_node_ready{job="folio",instance="a"}': `1 0x${STEPS}` } },
   FolioMemberBehind: { series: { 'raft_member_lag_entries{job="folio",instance="a",member="2"}': `0+1000x${STEPS}` } },
@@ -118,6 +121,9 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   FolioCertificateEnds: {
     series: { 'tls_certificate_expiry_timestamp_seconds{job="folio",instance="a",to="peers"}': `86400x${STEPS}` },
     every: "3m",
+  },
+  FolioDrawsUnprotected: {
+    series: { 'unprotected_access{job="folio",instance="a",to="draws"}': `0 1x${STEPS}` },
   },
   FolioDiskFull: { series: { 'storage_disk_free_bytes{job="folio",instance="a"}': `50x${STEPS}` } },
   FolioLogLinesDropped: { series: { 'log_lines_dropped_total{job="folio",instance="a"}': `0+1x${STEPS}` } },
@@ -216,6 +222,25 @@ t.test("a slow clock alerts like a fast one", { skip: noPrometheus }, async (t) 
   await t.resolves(promtool("test", "rules", file));
 });
 
+t.test("the share of failing draws is at most 100 %", { skip: noPrometheus }, async (t) => {
+  // The node has restarted between two scrapes. Its total had passed the old value again, so that reset isn't seen.
+  const labels = 'job="folio",instance="a",prefix="INV"';
+  const series = {
+    [`sequential_ids_generated_total{${labels},status="not_executed"}`]: "0+40x20",
+    [`sequential_id_generation_duration_seconds_count{${labels}}`]: "30+10x20",
+  };
+  const { annotations } = (await alertRules()).find(({ alert }) => alert === "FolioDrawsFail") ?? {};
+  const alert = {
+    exp_labels: { severity: "warning" },
+    exp_annotations: { ...annotations, summary: "100% of draws are failing" },
+  };
+  const check = { alertname: "FolioDrawsFail", eval_time: "10m", exp_alerts: [alert] };
+  const tests = [{ interval: "1m", input_series: labelled(series, ""), alert_rule_test: [check] }];
+  const file = join(temporaryFolder(t), "share.yml");
+  await writeFile(file, stringify({ rule_files: [join(MONITORING, "alerts.yml")], tests }));
+  await t.resolves(promtool("test", "rules", file));
+});
+
 t.test("a cluster whose nodes are all down has no leader", { skip: noPrometheus }, async (t) => {
   const down = Object.keys(HEALTHY).map((name) => [name, name.startsWith("up{") ? `0x${STEPS}` : "_"]);
   const firing = ["FolioDrawsStopped", "FolioNoLeader", "FolioNodeDown", "FolioNodeDown"];
@@ -247,6 +272,32 @@ t.test("only elections count as leader changes", { skip: noPrometheus }, async (
   await everFiring(t, terms("40x60", "_x10 30 40x49"), [], "a node returns with an old term");
   await everFiring(t, terms("40x9 0x9 41x40", "40x9 0x19 41x30"), [], "all hosts are replaced, and restored");
   await everFiring(t, terms("40+1x6 46x53", "40x2 0x57"), ["FolioLeaderChangesOften"], "six elections");
+});
+
+t.test("a node that keeps restarting alerts, and rolling restarts don't", { skip: noPrometheus }, async (t) => {
+  const started = (instance: string) => `process_start_time_seconds{job="folio",instance="${instance}"}`;
+  const killed = { [started("a")]: "1x3 60x3 120x3 180x3 240x44", [started("b")]: "1x60" };
+  await everFiring(t, killed, ["FolioNodeRestarting"], "four kills, a minute apart");
+  const rolled = {
+    [started("a")]: "1x3 stale 75x11 stale 270x11 stale 465x29",
+    [started("b")]: "1x6 stale 120x11 stale 315x11 stale 510x26",
+    [started("c")]: "1x9 stale 165x11 stale 360x11 stale 555x23",
+  };
+  await everFiring(t, rolled, [], "an upgrade, and the two rollouts that turn on TLS");
+});
+
+t.test("only a cluster that required keys alerts about a node without them", { skip: noPrometheus }, async (t) => {
+  const open = (instance: string) => `unprotected_access{job="folio",instance="${instance}",to="draws"}`;
+  const check = async (series: Series, firing: readonly string[], what: string) => {
+    const file = join(temporaryFolder(t), "keys.yml");
+    await writeFile(file, testOf({ series }, firing));
+    await t.resolves(promtool("test", "rules", file), what);
+  };
+  await check({ [open("b")]: `1x${STEPS}` }, ["FolioDrawsUnprotected"], "a new node lacks the others' keys");
+  await check({ [open("a")]: `1x${STEPS}` }, [], "a cluster never had keys, although its neighbour has");
+  await check({ [open("a")]: "1x14 0x25", [open("b")]: `1x${STEPS}` }, [], "a rollout of keys has taken 25 minutes");
+  await check({ [open("a")]: "0x4 stale 0x34", [open("b")]: "0x6 stale 0x32" }, [], "a rolling upgrade keeps the keys");
+  await check({ [open("a").replace("draws", "peers")]: `0 1x${STEPS}` }, [], "only the peer port has lost its TLS");
 });
 
 t.test("a new leader doesn't hide that the archive is behind", { skip: noPrometheus }, async (t) => {
