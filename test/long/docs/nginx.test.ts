@@ -2,22 +2,25 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { FolioClient } from "../../../src/client/index.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { soloNode } from "../../cli/harness/single-node.js";
 import { THINK_MS } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, getJson, HOST, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
 import { MANY_GROUPS, mockProvider } from "../../support/identity-provider.js";
-import { nginx, withoutNginx } from "../../support/nginx.js";
+import { type NginxAddresses, nginx, withoutNginx } from "../../support/nginx.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
-const [EXAMPLE = ""] = blocksOf("docs/operations/planning.md", "nginx");
+const [EXAMPLE = "", TLS_LINES = ""] = blocksOf("docs/operations/planning.md", "nginx");
 
-function gatewayTo(t: Test, cluster: LocalCluster) {
+function gatewayTo(t: Test, cluster: Pick<LocalCluster, "rest" | "grpc">, example = EXAMPLE) {
   return nginx(t, ({ rest, grpc }) =>
-    EXAMPLE.replace("listen 80;", `listen ${rest};`)
+    example
+      .replace("listen 80;", `listen ${rest};`)
       .replace("listen 9090 ", `listen ${grpc} `)
       .replace(/10\.0\.0\.(\d):8080/g, (_, id) => new URL(cluster.rest(Number(id))).host)
       .replace(/10\.0\.0\.(\d):9090/g, (_, id) => cluster.grpc(Number(id))),
@@ -33,6 +36,31 @@ t.test("a token with 200 groups passes nginx", { skip: withoutNginx() }, async (
   t.has(await client.next("INV"), { counter: 1 });
   const { stdout } = await folio(`next INV -o json --server http://${gateway.rest}/folio`, { FOLIO_TOKEN: token });
   t.match(stdout, '"counter": 2');
+});
+
+t.test("with the page's changes, nginx reaches a node that requires TLS", { skip: withoutNginx() }, async (t) => {
+  const folder = temporaryFolder(t);
+  const certs = join(folder, "certs");
+  t.has(await folio(["certs", certs, "--hosts", "folio.example"]), { code: 0 });
+  const ports = (await freePorts(1, HOST))(1);
+  const settings = { TLS_DIR: join(certs, "node-1"), GRPC_PORT: String(ports.grpc) };
+  const { node, restPort } = await soloNode(join(folder, "data"), 1, "", settings);
+  t.teardown(() => node.stop(1000));
+  const addresses = { rest: () => `https://${HOST}:${restPort}`, grpc: () => `${HOST}:${ports.grpc}` };
+  const secure = (EXAMPLE + TLS_LINES)
+    .replace("http://folio_rest/", "https://folio_rest/")
+    .replace("grpc://folio_grpc", "grpcs://folio_grpc")
+    .replaceAll("/etc/nginx/folio-ca.crt", join(certs, "ca.crt"));
+  const statusOf = async ({ rest }: NginxAddresses) => (await fetch(`http://${rest}/folio/api/v1/sequences`)).status;
+
+  t.equal(await statusOf(await gatewayTo(t, addresses)), 400, "the plain example is rejected");
+  const otherName = secure.replaceAll("folio.example", "other.example");
+  t.equal(await statusOf(await gatewayTo(t, addresses, otherName)), 502, "nginx checks the certificate's name");
+  const gateway = await gatewayTo(t, addresses, secure);
+  t.equal(await statusOf(gateway), 200);
+  const client = new FolioClient({ addresses: [gateway.grpc] });
+  t.teardown(() => client.close());
+  t.has(await client.next("INV"), { counter: 1 });
 });
 
 t.test("Folio behind nginx", { skip: withoutNginx() }, async (t) => {
