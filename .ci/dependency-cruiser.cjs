@@ -23,7 +23,7 @@ const builtIns = "^[a-z_:/0-9]+$";
 const pureBuiltIns = "^(node:)?(crypto|buffer|util|assert|events)$";
 /** Libraries that become part of folio itself, and so are installed for its build only. */
 const bundled =
-  "^node_modules/(@aws-sdk/client-s3|@commander-js/extra-typings|@fastify/[^/]+|@grpc/reflection|@peculiar/x509|@opentelemetry/[^/]+|@zip.js/zip.js|close-with-grace|opossum|csv-parse|fast-json-stringify|fastify|fflate|find-my-way|grpc-health-check|jose|pino|prom-client|reflect-metadata|saxen|stream-chain|stream-json|string-width|typebox|yaml)/";
+  "^node_modules/(@aws-sdk/client-s3|@commander-js/extra-typings|@fastify/[^/]+|@grpc/reflection|@peculiar/x509|@opentelemetry/[^/]+|@zip.js/zip.js|close-with-grace|opossum|csv-parse|fast-json-stringify|fastify|fflate|find-my-way|grpc-health-check|jose|pg|pino|prom-client|reflect-metadata|saxen|stream-chain|stream-json|string-width|typebox|yaml)/";
 const wire = "^node_modules/@bufbuild/protobuf/";
 const raftTypes = "^src/raft/core/";
 /** How a configuration is written: the same in the log, in the state and between peers. */

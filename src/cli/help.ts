@@ -18,7 +18,7 @@ Everyday commands:
   doctor     diagnose problems
 
 More commands:
-  Numbers    preview, reserve, confirm, release, void, unconfirmed
+  Numbers    number-rows, preview, reserve, confirm, release, void, unconfirmed
   Sequences  apply, tenants, reset, import, give-up-import, reconcile
   Closing    report, close, periods, summary, correct-date
   Auditing   audit, events, validate, export, checkpoints, verify

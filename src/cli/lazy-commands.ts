@@ -40,6 +40,10 @@ const lazyCommands: readonly LazyCommand[] = [
     load: async () => (await import("./import/reconcile.js")).reconcileCommand(),
   },
   {
+    name: "number-rows",
+    load: async () => (await import("./number-rows/command.js")).numberRowsCommand(),
+  },
+  {
     name: "backup",
     load: async () => (await import("./backup/backup.js")).backupCommand(),
   },

@@ -1,0 +1,185 @@
+import { type Api, isUnsupported } from "../../api-calls/calls.js";
+import { CommandFailure } from "../../api-calls/errors.js";
+import { exitCode } from "../../api-calls/exit-code.js";
+import { RestError } from "../../client/rest/core.js";
+import { propertiesOf } from "../../lib/properties.js";
+import type { Drawn } from "./save.js";
+import type { Page, WaitingRow } from "./table.js";
+import type { Waits } from "./waits.js";
+
+const SEQUENCES_AT_ONCE = 8;
+/** A document's id makes its draw safe to repeat. */
+const REPEATABLE = { repeatability: "idempotent" } as const;
+/** With these, Folio rejects what was asked. Other errors, and those of a gateway, are outages. */
+const REJECTION_STATUSES = [400, 403, 404, 409, 413, 422];
+
+/** The draws of one page. */
+export class PageDraws {
+  readonly drawn: Drawn[] = [];
+  /** What ended the draws early. Those that succeeded can still be saved. */
+  outage: unknown;
+  /** Every row has drawn its number, or was set aside. */
+  isComplete = true;
+  readonly #folio: Api;
+  readonly #waits: Waits;
+  readonly #isTimeUp: () => boolean;
+
+  /** @param isTimeUp leaves the remaining rows to the next page */
+  constructor(folio: Api, waits: Waits, isTimeUp: () => boolean) {
+    this.#folio = folio;
+    this.#waits = waits;
+    this.#isTimeUp = isTimeUp;
+  }
+
+  async run({ rows, repeatedIds, witnesses }: Page): Promise<void> {
+    const sequences = new Map<string, WaitingRow[]>();
+    for (const row of rows) {
+      if (row.id === "") this.#waits.setRowAside(row.id, "no id", "it has no id");
+      else if (repeatedIds.has(row.id)) this.#waits.setRowAside(row.id, "repeated id", "its id matches several rows");
+      else if (sequences.has(row.prefix)) sequences.get(row.prefix)?.push(row);
+      else sequences.set(row.prefix, [row]);
+    }
+    const queue = sequences.entries();
+    const work = async () => {
+      for (const [prefix, ofSequence] of queue) {
+        if (!this.#mayGoOn()) return;
+        await this.#drawSequence(prefix, ofSequence, witnesses.get(prefix)).catch((error: unknown) => {
+          if (isRejection(error)) return this.#waits.setSequenceAside(prefix, error.message);
+          this.outage ??= error;
+          this.isComplete = false;
+        });
+      }
+    };
+    await Promise.all(Array.from({ length: SEQUENCES_AT_ONCE }, work));
+  }
+
+  #mayGoOn(): boolean {
+    this.isComplete &&= !this.#isTimeUp();
+    return this.isComplete;
+  }
+
+  /** @throws RestError if Folio rejects the whole sequence */
+  async #drawSequence(prefix: string, rows: readonly WaitingRow[], witness: string | undefined): Promise<void> {
+    if (witness !== undefined && !(await this.#knows(prefix, witness))) {
+      return this.#waits.stopSequence(
+        prefix,
+        `Folio doesn't know the table's number ${witness}, so ${prefix} draws nothing until this command is restarted. ` +
+          "Either old numbers were never imported, or Folio was restored, or this is the wrong cluster. " +
+          "See docs/number-rows.md#if-a-sequence-stops",
+      );
+    }
+    const lists = inDateOrder(rows);
+    for (let list = lists.shift(); list !== undefined; list = lists.shift()) {
+      const left = await this.#drawList(prefix, list);
+      if (left.length > 0) lists.unshift(left);
+      if (lists.length > 0 && !this.#mayGoOn()) return;
+    }
+  }
+
+  /** It compares no document ids, because old numbers may have been imported with other ones. */
+  async #knows(prefix: string, number: string): Promise<boolean> {
+    try {
+      await this.#folio.call("findNumbers", { prefix, full_number: number });
+      return true;
+    } catch (error) {
+      // A number with wrong check digits is invalid rather than missing.
+      if (isRejection(error) && (error.code === "NOT_FOUND" || error.field === "full_number")) return false;
+      throw error;
+    }
+  }
+
+  /** @returns the rows to send again. A list with a rejection has no results, even for the rows that drew */
+  async #drawList(prefix: string, rows: readonly WaitingRow[]): Promise<readonly WaitingRow[]> {
+    try {
+      const { results } = await this.#folio.call(
+        "numberDocuments",
+        { prefix, documents: rows.map(toDocument) },
+        REPEATABLE,
+      );
+      for (const [position, row] of rows.entries()) this.#keep(row, results[position]);
+      return [];
+    } catch (error) {
+      if (!isRejection(error)) throw error;
+      const rejections = rejectionsOf(error, rows);
+      // Only a single draw's error says whether the cause is the sequence, such as a suspended tenant.
+      if (rejections.size === 0 || rejections.size === rows.length) {
+        const [first, ...others] = rows as [WaitingRow];
+        if ((await this.#drawAlone(prefix, first)) || rejections.size === 0) return others;
+        rejections.delete(first);
+        return this.#setAside(others, rejections, first.dated);
+      }
+      return this.#setAside(rows, rejections, [...rejections.keys()][0]?.dated);
+    }
+  }
+
+  /** @returns whether the row drew a number. Otherwise it is set aside */
+  async #drawAlone(prefix: string, row: WaitingRow): Promise<boolean> {
+    try {
+      this.#keep(row, await this.#folio.call("drawNumber", { prefix, ...toDocument(row) }, REPEATABLE));
+      return true;
+    } catch (error) {
+      if (!isRejection(error) || error.field === "prefix") throw error;
+      this.#reject(row, error.message);
+      return false;
+    }
+  }
+
+  /**
+   * Sets aside only the rejections of one date. In a chronological sequence, the later dates were merely held back.
+   * @returns the other rows
+   */
+  #setAside(rows: readonly WaitingRow[], rejections: ReadonlyMap<WaitingRow, string>, date: string | undefined) {
+    const faulty = new Map([...rejections].filter(([row]) => row.dated === date));
+    for (const [row, reason] of faulty) this.#reject(row, reason);
+    return rows.filter((row) => !faulty.has(row));
+  }
+
+  #reject({ id }: WaitingRow, reason: string): void {
+    // Reasons that only differ in a date or a number share a line of the log.
+    this.#waits.setRowAside(id, reason.replace(/\d+/g, ""), reason);
+  }
+
+  #keep(row: WaitingRow, result: { readonly full_number: string; readonly dated?: string } | undefined): void {
+    if (result?.dated === undefined) {
+      throw new CommandFailure(exitCode.notFound, "Folio returned no date: every node needs version 0.20.0 or later");
+    }
+    this.drawn.push({ row, number: result.full_number, dated: result.dated });
+  }
+}
+
+/**
+ * A chronological sequence rejects a date before that of its last number. Rows without a date get today's in the
+ * sequence's zone, which only Folio knows, so they are a list between the earlier and the later dates.
+ */
+function inDateOrder(rows: readonly WaitingRow[]): (readonly WaitingRow[])[] {
+  const dated = rows.filter((row) => row.dated !== "").sort((one, other) => one.dated.localeCompare(other.dated));
+  const undated = rows.filter((row) => row.dated === "");
+  const lists = [dated.filter(({ isAhead }) => !isAhead), undated, dated.filter(({ isAhead }) => isAhead)];
+  return lists.filter((list) => list.length > 0);
+}
+
+function toDocument({ id, dated, site = "", partition = "", document_type = "" }: WaitingRow) {
+  return {
+    document_ref: id,
+    ...(dated !== "" && { document_date: dated }),
+    ...(site !== "" && { site }),
+    ...(partition !== "" && { partition }),
+    ...(document_type !== "" && { document_type }),
+  };
+}
+
+function isRejection(error: unknown): error is RestError {
+  if (!(error instanceof RestError) || !error.isProblem) return false;
+  return REJECTION_STATUSES.includes(error.status) && !isUnsupported(error);
+}
+
+/** The rows that a list's error names, as in documents/3 or documents.3.site, each with its reason. */
+function rejectionsOf({ body }: RestError, rows: readonly WaitingRow[]): Map<WaitingRow, string> {
+  const { errors } = propertiesOf(body);
+  const rejections = new Map<WaitingRow, string>();
+  for (const { field, message } of Array.isArray(errors) ? errors : []) {
+    const row = rows[Number(/^documents[./](\d+)/.exec(field)?.[1])];
+    if (row !== undefined) rejections.set(row, String(message).replace(/^documents[./]\d+(\.|: )/, ""));
+  }
+  return rejections;
+}

@@ -1,0 +1,168 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Api } from "../../api-calls/calls.js";
+import { CommandFailure } from "../../api-calls/errors.js";
+import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
+import { FolioError } from "../../client/error.js";
+import { type Database, outage } from "./database.js";
+import { PageDraws } from "./draws.js";
+import { checkWritable, savePage } from "./save.js";
+import { countWaiting, findTable, latestWaiting, readPage, type Table, takeTurn } from "./table.js";
+import { log, MINUTE_MS, type Waits, waitingLine } from "./waits.js";
+
+const PAGE_LENGTH_MAX = 1000;
+/** After this time, a page starts no further list, and saves what it has. */
+const PAGE_MS = 5000;
+/** The pause after a page that emptied the table. It doubles while there is no work. */
+const PAUSE_MS = { busy: 50, idle: 500, outage: 2000 };
+
+/** The longest that a page waits for Folio: its last sequence may need a lookup, a list and a single draw. */
+export const pageMsMax = (deadlineMs: number) => PAGE_MS + 3 * deadlineMs + 5000;
+
+export interface NumberingOptions {
+  /** The table's name, as the user typed it. */
+  readonly name: string;
+  readonly database: Database;
+  readonly folio: Api;
+  readonly waits: Waits;
+  readonly stop: AbortSignal;
+  /** How long to wait for another copy before calling that an outage. */
+  readonly turnMsMax: number;
+}
+
+/** "more": rows may be left. "done": every row has its number or is set aside. "busy": another copy has the turn. */
+type Progress = "more" | "done" | "busy";
+
+/** Numbers a table, one page at a time. */
+export class Numbering {
+  numbered = 0;
+  readonly #options: NumberingOptions;
+  /** Undefined until it is checked, and again after an error of the database. */
+  #table: Table | undefined;
+  #announced = "";
+  #hasStarted = false;
+  #until = "infinity";
+  #pageLength = PAGE_LENGTH_MAX;
+  #busySince: number | undefined;
+  #reportedAt = performance.now();
+
+  constructor(options: NumberingOptions) {
+    this.#options = options;
+  }
+
+  /** Runs until it is stopped. It only throws for wrong settings, and only at the start. */
+  async run(): Promise<void> {
+    let pauseMs = PAUSE_MS.busy;
+    while (!this.#options.stop.aborted) {
+      const before = this.numbered;
+      const progress = await this.step().catch((error: unknown) => this.#outlive(error));
+      pauseMs = this.numbered > before ? PAUSE_MS.busy : Math.min(2 * pauseMs, PAUSE_MS.idle);
+      if (progress !== "more") await this.#pause(pauseMs);
+    }
+  }
+
+  /** Numbers the rows that are waiting now. @returns how many of them still wait */
+  async runOnce(): Promise<number> {
+    const { database, waits, stop } = this.#options;
+    const table = await this.#prepare();
+    this.#until = await database.transaction((query) => latestWaiting(query, table));
+    for (let progress = "more"; progress !== "done" && !stop.aborted; ) {
+      progress = await this.#numberPage(table);
+      if (progress === "busy") await this.#pause(PAUSE_MS.busy);
+    }
+    const backlogs = await this.#count(table);
+    await waits.report(async () => backlogs);
+    return backlogs.reduce((sum, { count }) => sum + count, 0);
+  }
+
+  /** Numbers one page, and logs what is due. */
+  async step(): Promise<Progress> {
+    const { waits } = this.#options;
+    try {
+      const table = await this.#prepare();
+      const progress = await this.#numberPage(table);
+      if (progress === "done") waits.retryDue();
+      // In the middle of a backlog, the counts are incomplete. So only a long backlog is interrupted for them.
+      if (progress === "more" && performance.now() - this.#reportedAt < MINUTE_MS) return progress;
+      this.#reportedAt = performance.now();
+      await waits.report(() => this.#count(table));
+      return progress;
+    } catch (error) {
+      if (!(error instanceof FolioError)) this.#table = undefined;
+      throw error;
+    }
+  }
+
+  /** Checks the table and the key, so that nothing is drawn that couldn't be saved. */
+  async #prepare(): Promise<Table> {
+    const { name, database, folio } = this.#options;
+    this.#table ??= await database.transaction(async (query) => {
+      const table = await findTable(query, name);
+      await checkWritable(query, table);
+      return table;
+    });
+    const columns = ["id", "prefix", "number", "final_at", "dated", ...this.#table.scope].join(", ");
+    if (columns !== this.#announced) log(`numbering ${this.#table.name}, with the columns ${columns}`);
+    this.#announced = columns;
+    if (!this.#hasStarted && (await folio.call("getCluster", {})).permissions?.role === "reader") {
+      throw new CommandFailure(
+        exitCode.forbidden,
+        "the API key has the role reader, but drawing needs the role drawer",
+      );
+    }
+    this.#hasStarted = true;
+    return this.#table;
+  }
+
+  /** The page is read during this copy's turn, so another copy can't have numbered its rows meanwhile. */
+  async #numberPage(table: Table): Promise<Progress> {
+    const { database, folio, waits, stop, turnMsMax } = this.#options;
+    const length = this.#pageLength;
+    // A page that fails may have been too long for a slow machine, so only success makes the next one longer.
+    this.#pageLength = Math.ceil(length / 4);
+    const page = await database.transaction(async (query) => {
+      if (!(await takeTurn(query, table))) return undefined;
+      const filter = { length, until: this.#until, exceptIds: waits.ids, exceptPrefixes: waits.prefixes };
+      const read = await readPage(query, table, filter);
+      const endsAt = performance.now() + PAGE_MS;
+      const draws = new PageDraws(folio, waits, () => stop.aborted || performance.now() > endsAt);
+      await draws.run(read);
+      const saved = draws.drawn.length === 0 ? 0 : await savePage(query, table, draws.drawn, waits);
+      return { saved, failure: draws.outage, isLast: draws.isComplete && read.rows.length < length };
+    });
+    this.numbered += page?.saved ?? 0;
+    if (page?.failure !== undefined) {
+      // Shorter pages would need more calls.
+      if (page.failure instanceof FolioError && page.failure.code === "RATE_LIMIT_EXCEEDED") this.#pageLength = length;
+      throw page.failure;
+    }
+    this.#pageLength = Math.min(2 * length, PAGE_LENGTH_MAX);
+    this.#busySince = page === undefined ? (this.#busySince ?? performance.now()) : undefined;
+    if (page !== undefined) return page.isLast ? "done" : "more";
+    if (performance.now() - (this.#busySince ?? 0) <= turnMsMax) return "busy";
+    throw outage(`another copy has had the turn for over ${Math.round(turnMsMax / 1000)} s; see its log`);
+  }
+
+  /** Logs an outage, and waits before the next attempt. */
+  async #outlive(error: unknown): Promise<Progress> {
+    const isFolio = error instanceof FolioError;
+    if (!isFolio && !(error instanceof CommandFailure)) throw error;
+    const code = isFolio ? exitCodeOf(error.code) : error.exitCode;
+    if (!this.#hasStarted && (code === exitCode.usage || code === exitCode.forbidden)) throw error;
+    if (this.#options.waits.takeLine(isFolio ? error.code : error.message)) {
+      // The line matters more than its count, which is only known while the database works.
+      const backlogs = this.#table === undefined ? [] : await this.#count(this.#table).catch(() => []);
+      log(waitingLine(backlogs, `${isFolio ? `${error.code}: ` : ""}${error.message} (retrying)`));
+    }
+    const askedMs = Math.min((isFolio && error.retryAfterMs) || 0, MINUTE_MS);
+    await this.#pause(Math.max(PAUSE_MS.outage, askedMs));
+    return "more";
+  }
+
+  #count(table: Table) {
+    return this.#options.database.transaction((query) => countWaiting(query, table, this.#until));
+  }
+
+  #pause(pauseMs: number): Promise<unknown> {
+    return sleep(pauseMs, undefined, { signal: this.#options.stop }).catch(() => undefined);
+  }
+}
