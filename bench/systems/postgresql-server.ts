@@ -6,11 +6,12 @@ import { ServerProcess } from "./server-process.js";
 /** Debian installs each version's server programs in a subfolder of this one, which isn't on the PATH. */
 const DEBIAN = "/usr/lib/postgresql";
 
-/** Where the server's programs are; undefined without PostgreSQL. */
+/** Where the server's programs are; undefined without PostgreSQL. FOLIO_TEST_POSTGRESQL can name the folder. */
 export function postgresqlPrograms(): string | undefined {
   const versions = existsSync(DEBIAN) ? readdirSync(DEBIAN).sort((one, other) => Number(other) - Number(one)) : [];
   const path = (process.env["PATH"] ?? "").split(delimiter);
-  const folders = [...versions.map((version) => join(DEBIAN, version, "bin")), ...path];
+  const chosen = process.env["FOLIO_TEST_POSTGRESQL"];
+  const folders = chosen ? [chosen] : [...versions.map((version) => join(DEBIAN, version, "bin")), ...path];
   return folders.find((folder) => existsSync(join(folder, "initdb")) && existsSync(join(folder, "postgres")));
 }
 

@@ -2,8 +2,8 @@ import t from "tap";
 import { outcomesOf } from "../../src/cli/base/define-command.js";
 import { allCommands, hasOption, STEPS } from "./harness/command-steps.js";
 
-/** These run until they are stopped. node-output.test.ts covers their output. */
-const SERVERS = ["node", "cluster"];
+/** These run until they are stopped. node-output.test.ts and test/long/cli/number-rows cover their output. */
+const SERVERS = ["node", "cluster", "number-rows"];
 
 t.test("every command has an effect and a step, and its advice names real commands and options", async (t) => {
   const commands = await allCommands();

@@ -9,7 +9,7 @@ import { writeRecord } from "../output/output.js";
 import { Database } from "./database.js";
 import { readDatabaseSettings } from "./database-settings.js";
 import { Numbering, pageMsMax } from "./numbering.js";
-import { log, Waits } from "./waits.js";
+import { Waits } from "./waits.js";
 
 /** How long the last page may take after a signal. Docker kills a container after 10 s. */
 const STOP_MS = 5000;
@@ -20,6 +20,8 @@ const HELP = `
 The table or view needs the columns id, prefix, number, final_at and dated, and may have site, partition and
 document_type. Set DATABASE_URL, or PGHOST, PGUSER and so on. Stop this command before any import, and start it
 after the last. docs/number-rows.md has the steps.`;
+
+const log = (line: string) => void process.stderr.write(`${line}\n`);
 
 export function numberRowsCommand() {
   const command = defineCommand("number-rows", {
@@ -41,7 +43,7 @@ export function numberRowsCommand() {
     const idleMs = Math.min(pageMsMax(options.deadline ?? defaultRetryLimits.deadlineMs), IDLE_MS_MAX);
     const database = new Database(readDatabaseSettings(process.env), idleMs);
     const folio = connect(options);
-    const waits = new Waits(() => performance.now());
+    const waits = new Waits(() => performance.now(), log);
     const { stop, release } = stopOnSignal(options.once ? exitCode.conflict : exitCode.ok);
     const numbering = new Numbering({ name, database, folio, waits, stop, turnMsMax: 2 * idleMs });
     try {

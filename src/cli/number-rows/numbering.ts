@@ -7,7 +7,7 @@ import { type Database, outage } from "./database.js";
 import { PageDraws } from "./draws.js";
 import { checkWritable, savePage } from "./save.js";
 import { countWaiting, findTable, latestWaiting, readPage, type Table, takeTurn } from "./table.js";
-import { log, MINUTE_MS, type Waits, waitingLine } from "./waits.js";
+import { MINUTE_MS, type Waits, waitingLine } from "./waits.js";
 
 const PAGE_LENGTH_MAX = 1000;
 /** After this time, a page starts no further list, and saves what it has. */
@@ -94,14 +94,14 @@ export class Numbering {
 
   /** Checks the table and the key, so that nothing is drawn that couldn't be saved. */
   async #prepare(): Promise<Table> {
-    const { name, database, folio } = this.#options;
+    const { name, database, folio, waits } = this.#options;
     this.#table ??= await database.transaction(async (query) => {
       const table = await findTable(query, name);
       await checkWritable(query, table);
       return table;
     });
     const columns = ["id", "prefix", "number", "final_at", "dated", ...this.#table.scope].join(", ");
-    if (columns !== this.#announced) log(`numbering ${this.#table.name}, with the columns ${columns}`);
+    if (columns !== this.#announced) waits.log(`numbering ${this.#table.name}, with the columns ${columns}`);
     this.#announced = columns;
     if (!this.#hasStarted && (await folio.call("getCluster", {})).permissions?.role === "reader") {
       throw new CommandFailure(
@@ -148,10 +148,11 @@ export class Numbering {
     if (!isFolio && !(error instanceof CommandFailure)) throw error;
     const code = isFolio ? exitCodeOf(error.code) : error.exitCode;
     if (!this.#hasStarted && (code === exitCode.usage || code === exitCode.forbidden)) throw error;
-    if (this.#options.waits.takeLine(isFolio ? error.code : error.message)) {
+    const { waits } = this.#options;
+    if (waits.takeLine(isFolio ? error.code : error.message)) {
       // The line matters more than its count, which is only known while the database works.
       const backlogs = this.#table === undefined ? [] : await this.#count(this.#table).catch(() => []);
-      log(waitingLine(backlogs, `${isFolio ? `${error.code}: ` : ""}${error.message} (retrying)`));
+      waits.log(waitingLine(backlogs, `${isFolio ? `${error.code}: ` : ""}${error.message} (retrying)`));
     }
     const askedMs = Math.min((isFolio && error.retryAfterMs) || 0, MINUTE_MS);
     await this.#pause(Math.max(PAUSE_MS.outage, askedMs));

@@ -1,6 +1,6 @@
 import pg from "pg";
 import type { Query } from "./database.js";
-import { hasId, type Row, rowColumns, type Table, UNNUMBERED } from "./table.js";
+import { hasId, type Row, rowColumns, type Table } from "./table.js";
 import type { Waits } from "./waits.js";
 
 /** A row as it was read, and what it drew. */
@@ -88,12 +88,15 @@ async function readCurrent(query: Query, table: Table, drawn: readonly Drawn[], 
   return new Map(rows.map((row) => [row.id, row]));
 }
 
-/** Each row looks its values up in one JSON object. With stale statistics, a join could compare every pair of rows. */
+/**
+ * Each row looks its values up in one JSON object. With stale statistics, a join could compare every pair of rows, and
+ * a condition that matches the index of waiting rows could scan the whole backlog.
+ */
 async function update(query: Query, table: Table, drawn: readonly Drawn[]): Promise<void> {
   const values = Object.fromEntries(drawn.map(({ row, number, dated }) => [row.id, [number, dated]]));
   const [number, dated] = ["$2::jsonb -> t.id::text ->> 0", "($2::jsonb -> t.id::text ->> 1)::date"];
   const updated = await query<{ isStored: boolean | null }>(
-    `UPDATE ${table.name} t SET number = ${number}, dated = ${dated} WHERE ${hasId(table)} AND ${UNNUMBERED}
+    `UPDATE ${table.name} t SET number = ${number}, dated = ${dated} WHERE ${hasId(table)} AND coalesce(number, '') = ''
      RETURNING number = ${number} AND dated = ${dated} AS "isStored"`,
     [drawn.map(({ row }) => row.id), JSON.stringify(values)],
   );

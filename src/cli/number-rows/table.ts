@@ -18,8 +18,7 @@ type ScopeColumn = (typeof SCOPE_COLUMNS)[number];
 /** The first key of the advisory lock by which copies take turns. The second is the table's. */
 const TURN_LOCK = 4711;
 /** The manual's index has the same condition. */
-export const UNNUMBERED = "(number IS NULL OR number = '')";
-const WAITING = `${UNNUMBERED} AND final_at IS NOT NULL`;
+const WAITING = "(number IS NULL OR number = '') AND final_at IS NOT NULL";
 
 export interface Table {
   /** Quoted for SQL. */

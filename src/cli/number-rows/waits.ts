@@ -19,10 +19,6 @@ interface Cause {
   retryAt?: number;
 }
 
-export function log(line: string): void {
-  process.stderr.write(`${escapeInvisible(line.replace(/\s+/g, " ").slice(0, LINE_LENGTH_MAX))}\n`);
-}
-
 export function waitingLine(backlogs: readonly Omit<Backlog, "prefix">[], reason: string): string {
   const count = backlogs.reduce((sum, backlog) => sum + backlog.count, 0);
   if (count === 0) return reason;
@@ -32,14 +28,20 @@ export function waitingLine(backlogs: readonly Omit<Backlog, "prefix">[], reason
 
 export class Waits {
   readonly #now: () => number;
+  readonly #write: (line: string) => void;
   readonly #causes = new Map<string, Cause>();
   /** When each cause was logged, for a minute. */
   readonly #loggedAt = new Map<string, number>();
   #unused: { count: number; readonly first: string } | undefined;
 
   /** @param now a monotonic clock, in ms */
-  constructor(now: () => number) {
+  constructor(now: () => number, write: (line: string) => void) {
     this.#now = now;
+    this.#write = write;
+  }
+
+  log(line: string): void {
+    this.#write(escapeInvisible(line.replace(/\s+/g, " ").slice(0, LINE_LENGTH_MAX)));
   }
 
   /** @param kind is the same for rows that share a line of the log */
@@ -104,10 +106,10 @@ export class Waits {
       return backlog === undefined ? [] : [{ ...backlog, reason }];
     });
     const room = Math.max(0, LINES_PER_MINUTE - (this.#loggedAt.size - due.length));
-    for (const line of lines.slice(0, room)) log(waitingLine([line], line.reason));
+    for (const line of lines.slice(0, room)) this.log(waitingLine([line], line.reason));
     const rest = lines.slice(room);
     if (rest.length > 0 && this.takeLine("rest")) {
-      log(waitingLine(rest, `${rest[0]?.reason} (the first of ${rest.length} further causes)`));
+      this.log(waitingLine(rest, `${rest[0]?.reason} (the first of ${rest.length} further causes)`));
     }
   }
 
@@ -115,7 +117,7 @@ export class Waits {
     if (this.#unused === undefined) return;
     const { count, first } = this.#unused;
     const numbers = count === 1 ? "1 number is unused," : `${count} numbers are unused, such as`;
-    log(`${numbers} ${first}. See docs/documents.md#reconcile-your-invoices`);
+    this.log(`${numbers} ${first}. See docs/documents.md#reconcile-your-invoices`);
     this.#unused = undefined;
   }
 

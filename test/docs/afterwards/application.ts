@@ -1,4 +1,4 @@
-// One process of the seeded runs. It sells and runs the recipe's timer, until it kills itself at the given step.
+// One process of the seeded runs. It sells, and numbers some of its invoices at once, until it kills itself at the given step.
 // Each line of its output has a committed invoice's id, and then the number that it was told, if any.
 import { randomUUID } from "node:crypto";
 import { writeSync } from "node:fs";
@@ -8,7 +8,7 @@ import type { Recipe } from "./books.js";
 import type { Step } from "./seeded.js";
 
 const [program = "", seed, fatalStep, ...prefixes] = process.argv.slice(2);
-const { db, folio, numberInvoice, runTimer } = (await import(program)) as Recipe;
+const { db, folio, numberInvoice } = (await import(program)) as Recipe;
 const random = new Random(Number(seed), "application");
 let safeSales = random.integer(2, 12);
 
@@ -19,9 +19,7 @@ function reach(step: Step): void {
 db.query = new Proxy(db.query, {
   async apply(query, self, [sql, values]: [string, unknown]) {
     const result = await Reflect.apply(query, self, [sql, values]);
-    if (sql.startsWith("UPDATE")) reach("after the write");
-    else if (sql.startsWith("WITH")) reach("after the page's write");
-    else reach(sql.includes("LIMIT") ? "after the timer's query" : "after the read");
+    reach(sql.startsWith("UPDATE") ? "after the write" : "after the read");
     return result;
   },
 });
@@ -39,24 +37,28 @@ async function sell(): Promise<void> {
   const prefix = prefixes[random.integer(0, prefixes.length - 1)];
   const rollsBack = random.chance(0.2);
   const transaction = await db.connect();
-  await transaction.query("BEGIN");
-  await transaction.query("INSERT INTO invoices (id, prefix, final_at) VALUES ($1, $2, now())", [id, prefix]);
-  // A call that comes too early must not draw.
-  if (random.chance(0.3)) await numberInvoice(id).catch(() => undefined);
-  reach("before the commit");
-  await transaction.query(rollsBack ? "ROLLBACK" : "COMMIT");
-  transaction.release();
+  try {
+    await transaction.query("BEGIN");
+    await transaction.query("INSERT INTO invoices (id, prefix, final_at) VALUES ($1, $2, now())", [id, prefix]);
+    // A call that comes too early must not draw.
+    if (random.chance(0.3)) await numberInvoice(id).catch(() => undefined);
+    reach("before the commit");
+    await transaction.query(rollsBack ? "ROLLBACK" : "COMMIT");
+  } finally {
+    transaction.release();
+  }
   if (rollsBack) return;
   writeSync(1, `${id}\n`);
   reach("after the commit");
-  // A busy application leaves its invoices to the timer.
+  // The other invoices are left to the command.
   if (random.chance(0.5)) return;
   const number = await numberInvoice(id).catch(() => undefined);
   if (number !== undefined) writeSync(1, `${id} ${number}\n`);
 }
 
-void runTimer(undefined, 50);
+// A failover breaks the connections, and fails the sales that use them.
+db.on("connect", (connection) => connection.on("error", () => undefined));
 for (; ; safeSales--) {
-  await sell();
+  await sell().catch(() => undefined);
   await pause(random.integer(0, 100));
 }

@@ -7,6 +7,8 @@ import type { PostgresqlAddress } from "../../../bench/systems/postgresql-server
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { folio as commandLine } from "../../cli/harness/command-line.js";
+import type { Command } from "../../clients/language.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 import { openClient } from "../../support/client.js";
@@ -22,8 +24,6 @@ export interface Recipe {
   readonly folio: FolioClient;
   readonly db: pg.Pool;
   numberInvoice(id: string): Promise<string>;
-  numberWaiting(report?: (id: string, error: Error) => void): Promise<void>;
-  runTimer(stop?: AbortSignal, pauseMs?: number): Promise<void>;
 }
 
 export interface Invoice {
@@ -44,8 +44,8 @@ export class Books {
   readonly folder: string;
 
   /** Also points this process's environment at the database, for the examples. */
-  static async open(t: Test, cluster: LocalCluster): Promise<Books> {
-    const server = await postgres(t);
+  static async open(t: Test, cluster: LocalCluster, database?: PostgresqlAddress): Promise<Books> {
+    const server = database ?? (await postgres(t));
     Object.assign(process.env, environmentOf(server));
     const books = new Books(t, cluster, server);
     await books.db.query(exampleOf("number-afterwards.sql"));
@@ -118,9 +118,24 @@ export class Books {
     };
   }
 
+  /** The variables that point `folio` at the cluster. */
+  get env(): Record<string, string> {
+    return { FOLIO_SERVER: this.cluster.ids.map((id) => this.cluster.rest(id)).join(), FOLIO_API_KEY: ADMIN_KEY };
+  }
+
   command(...words: readonly string[]) {
-    const servers = this.cluster.ids.map((id) => this.cluster.rest(id));
-    return commandLine(words, { FOLIO_SERVER: servers.join(), FOLIO_API_KEY: ADMIN_KEY });
+    return commandLine(words, this.env);
+  }
+
+  /** Runs `folio number-rows --once` in this process. */
+  numberOnce(env: Readonly<Record<string, string>> = {}, table = "invoices") {
+    return commandLine(["number-rows", table, "--once"], { ...this.env, ...env });
+  }
+
+  /** The command that runs `folio number-rows` as its own process. */
+  numberRows(env: Readonly<Record<string, string>> = {}, nodeArguments: readonly string[] = [cliEntry]): Command {
+    const parameters = [...nodeArguments, "number-rows", "invoices"];
+    return { program: process.execPath, parameters, env: { ...this.env, ...env } };
   }
 
   /** Runs `folio reconcile` on a sequence's numbered invoices. */

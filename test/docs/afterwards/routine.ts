@@ -18,15 +18,18 @@ const DATE = `${YEAR}-12-31`;
 const [, QUERY = ""] = blocksOf("docs/documents.md", "sql");
 const [EXPORT = "", RECONCILE = ""] = blocksOf("docs/documents.md", "text").join("").split("\n");
 
-async function exportList({ folder }: Books, database: PostgresqlAddress, file: string, sequence: string) {
-  writeFileSync(join(folder, "export.sql"), QUERY.replace("INV", sequence));
+export async function exportList({ folder }: Books, database: PostgresqlAddress, file: string) {
+  writeFileSync(join(folder, "export.sql"), QUERY);
   const parameters = ["-c", EXPORT.replace("shop.csv", file)];
   await outputOf({ program: "sh", parameters, cwd: folder, env: environmentOf(database) });
 }
 
-/** The page's command for a year. @param target replaces INV */
+/** The page's command for a year. @param target replaces the first INV */
 async function reconcile(books: Books, target: string, files = "shop.csv billing.csv") {
-  const line = RECONCILE.replace("INV", target).replace("shop.csv billing.csv", files).replace("2026-12", YEAR);
+  const line = RECONCILE.replace("INV", target)
+    .replace("=INV", `=${/[A-Z]+/.exec(target)}`)
+    .replace("shop.csv billing.csv", files)
+    .replace("2026-12", YEAR);
   const words = line.split(" ").map((word) => (word.endsWith(".csv") ? join(books.folder, word) : word));
   return books.command(...words.slice(1));
 }
@@ -37,7 +40,7 @@ async function cancel({ folio, db }: Recipe, prefix: string, id: string): Promis
 }
 
 /** The shop and billing share the series BOOK. The shop's standby is promoted without its last commits. */
-async function loseCommits(t: Test, books: Books, billing: Recipe) {
+async function loseCommits(t: Test, books: Books) {
   await books.folio.updateConfig("BOOK", FORMAT);
   const servers = await postgresWithStandby(t);
   const shop = await books.load(t);
@@ -46,23 +49,23 @@ async function loseCommits(t: Test, books: Books, billing: Recipe) {
   const insert = "INSERT INTO invoices (prefix, dated, final_at) VALUES ('BOOK', $1, $2) RETURNING id";
   const save = async (finalAt: Date | null = new Date()): Promise<string> =>
     (await shop.db.query(insert, [DATE, finalAt])).rows[0].id;
-  const runTimers = async () => {
+  const numberBoth = async () => {
     await books.commit("BOOK", DATE);
-    await Promise.all([shop.numberWaiting(), billing.numberWaiting()]);
+    for (const server of [servers.primary, books.server]) await books.numberOnce(environmentOf(server));
   };
 
   const [cancelledEarly, cancelledLate] = [await save(), await save(), await save()];
-  await runTimers();
+  await numberBoth();
   await cancel(shop, "BOOK", cancelledEarly);
   const [draft, cancelledWaiting] = [await save(null), await save(), await save()];
   await servers.cutReplication();
 
   await shop.db.query("UPDATE invoices SET final_at = now() WHERE id = $1", [draft]);
   await save();
-  await runTimers();
-  await runTimers();
+  await numberBoth();
+  await numberBoth();
   const unsent = await save();
-  await shop.numberWaiting();
+  await books.numberOnce(environmentOf(servers.primary));
   for (const id of [cancelledLate, cancelledWaiting]) await cancel(shop, "BOOK", id);
   const before = (await shop.db.query("SELECT id, number, dated, voided_at IS NULL AS valid FROM invoices")).rows;
   await servers.failOver();
@@ -71,13 +74,13 @@ async function loseCommits(t: Test, books: Books, billing: Recipe) {
   return { shop: promoted, database: servers.standby, before, unsent };
 }
 
-export async function survivesFailover(t: Test, books: Books, billing: Recipe): Promise<void> {
-  const { shop, database, before, unsent } = await loseCommits(t, books, billing);
+export async function survivesFailover(t: Test, books: Books): Promise<void> {
+  const { shop, database, before, unsent } = await loseCommits(t, books);
   const voidNumbers = async () => (await books.folio.gaps("BOOK")).gaps;
   const compare = async (files?: string) => {
-    await shop.numberWaiting();
-    await exportList(books, database, "shop.csv", "BOOK");
-    await exportList(books, books.server, "billing.csv", "BOOK");
+    await books.numberOnce(environmentOf(database));
+    await exportList(books, database, "shop.csv");
+    await exportList(books, books.server, "billing.csv");
     return reconcile(books, "BOOK", files);
   };
 
@@ -138,12 +141,13 @@ export async function exportsList(t: Test, books: Books, recipe: Recipe): Promis
     const [valid, cancelled] = [await books.commit(prefix, DATE), await books.commit(prefix, DATE)];
     for (const each of prefixes) await books.commit(each, DATE);
     await books.db.query("INSERT INTO invoices (prefix) VALUES ($1)", [prefix]);
-    await recipe.numberWaiting();
+    await books.numberOnce();
     await cancel(recipe, prefix, cancelled);
-    await exportList(books, books.server, "shop.csv", sequence);
+    await exportList(books, books.server, "shop.csv");
     t.has(await reconcile(books, target, "shop.csv"), { code: 0 }, `${target} agrees, with a void invoice`);
 
-    const words = ["import", ...target.split(" "), join(books.folder, "shop.csv"), "--void", "status=void"];
+    const filters = ["--only", `sequence=${sequence}`, "--void", "status=void"];
+    const words = ["import", ...target.split(" "), join(books.folder, "shop.csv"), ...filters];
     const env = { FOLIO_SERVER: emptied.rest(1), FOLIO_API_KEY: ADMIN_KEY };
     t.has(await commandLine([...words, "--write", "--reason", "lost in the restore"], env), { code: 0 });
     const { number } = (await books.invoice(valid)) ?? {};

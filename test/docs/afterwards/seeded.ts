@@ -6,18 +6,22 @@ import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import type { NodeControl } from "../../../bench/chaos/systems/preload.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 import { Random } from "../../simulation/engine/random.js";
 import { yearsAgo } from "../../support/clock.js";
+import { DatabaseProxy } from "../../support/database-proxy.js";
+import { environmentOf, pgBouncer, postgresWithStandby } from "../../support/postgres.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { compiledProgram } from "../page.js";
 import { Books, FORMAT, RECIPE } from "./books.js";
-import { dayIn, startTimer, timerOf } from "./contract.js";
+import { dayIn, startTimer } from "./contract.js";
+import { startDyingCopies } from "./dying-copies.js";
 
-// Three processes, each with its own timer, number two chronological series with the shipped recipe. New Year comes
-// first to the series east of UTC, and then to the one west of it. A seed fixes the processes' rollbacks and deaths,
-// and the order of the cluster's faults. How they interleave is up to the machine.
+// Two processes sell, and three copies of `folio number-rows` number their invoices in two chronological series. New Year
+// comes first to the series east of UTC, and then to the one west of it. A seed fixes the rollbacks, the deaths of
+// processes and copies, and the order of the other faults. How they interleave is up to the machine.
 
 const SERIES = [
   { prefix: "DE", timeZone: "Europe/Berlin", newYear: Date.parse(`${yearsAgo(1)}-01-01T00:00:00+01:00`) },
@@ -28,39 +32,53 @@ type Series = (typeof SERIES)[number];
 const STEPS = [
   "before the commit",
   "after the commit",
-  "after the timer's query",
   "after the read",
   "during the draw",
   "after the draw",
   "after the write",
-  "after the page's write",
 ] as const;
 export type Step = (typeof STEPS)[number];
 
-const PROCESSES = 3;
+const PROCESSES = 2;
 const APPLICATION = fileURLToPath(new URL("application.js", import.meta.url));
 /** The chaos benchmark's preload lets a file set a process's clock. */
 const WITH_CLOCK = `--import=${new URL("../../../bench/chaos/systems/preload.js", import.meta.url)}`;
 
+/** The pg example's source, and the `folio` program. */
+export interface Code {
+  readonly recipe: string;
+  readonly program: string;
+}
+
 /** @returns what is wrong at the end */
-export async function playSeed(t: Test, seed: number, source = RECIPE): Promise<readonly string[]> {
+export async function playSeed(t: Test, seed: number, code: Code = { recipe: RECIPE, program: cliEntry }) {
   const random = new Random(seed, "afterwards");
   const setClock = shareClock(t);
   setClock(Date.parse(`${yearsAgo(2)}-12-31T21:00:00Z`));
-  const books = await Books.open(t, await realCluster(t, { command: () => [WITH_CLOCK, ...nodeCommand()] }));
+  const database = await failingDatabase(t);
+  const cluster = await realCluster(t, { command: () => [WITH_CLOCK, ...nodeCommand()] });
+  const books = await Books.open(t, cluster, database.breaking.address);
   for (const { prefix, timeZone } of SERIES) {
     await books.folio.updateConfig(prefix, { ...FORMAT, timeZone, chronological: true });
   }
-  const program = await compiledProgram(t, source, books.addresses);
+  const command = (env: Record<string, string>) => books.numberRows(env, [WITH_CLOCK, code.program]);
+  // This copy is never killed, so it has to outlive every fault.
+  const steady = startTimer(t, command(environmentOf(database.silent.address)));
+  const bouncer = environmentOf(await pgBouncer(t, books.server));
+  const copies = await startDyingCopies(t, books, new Random(seed, "copies"), [command(bouncer), command({})]);
+  const program = await compiledProgram(t, code.recipe, books.addresses);
   const application = startApplication(program, new Random(seed, "processes"));
-  const faults = random.chance(0.5) ? [killLeader, stopAllNodes] : [stopAllNodes, killLeader];
+  const faults = [killLeader, stopAllNodes, database.failOver];
+  const nextFault = () => faults.splice(random.integer(0, faults.length - 1), 1)[0]?.(books);
   try {
+    await untilMore(books, "number", random.integer(5, 15));
+    await nextFault();
     for (const { prefix, newYear } of SERIES) {
       await untilMore(books, "number", random.integer(5, 15));
-      await faults.pop()?.(books);
+      await nextFault();
       // This invoice draws before midnight, and is written after it.
       const overnight = await books.commitLocked(t, prefix);
-      // The timers take the invoices in order, so they have passed it once a later one has its number.
+      // The copies take the invoices in order, so they have passed it once a later one has its number.
       await books.untilNumbered(await books.commit(prefix));
       setClock(newYear - random.integer(100, 500));
       await until(async () => [...(await drawTimes(books, prefix)).values()].some((time) => time.getTime() >= newYear));
@@ -68,13 +86,32 @@ export async function playSeed(t: Test, seed: number, source = RECIPE): Promise<
       await books.untilNumbered(overnight.id);
     }
     await until(() => STEPS.every((step) => application.deaths.includes(step)));
+    await copies.untilKilledAtEachStep();
   } finally {
-    await application.stop();
+    await Promise.all([application.stop(), copies.stop()]);
   }
-  const timer = startTimer(t, timerOf(program, WITH_CLOCK));
-  await timer.achieve(until(async () => (await books.invoices()).every(({ number }) => number !== null)));
+  await books.commit(SERIES[0].prefix);
+  await steady.achieve(until(async () => (await books.invoices()).every(({ number }) => number !== null)));
   t.comment(`seed ${seed}: ${(await books.invoices()).length} invoices, ${application.deaths.length} deaths`);
-  return [...application.failures, ...(await judge(books, application.told))];
+  return [...application.failures, ...copies.failures, ...(await judge(books, application.told))];
+}
+
+/** A server with a standby, behind two proxies. At the failover, one breaks its connections, and the other falls silent. */
+async function failingDatabase(t: Test) {
+  const servers = await postgresWithStandby(t);
+  const [breaking, silent] = [
+    await DatabaseProxy.start(t, servers.primary),
+    await DatabaseProxy.start(t, servers.primary),
+  ];
+  const failOver = async () => {
+    // No client hears of a commit after this, so the standby has every commit that one could act on.
+    breaking.close();
+    silent.silence();
+    await servers.cutReplication();
+    await servers.failOver();
+    for (const proxy of [breaking, silent]) proxy.leadTo(servers.standby);
+  };
+  return { breaking, silent, failOver };
 }
 
 /** @returns a function that sets the clock of the nodes and of the application */
@@ -137,7 +174,7 @@ function startApplication(program: string, random: Random) {
       const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), closed]);
       signal.removeEventListener("abort", kill);
       told.push(...output.split("\n").slice(0, -1));
-      if (child.signalCode !== "SIGKILL") failures.push(`a sale or the timer failed: ${errors.slice(-1000)}`);
+      if (child.signalCode !== "SIGKILL") failures.push(`the application failed: ${errors.slice(-1000)}`);
       else if (!signal.aborted) deaths.push(step);
     }
   };

@@ -63,6 +63,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
     test: "test/deploy/kubernetes/page.ts",
     word: "page.unused",
   },
+  { page: "docs/number-rows.md", line: /./, test: "test/long/cli/number-rows/manual.test.ts", word: "commandBlocksOf" },
   { page: "docs/operations/production.md", line: /./, test: "test/deploy/machines/page.ts", word: "[...unused]" },
   { page: "docs/operations.md", line: /^folio members remove /, ...STEPS },
   { page: "docs/reference/cluster.md", line: /^folio members add /, ...STEPS },

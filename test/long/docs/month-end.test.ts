@@ -4,7 +4,8 @@ import { FolioTransactions, type UnsettledNumber } from "../../../src/client/ind
 import { ANY_TIME } from "../../client/transactions/desk.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { Books, FORMAT, RECIPE, type Recipe } from "../../docs/afterwards/books.js";
-import { exportsList, survivesFailover } from "../../docs/afterwards/routine.js";
+import { exportList, exportsList, survivesFailover } from "../../docs/afterwards/routine.js";
+import { blocksOf } from "../../docs/page.js";
 import { yearsAgo } from "../../support/clock.js";
 import { withoutPostgres } from "../../support/postgres.js";
 
@@ -51,7 +52,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
       const clicks = await Promise.all([id, id, id.toUpperCase()].map(recipe.numberInvoice));
       t.same([...new Set(clicks)], [`SALE${yearsAgo(1)}-0002`], "simultaneous calls get one number");
       t.has(await books.reconcile(prefix), { code: 4 }, "reconcile finds the unwritten number");
-      await recipe.numberWaiting();
+      await books.numberOnce();
       t.has(await books.reconcile(prefix), { code: 0 });
       await closesCleanly(t, books, prefix, 2);
     }
@@ -78,7 +79,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     const only = ({ fullNumber }: { fullNumber: string }) => [{ fullNumber }];
     const settle = () => transactions.settle("INV", lookUp, ANY_TIME);
     t.has(await settle(), { confirmed: only(saved), voided: only(abandoned), pending: only(kept), problems: [] });
-    await recipe.numberWaiting();
+    await books.numberOnce();
     t.has(await settle(), { confirmed: only(kept), voided: [], pending: [], problems: [] });
     await folio.updateConfig("INV", { gapPolicy: "keep" });
 
@@ -100,8 +101,22 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     await closesCleanly(t, books, "BOTH", 2);
   });
 
+  await t.test("the month closes if the command's numbers are confirmed from the exported list", async (t) => {
+    await folio.updateConfig("LIST", FORMAT);
+    const other = transactions.begin();
+    await other.next("LIST", { documentDate: `${JUNE}-01` });
+    await other.committed();
+    await books.commit("LIST", `${JUNE}-01`);
+    await books.numberOnce();
+    await exportList(books, books.server, "shop.csv");
+    const [, ...words] = blocksOf("docs/number-rows.md", "text").join("").trim().replaceAll("INV", "LIST").split(" ");
+    const list = join(books.folder, "shop.csv");
+    t.has(await books.command(...words.map((word) => word.replace("shop.csv", list))), { code: 0 });
+    await closesCleanly(t, books, "LIST", 2);
+  });
+
   await t.test("folio reconcile and import read the manual's invoice export", (t) => exportsList(t, books, recipe));
   await t.test("reconcile finds the commits that one of two services lost in a failover", (t) =>
-    survivesFailover(t, books, recipe),
+    survivesFailover(t, books),
   );
 });

@@ -4,10 +4,10 @@ import t from "tap";
 import { outputOf, succeeds } from "../../clients/language.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { Books, FORMAT, RECIPE } from "../../docs/afterwards/books.js";
-import { datesInSequenceZone, skipsStuckInvoices, survivesCrash, timerOf } from "../../docs/afterwards/contract.js";
-import * as pages from "../../docs/afterwards/pages.js";
+import { datesInSequenceZone, skipsStuckInvoices, survivesCrash } from "../../docs/afterwards/contract.js";
 import { blocksOf, compiledProgram, exampleOf, root } from "../../docs/page.js";
-import { environmentOf, pgBouncer, withoutPgBouncer, withoutPostgres } from "../../support/postgres.js";
+import { yearsAgo } from "../../support/clock.js";
+import { pgBouncer, withoutPgBouncer, withoutPostgres } from "../../support/postgres.js";
 import { skipUnless } from "../../support/probes.js";
 
 // test/clients/prisma.ts has the example for Prisma, and test/clients/examples.ts those for REST.
@@ -28,22 +28,10 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
   const address = books.cluster.grpc(1);
 
   const program = await compiledProgram(t, RECIPE, books.addresses);
-  const pgTimer = { ...timerOf(program), skipsLocked: true } as const;
-
-  await t.test("the pg example survives a crash, skips stuck invoices, and lets Folio date them", async (t) => {
-    await survivesCrash(t, books, pgTimer);
-    await skipsStuckInvoices(t, books, pgTimer);
-    await datesInSequenceZone(t, books, pgTimer);
-  });
 
   await t.test("the pg example works behind PgBouncer in transaction mode", { skip: withoutPgBouncer() }, async (t) => {
-    const bouncer = await pgBouncer(t, books.server);
-    const timer = { ...pgTimer, env: environmentOf(bouncer) };
-    await survivesCrash(t, books, timer);
-    await skipsStuckInvoices(t, books, timer);
-
     const { db, numberInvoice } = await books.loadCompiled(t, program);
-    Object.assign(db.options, bouncer);
+    Object.assign(db.options, await pgBouncer(t, books.server));
     t.match(await numberInvoice(await books.commit()), /^INV/);
     await t.rejects(numberInvoice((await books.commitLocked(t)).id), /lock timeout/);
     t.same((await db.query("SHOW lock_timeout")).rows, [{ lock_timeout: "0" }], "the shared connection has no timeout");
@@ -74,17 +62,40 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     await datesInSequenceZone(t, books, timer);
   });
 
-  // On a busy machine, a whole page's draws can take longer than the example's deadline.
-  const recipe = await books.load(t, RECIPE.replace("deadlineMs: 3000", "deadlineMs: 100_000"));
+  const recipe = await books.loadCompiled(t, program);
 
-  await t.test("the pg timer clears a backlog in pages", (t) => pages.clearsBacklog(t, books, recipe));
-  await t.test("several timers share a backlog", (t) => pages.sharesBacklog(t, books, recipe));
-  await t.test("an invoice that was voided meanwhile doesn't draw", (t) => pages.readsEachPageLate(t, books, recipe));
-  await t.test("one row doesn't hold up its page", (t) => pages.savesOthers(t, books, recipe));
-  await t.test("rejected invoices wait, and can be repaired", (t) => pages.setsRejectedAside(t, books, recipe));
-  await t.test("the pg example writes nothing if the node is too old to date a draw", (t) =>
-    pages.needsDated(t, books, recipe),
-  );
+  await t.test("the pg example and the command send the same columns, in any DateStyle", async (t) => {
+    await books.db.query("TRUNCATE invoices; ALTER TABLE invoices ADD site text DEFAULT 'SG'");
+    t.teardown(() => books.db.query("ALTER TABLE invoices DROP site"));
+    const german = await books.loadCompiled(t, program);
+    Object.assign(german.db.options, { options: "-c DateStyle=German" });
+    const dated = `${yearsAgo(1)}-02-03`;
+    const id = await books.commit("INV", dated);
+    await books.db.query("ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL)");
+    await t.rejects(german.numberInvoice(id), /constraint "broken"/);
+    await books.db.query("ALTER TABLE invoices DROP CONSTRAINT broken");
+    const [number] = (await books.folio.find("INV", id))?.fullNumbers ?? [];
+    t.has(await books.numberOnce(), { code: 0 });
+    t.has(await books.invoice(id), { number, dated });
+  });
+
+  await t.test("the pg example writes nothing if the node is too old to date a draw", async (t) => {
+    const id = await books.commit();
+    t.capture(recipe.folio, "next", async () => ({ fullNumber: "INV-1" }));
+    await t.rejects(recipe.numberInvoice(id), /needs version 0\.20\.0/);
+    t.has(await books.invoice(id), { number: null, dated: null });
+  });
+
+  await t.test("the manual's repair frees an invoice that drew an old invoice's number", async (t) => {
+    await books.folio.updateConfig("OLD", { template: "{PREFIX}-{SEQ:4}" });
+    await books.db.query(`TRUNCATE invoices; INSERT INTO invoices (prefix, final_at, number)
+      SELECT 'OLD', now(), 'OLD-000' || counter FROM generate_series(1, 5) counter`);
+    const id = await books.commit("OLD");
+    await t.rejects(recipe.numberInvoice(id), /invoices_numbered/);
+    t.has(await books.command("reset", "OLD", "OLD-0005", "--reason", "the last old number"), { code: 0 });
+    t.has(await books.command("void", "OLD", "OLD-0001", "--reason", "an old invoice has it"), { code: 0 });
+    t.equal(await recipe.numberInvoice(id), "OLD-0006");
+  });
 
   await t.test("the table's trigger protects a final invoice", async (t) => {
     const id = await books.commit();
@@ -97,16 +108,11 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     for (const change of ["number = NULL", "dated = NULL"]) await refuses(`UPDATE invoices SET ${change}`);
   });
 
-  await t.test("in an outage, the timer tries one page, and the manual's query counts the overdue", async (t) => {
-    await books.db.query(`TRUNCATE invoices; INSERT INTO invoices (prefix, final_at)
-      VALUES ('INV', now() - interval '11 minutes'), ('INV', NULL);
-      INSERT INTO invoices (prefix, final_at) SELECT 'INV', now() FROM generate_series(1, 300)`);
-    await books.cluster.kill(1, "SIGTERM");
-    const recipe = await books.loadCompiled(t, program);
-    const draws = t.capture(recipe.folio, "next", recipe.folio.next);
-    await t.rejects(recipe.numberWaiting(), { code: /NOT_EXECUTED|OUTCOME_UNKNOWN/ });
-    t.equal(draws().length, 250);
+  await t.test("the manual's query counts the overdue invoices", async (t) => {
+    await books.db.query(`TRUNCATE invoices; INSERT INTO invoices (prefix, final_at, number) VALUES
+      ('INV', now() - interval '11 minutes', NULL), ('INV', now() - interval '11 minutes', ''),
+      ('INV', now() - interval '11 minutes', 'INV-1'), ('INV', now(), NULL), ('INV', NULL, NULL)`);
     const [overdue = ""] = blocksOf("docs/documents.md", "sql");
-    t.same((await books.db.query(overdue)).rows, [{ count: "1" }]);
+    t.same((await books.db.query(overdue)).rows, [{ count: "2" }]);
   });
 });

@@ -1,13 +1,15 @@
 import t from "tap";
 import { playSeed } from "../../docs/afterwards/seeded.js";
-import { withoutPostgres } from "../../support/postgres.js";
+import { withoutPgBouncer, withoutPostgres } from "../../support/postgres.js";
+
+const skip = withoutPostgres() || withoutPgBouncer();
 
 // Continues test/long/docs/number-afterwards-seeded.test.ts.
 
 const SEEDS = Number(process.env["FOLIO_RECIPE_SEEDS"] ?? 3);
 
 for (let seed = 2; seed < 2 + SEEDS; seed++) {
-  t.test(`the recipe leaves no gap (seed ${seed})`, { skip: withoutPostgres() }, async (t) => {
+  t.test(`number-rows leaves no gap (seed ${seed})`, { skip }, async (t) => {
     t.same(await playSeed(t, seed), []);
   });
 }

@@ -1,0 +1,206 @@
+import { spawn } from "node:child_process";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Test } from "tap";
+import { folio } from "../../../cli/harness/command-line.js";
+import { gateway, signOnPage } from "../../../cli/harness/gateway.js";
+import { commitMany, holdOpen, SteppedCopy, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
+import { once, until } from "../../../cluster/harness/wait.js";
+import type { Books } from "../../../docs/afterwards/books.js";
+import { datesInSequenceZone, survivesCrash } from "../../../docs/afterwards/contract.js";
+import { DatabaseProxy } from "../../../support/database-proxy.js";
+import { environmentOf, pgBouncer, withoutPgBouncer } from "../../../support/postgres.js";
+
+const test = tableTests("the command outlives outages, and ends cleanly");
+
+/** Starts the command as its own process. */
+function start(t: Test, books: Books, settings: Record<string, string> = {}, ...options: readonly string[]) {
+  const { program, parameters, env } = books.numberRows(settings);
+  const child = spawn(program, [...parameters, ...options], { env: { ...process.env, ...env } });
+  t.teardown(() => child.kill("SIGKILL"));
+  let log = "";
+  child.stderr.on("data", (chunk) => {
+    log += chunk;
+  });
+  const closed = once(child, "close");
+  return {
+    lines: () => log.split("\n").slice(0, -1),
+    untilLogged: (text: string) => until(() => log.includes(text), { what: () => `${text} in ${log}` }),
+    async stop(): Promise<unknown> {
+      child.kill("SIGTERM");
+      return (await closed)[0];
+    },
+  };
+}
+
+/** A gateway to the node that holds back lists until `release` is called. */
+async function holdingGateway(t: Test, books: Books) {
+  const state = { isHolding: false, isReleased: false };
+  const release = () => {
+    state.isReleased = true;
+  };
+  const server = await gateway(t, async ({ method }, _body, forward) => {
+    state.isHolding ||= method === "POST";
+    if (method === "POST") await until(() => state.isReleased);
+    return forward(books.cluster.rest(1)).catch(signOnPage);
+  });
+  t.teardown(release);
+  return { env: { FOLIO_SERVER: server }, untilHolding: () => until(() => state.isHolding), release };
+}
+
+test("behind PgBouncer, the command survives a crash, and Folio dates the invoices", async (t, books) => {
+  const command = {
+    ...books.numberRows(environmentOf(await pgBouncer(t, books.server))),
+    skipsLocked: true,
+  } as const;
+  await survivesCrash(t, books, command);
+  await datesInSequenceZone(t, books, command);
+});
+
+test(
+  "the command outlives outages at its start, and a connection that falls silent",
+  async (t, books) => {
+    const proxy = await DatabaseProxy.start(t, books.server);
+    proxy.close();
+    let refusals = 0;
+    let isUp = false;
+    const server = await gateway(t, async (_request, _body, forward) => {
+      if (isUp) return forward(books.cluster.rest(1));
+      refusals++;
+      return Response.json({ code: "INTERNAL_ERROR", detail: `failure ${refusals}` }, { status: 500 });
+    });
+    const first = await books.commit();
+    const running = start(t, books, { ...environmentOf(proxy.address), FOLIO_SERVER: server });
+    await running.untilLogged("can't connect to the database");
+    proxy.leadTo(books.server);
+    await until(() => refusals >= 2);
+    isUp = true;
+    await books.untilNumbered(first);
+    t.same(
+      running.lines().filter((line) => line.includes("INTERNAL_ERROR")),
+      [`1 row is waiting, ${first}: INTERNAL_ERROR: failure 1 (retrying)`],
+    );
+
+    proxy.silence();
+    proxy.leadTo(books.server);
+    await books.untilNumbered(await books.commit());
+    await running.untilLogged("the connection to the database was lost: Query read timeout");
+    t.equal(await running.stop(), 0);
+  },
+  withoutPgBouncer(),
+);
+
+test("a read-only database is an outage: the command draws nothing, and reconnects", async (t, books) => {
+  const copy = new SteppedCopy(t, books);
+  await copy.catchUp();
+  const id = await books.commit();
+  const setReadOnly = async (value: string) => {
+    await books.db.query(`ALTER SYSTEM SET default_transaction_read_only = ${value}`);
+    await books.db.query("SELECT pg_reload_conf()");
+    const show = "SHOW default_transaction_read_only";
+    await until(async () => (await books.db.query(show)).rows[0].default_transaction_read_only === value);
+  };
+  const connections = "SELECT FROM pg_stat_activity WHERE application_name = 'folio number-rows'";
+  await setReadOnly("on");
+  copy.calls.length = 0;
+  await t.rejects(copy.catchUp(), { exitCode: 6, message: "the database is read-only" });
+  await until(async () => (await books.db.query(connections)).rowCount === 0);
+  t.match(await books.numberOnce(), { code: 6, stderr: "read-only" });
+  t.same(copy.calls, []);
+  await setReadOnly("off");
+  await copy.catchUp();
+  t.not((await books.invoice(id))?.number, null);
+});
+
+test("while it waits for Folio, it holds no lock on the table, and other copies wait", async (t, books) => {
+  await commitMany(books, 3);
+  const [first, second] = [new SteppedCopy(t, books), new SteppedCopy(t, books, { turnMsMax: 0 })];
+  const patient = new SteppedCopy(t, books);
+  let waited: Promise<number> | undefined;
+  first.beforeFirstList(async () => {
+    await books.db.query("BEGIN; LOCK invoices NOWAIT; ALTER TABLE invoices ADD note text; COMMIT");
+    await t.rejects(second.catchUp(), /another copy has had the turn/);
+    waited = patient.numbering.runOnce();
+    await until(() => patient.calls.length > 0);
+  });
+  await first.catchUp();
+  t.equal(await waited, 0, "--once waits for its turn");
+  t.same([first.numbering.numbered, second.calls, patient.calls], [3, ["getCluster"], ["getCluster"]]);
+});
+
+test("a copy that freezes loses its turn, and saves nothing afterwards", async (t, books) => {
+  const id = await books.commit();
+  const frozen = new SteppedCopy(t, books, { idleMs: 1000 });
+  frozen.beforeFirstList(() => new SteppedCopy(t, books).catchUp());
+  await t.rejects(frozen.catchUp(), /idle-in-transaction timeout/);
+  t.not((await books.invoice(id))?.number, null);
+});
+
+test("a table that stays locked is an outage", async (t, books) => {
+  await books.commit();
+  await holdOpen(t, "LOCK invoices");
+  t.match(await books.numberOnce(), { code: 6, stderr: "lock timeout" });
+});
+
+test("if a full page always times out, shorter pages number the backlog", async (t, books) => {
+  await commitMany(books, 600);
+  const server = await gateway(t, async ({ method }, body, forward) => {
+    if (method === "GET" || JSON.parse(body).documents.length <= 300) return forward(books.cluster.rest(1));
+    await pause(2000);
+    return signOnPage();
+  });
+  const running = start(t, books, { FOLIO_SERVER: server }, "--deadline", "3000");
+  await until(async () => (await waitingIds(books)).length === 0);
+  t.equal(await running.stop(), 0);
+});
+
+test("SIGTERM lets the page finish, but doesn't wait for a frozen Folio", async (t, books) => {
+  const id = await books.commit();
+  const frozen = await holdingGateway(t, books);
+  const first = start(t, books, frozen.env);
+  await frozen.untilHolding();
+  t.equal(await first.stop(), 0);
+  t.match(first.lines().at(-1), "stopped before the last page was saved");
+
+  const slow = await holdingGateway(t, books);
+  const second = start(t, books, slow.env);
+  await slow.untilHolding();
+  const stopped = second.stop();
+  slow.release();
+  t.equal(await stopped, 0);
+  t.not((await books.invoice(id))?.number, null);
+});
+
+test("--once exits with the usual codes in an outage, and takes no gateway for Folio", async (t, books) => {
+  await books.commit();
+  await books.numberOnce();
+  await books.commit();
+  const through = async (answer: (method: string, url: string) => Response | false) => {
+    const FOLIO_SERVER = await gateway(
+      t,
+      async ({ method = "", url = "" }, _body, forward) => answer(method, url) || forward(books.cluster.rest(1)),
+    );
+    return folio("number-rows invoices --once --deadline 2000", { ...books.env, FOLIO_SERVER });
+  };
+  t.match(await through(signOnPage), { code: 6, stdout: /^$/ });
+  t.match(await through((method) => method === "POST" && signOnPage()), { code: 7, stderr: "does nothing twice" });
+  const notFound = await through((_, url) => url.includes("/numbers") && new Response("", { status: 404 }));
+  t.notMatch(notFound.stderr, "doesn't know", "a gateway's 404 doesn't stop the sequence");
+  t.not(notFound.code, 0);
+  const older = await through((method) => method === "POST" && Response.json({ results: [{ full_number: "INV-1" }] }));
+  t.match(older, { code: 3, stderr: "needs version 0.20.0" });
+  t.has(await books.numberOnce({ PGPORT: "1" }), { code: 6 });
+  t.equal((await waitingIds(books)).length, 1);
+});
+
+// This makes keys mandatory, so it comes last.
+test("a wrong key ends the command at its start, and a restricted one only stops other sequences", async (t, books) => {
+  const create = async (...words: string[]) =>
+    JSON.parse((await books.command("keys", "create", ...words, "--yes")).stdout).key;
+  const startWith = (FOLIO_API_KEY: string) => folio("number-rows invoices", { ...books.env, FOLIO_API_KEY });
+  t.match(await startWith(await create("audit", "--role", "reader")), { code: 5, stderr: "has the role reader" });
+  t.match(await startWith("wrong"), { code: 5, stderr: "set FOLIO_API_KEY" });
+  const [other] = [await books.commit("IVN"), await books.commit()];
+  const FOLIO_API_KEY = await create("rows", "--role", "drawer", "--prefixes", "INV");
+  t.match(await books.numberOnce({ FOLIO_API_KEY }), { code: 4, stderr: /Folio rejects IVN: .* restricted to INV/ });
+  t.same(await waitingIds(books), [other]);
+});

@@ -1,0 +1,213 @@
+import { FolioError } from "../../../../src/client/error.js";
+import { commitMany, holdOpen, SteppedCopy, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
+import { FORMAT } from "../../../docs/afterwards/books.js";
+import { blocksOf } from "../../../docs/page.js";
+import { yearsAgo } from "../../../support/clock.js";
+
+const MINUTE_MS = 60_000;
+const YEAR = yearsAgo(1);
+const test = tableTests("rows that have to wait hold up no others", { AUTO_CREATE: "false" });
+
+const CUSTOMERS = `CREATE TABLE IF NOT EXISTS customers AS SELECT id, 0 AS invoices FROM generate_series(0, 1) id;
+  ALTER TABLE invoices ADD customer int DEFAULT 0;
+  CREATE OR REPLACE FUNCTION count_invoice() RETURNS trigger LANGUAGE plpgsql AS
+    $$ BEGIN UPDATE customers SET invoices = invoices + 1 WHERE id = NEW.customer; RETURN NEW; END $$;
+  CREATE TRIGGER count_invoice AFTER UPDATE OF number ON invoices FOR EACH ROW EXECUTE FUNCTION count_invoice()`;
+
+test("locked rows wait alone, share a line a minute, and are numbered soon after", async (t, books) => {
+  const locked = await commitMany(books, 70);
+  const unlock = await holdOpen(t, "SELECT FROM invoices FOR UPDATE");
+  await books.commit();
+  const copy = new SteppedCopy(t, books);
+  t.same(await copy.catchUp(), [`70 rows are waiting, such as ${locked[0]}: another transaction has locked it`]);
+  t.same(await waitingIds(books), locked);
+  copy.calls.length = 0;
+  const lines: string[] = [];
+  for (let second = 1; second <= 70; second++) lines.push(...(await copy.after(1000)));
+  t.equal(lines.length, 1, "a row that stays locked is logged again after a minute");
+  t.ok(copy.calls.length < 50, `their retries stay under a limit of 60 calls a minute: ${copy.calls.length}`);
+  await unlock();
+  await copy.after(3000);
+  t.same(await waitingIds(books), []);
+});
+
+test("a row is numbered while an open transaction adds a payment for it", async (t, books) => {
+  const id = await books.commit();
+  await books.db.query("CREATE TABLE payments (invoice uuid REFERENCES invoices)");
+  await holdOpen(t, `INSERT INTO payments VALUES ('${id}')`);
+  t.has(await books.numberOnce(), { code: 0 });
+});
+
+test("if a trigger needs a locked row of another table, only that invoice waits", async (t, books) => {
+  await books.db.query(CUSTOMERS);
+  const ids = await commitMany(books, 5);
+  await books.db.query("UPDATE invoices SET customer = 1 WHERE id = $1", [ids[2]]);
+  const unlock = await holdOpen(t, "SELECT FROM customers WHERE id = 1 FOR UPDATE");
+  const copy = new SteppedCopy(t, books);
+  t.match(await copy.catchUp(), [`1 row is waiting, ${ids[2]}: saving it needs a lock`]);
+  t.same(await waitingIds(books), [ids[2]]);
+  await unlock();
+  await copy.after(3000);
+  t.same(await waitingIds(books), []);
+});
+
+const OBSTACLES = {
+  "a check fails": ["ALTER TABLE invoices ADD CONSTRAINT broken CHECK (number IS NULL OR id <> 'ID')", '"broken"'],
+  "a deferred constraint fails": [
+    `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'not today'; END $$;
+     CREATE CONSTRAINT TRIGGER refuse AFTER UPDATE ON invoices INITIALLY DEFERRED
+       FOR EACH ROW WHEN (NEW.id = 'ID') EXECUTE FUNCTION refuse()`,
+    "not today",
+  ],
+  "a trigger drops the number": [
+    `CREATE FUNCTION erase() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.number = NULL; RETURN NEW; END $$;
+     CREATE TRIGGER erase BEFORE UPDATE ON invoices FOR EACH ROW WHEN (NEW.id = 'ID') EXECUTE FUNCTION erase()`,
+    "a trigger or rule changed",
+  ],
+} as const;
+
+for (const [name, [statements, reason]] of Object.entries(OBSTACLES)) {
+  test(`if ${name} for one row, only that row waits`, async (t, books) => {
+    const [, broken = ""] = await commitMany(books, 5);
+    await books.db.query(statements.replace("'ID'", `'${broken}'`));
+    const { code, stdout, stderr } = await books.numberOnce();
+    t.same([code, JSON.parse(stdout)], [4, { numbered: 4, waiting: 1 }]);
+    t.match(stderr, new RegExp(`1 row is waiting, ${broken}: INV\\S+ can't be saved: .*${reason}`));
+  });
+}
+
+test("rejected rows wait alone, with a line for each cause, until they are repaired", async (t, books) => {
+  await books.db.query("ALTER TABLE invoices ADD site text");
+  const tooOld = [...(await commitMany(books, 3, "INV", "1999-01-01")), await books.commit("INV", "1999-01-02")];
+  const endless = await books.commit("INV", "infinity");
+  const [badSite] = await commitMany(books, 3);
+  await books.db.query("UPDATE invoices SET site = repeat('x', 2000000) WHERE id = $1", [badSite]);
+  const mistyped = await books.commit("IVN");
+  await books.commit("INV", `${YEAR}-05-01`);
+  const copy = new SteppedCopy(t, books);
+  const lines = await copy.catchUp();
+  t.same(await waitingIds(books), [...tooOld, endless, badSite, mistyped]);
+  t.equal(lines.length, 4);
+  t.match(lines.join("\n"), new RegExp(`^4 rows are waiting, such as ${tooOld[0]}: .*1999-01-01`, "m"));
+  t.match(lines.join("\n"), `1 row is waiting, ${endless}: document_date must be`);
+  t.match(lines.join("\n"), `1 row is waiting, ${mistyped}: Folio rejects IVN: `);
+
+  copy.calls.length = 0;
+  t.same([await copy.after(MINUTE_MS - 1), copy.calls], [[], []], "for a minute, they are neither tried nor logged");
+  t.equal((await copy.after(1)).length, 4, "then they are");
+
+  const repair = blocksOf("docs/reference/documents.md", "sql").join("");
+  await books.db.query(repair.replace(/(?<=id = ')[^']+/, mistyped));
+  await books.db.query("UPDATE invoices SET dated = NULL, site = NULL WHERE number IS NULL");
+  await t.rejects(books.db.query("DELETE FROM invoices"), /is final/, "the repair turns the trigger on again");
+  t.same([await copy.after(MINUTE_MS), await waitingIds(books)], [[], []]);
+});
+
+test("a suspended tenant is set aside as a whole, for a few calls", async (t, books) => {
+  await books.folio.updateConfig("SALE", { ...FORMAT, perTenant: true });
+  await books.folio.addTenant("acme");
+  await books.folio.suspendTenant("acme", { reason: "unpaid bills" });
+  await commitMany(books, 2500, "acme:SALE");
+  const healthy = await books.commit();
+  const copy = new SteppedCopy(t, books);
+  t.match(await copy.catchUp(), [/^2500 rows are waiting, such as \S+: Folio rejects acme:SALE: .* is suspended/]);
+  t.same(copy.calls, ["getCluster", "numberDocuments", "drawNumber", "numberDocuments"]);
+  t.not((await books.invoice(healthy))?.number, null);
+  await books.folio.resumeTenant("acme", { reason: "paid" });
+  await copy.after(MINUTE_MS);
+  t.same(await waitingIds(books), []);
+});
+
+test("many rejected sequences neither flood the log nor use up a rate limit", async (t, books) => {
+  await books.db.query(
+    `INSERT INTO invoices (prefix, final_at) SELECT 'NO' || n, now() FROM generate_series(1, 100) n`,
+  );
+  const healthy = await books.commit();
+  const copy = new SteppedCopy(t, books);
+  copy.beforeCall = () => {
+    if (copy.calls.length > 60) throw new FolioError("RATE_LIMIT_EXCEEDED", "too many calls");
+  };
+  let minutes = 0;
+  for (; minutes < 10 && (await waitingIds(books)).includes(healthy); minutes++) {
+    await copy.catchUp().catch(() => undefined);
+    copy.calls.length = 0;
+    copy.nowMs += MINUTE_MS;
+  }
+  t.ok(minutes < 10, `the healthy invoice has its number after ${minutes} minutes`);
+  t.equal(copy.lines.length, 22, "the first line, 20 causes, and the rest");
+  t.match(copy.lines.at(-1), /^80 rows are waiting, .*the first of 80 further causes/);
+});
+
+test("an id that matches several rows waits, and so does a row without an id or a prefix", async (t, books) => {
+  await books.db.query(
+    `ALTER TABLE invoices DROP CONSTRAINT invoices_pkey, ALTER id DROP NOT NULL, ALTER prefix DROP NOT NULL`,
+  );
+  const [numbered] = await commitMany(books, 1);
+  await books.numberOnce();
+  const [twice] = await commitMany(books, 2);
+  await books.db.query(`INSERT INTO invoices (id, prefix, final_at) VALUES
+    ('${numbered}', 'INV', now()), ('${twice}', 'INV', now()), (NULL, 'INV', now()), (gen_random_uuid(), NULL, now())`);
+  const { stdout, stderr } = await books.numberOnce();
+  t.same(JSON.parse(stdout), { numbered: 1, waiting: 5 });
+  t.match(stderr, `3 rows are waiting, such as ${twice}: its id matches several rows`);
+  t.match(stderr, "1 row is waiting, (no id): it has no id");
+  t.match(stderr, "Folio rejects : prefix must be");
+  t.equal(await books.folio.find("INV", String(twice)), undefined, "nothing is drawn for the repeated id");
+});
+
+test("a row whose date changed after its draw keeps that date, and waits", async (t, books) => {
+  const id = await books.commit("INV", `${YEAR}-12-30`);
+  const { fullNumber } = await books.folio.next("INV", { documentRef: id, documentDate: `${YEAR}-12-31` });
+  const stderr = `${id}: it was changed after it drew ${fullNumber}, dated ${YEAR}-12-31`;
+  t.match(await books.numberOnce(), { code: 4, stderr });
+  t.has(await books.invoice(id), { number: null, dated: `${YEAR}-12-30` });
+});
+
+test("the log names a number that was drawn for a stale row", async (t, books) => {
+  const recipe = await books.load(t);
+  const [cancelled = "", faster = ""] = await commitMany(books, 3);
+  const copy = new SteppedCopy(t, books);
+  copy.beforeFirstList(async () => {
+    await recipe.numberInvoice(faster);
+    await books.folio.void({ prefix: "INV", fullNumber: await recipe.numberInvoice(cancelled) }, { reason: "wrong" });
+  });
+  const lines = await copy.catchUp();
+  const [unused] = (await books.folio.find("INV", cancelled))?.fullNumbers ?? [];
+  const { number } = (await books.invoice(cancelled)) ?? {};
+  t.match(lines, [`1 number is unused, ${unused} of INV, drawn for ${cancelled}, which has the number ${number}.`]);
+  t.same(await waitingIds(books), []);
+});
+
+test("a row that is deleted or moved after it was read doesn't get the number", async (t, books) => {
+  await books.folio.updateConfig("CN", FORMAT);
+  await books.db.query("DROP TRIGGER keep_final ON invoices");
+  const [deleted, moved = ""] = await commitMany(books, 2);
+  const copy = new SteppedCopy(t, books);
+  copy.beforeFirstList(() =>
+    books.db.query(`DELETE FROM invoices WHERE id = '${deleted}'; UPDATE invoices SET prefix = 'CN'`),
+  );
+  t.match(await copy.catchUp(), [/^2 numbers are unused, such as INV/]);
+  await copy.catchUp();
+  t.match(await books.invoice(moved), { number: /^CN/ });
+});
+
+test("a chronological sequence numbers a page by date, and a rejection holds back no other", async (t, books) => {
+  await books.folio.updateConfig("ORDER", { ...FORMAT, resetRule: "never", template: "O{SEQ:1}", chronological: true });
+  await books.folio.next("ORDER", { documentDate: `${YEAR}-03-01` });
+  const ahead = (await books.db.query("SELECT (current_date + 5)::text AS day")).rows[0].day;
+  const ids: string[] = [];
+  for (const dated of [ahead, null, `${YEAR}-05-02`, `${YEAR}-05-01`, `${YEAR}-02-01`, `${YEAR}-02-02`]) {
+    ids.push(await books.commit("ORDER", dated));
+  }
+  t.match(await books.numberOnce(), { code: 4, stderr: `2 rows are waiting, such as ${ids[4]}` });
+  const numbers = await Promise.all(ids.map(async (id) => (await books.invoice(id))?.number));
+  t.same(numbers, ["O5", "O4", "O3", "O2", null, null]);
+});
+
+test("--once leaves the rows that come after its start", async (t, books) => {
+  await commitMany(books, 1001);
+  const copy = new SteppedCopy(t, books);
+  copy.beforeFirstList(() => books.commit());
+  t.equal(await copy.numbering.runOnce(), 0);
+  t.same([copy.numbering.numbered, (await waitingIds(books)).length], [1001, 1]);
+});
