@@ -43,6 +43,7 @@ t.test(
     t.strictSame(further, [
       "mutants",
       "other-nodes",
+      "other-postgres",
       "other-images",
       "other-releases",
       "more-seeds",
