@@ -1,6 +1,7 @@
 import { type ChannelOptions, Client, connectivityState } from "@grpc/grpc-js";
 import { FolioError } from "../error.js";
 import { DrawRouter, type DrawRouterOptions } from "./draw-stream.js";
+import { SpareChannel } from "./spare-channel.js";
 import type { ChannelSecurity } from "./tls.js";
 
 /** A response may hold 10 000 numbers of a long template. */
@@ -20,14 +21,17 @@ const OPTIONS = {
   "grpc.keepalive_timeout_ms": 5000,
 };
 
+/** Without this, grpc-js would give a new channel the old one's socket. */
+const OWN_SOCKET = { "grpc.use_local_subchannel_pool": 1 };
+
 export interface NodeConnectionOptions extends DrawRouterOptions, ChannelSecurity {
   /** Called when the connection is replaced because nothing has arrived on it since the given time. */
   readonly onSilence?: (since: number) => void;
 }
 
 /**
- * The connection to one address. If it goes silent, it is replaced: the address may be a load balancer or a DNS name
- * with several nodes behind it, and a new connection may reach one that works.
+ * The connection to one address. If it goes silent or doesn't connect, it is replaced: the address may be a load
+ * balancer or a DNS name with several nodes behind it, and a new connection may reach one that works.
  */
 export class NodeConnection {
   readonly draws: DrawRouter;
@@ -35,7 +39,16 @@ export class NodeConnection {
   #channel: Client;
   /** When an attempt last got a response, including a rejection. */
   #heardAt = Number.NEGATIVE_INFINITY;
+  #attemptsRunning = 0;
+  /** When the latest attempt began. */
+  #usedAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
+  readonly #spare = new SpareChannel({
+    isConnected: () => this.#isConnected(),
+    isUsedSince: (time) => this.#attemptsRunning > 0 || this.#usedAt >= time,
+    open: () => this.#open(OWN_SOCKET),
+    replaceWith: (channel) => this.#replaceWith(channel),
+  });
 
   constructor(options: NodeConnectionOptions) {
     this.#options = options;
@@ -53,12 +66,16 @@ export class NodeConnection {
 
   /**
    * Runs an attempt. If it times out and no other call got a response meanwhile, the connection is replaced. One that
-   * is still being set up is kept: it may only need more time than one attempt has.
+   * is still being set up is kept until a spare has connected: it may only need more time than one attempt has.
    */
   async attempt<Result>(run: () => Promise<Result>): Promise<Result> {
-    const began = performance.now();
     const channel = this.#channel;
     const wasConnected = this.#isConnected();
+    if (wasConnected) this.#spare.cancel();
+    else if (!this.#isClosed) this.#spare.openLater();
+    const began = performance.now();
+    this.#usedAt = began;
+    this.#attemptsRunning += 1;
     try {
       const result = await run();
       this.#heardAt = performance.now();
@@ -71,6 +88,8 @@ export class NodeConnection {
         this.#options.onSilence?.(began);
       }
       throw error;
+    } finally {
+      this.#attemptsRunning -= 1;
     }
   }
 
@@ -85,16 +104,20 @@ export class NodeConnection {
   /** Calls in flight still get their response. */
   close(): void {
     this.#isClosed = true;
+    this.#spare.cancel();
     this.draws.endStream();
     this.#channel.close();
   }
 
   reconnect(): void {
-    if (this.#isClosed) return;
+    if (!this.#isClosed) this.#replaceWith(this.#open(OWN_SOCKET));
+  }
+
+  /** Calls that were waiting for the old channel to connect fail as NOT_EXECUTED, and are retried. */
+  #replaceWith(channel: Client): void {
     this.draws.endStream();
     this.#channel.close();
-    // Otherwise grpc-js would reuse the existing connection.
-    this.#channel = this.#open({ "grpc.use_local_subchannel_pool": 1 });
+    this.#channel = channel;
   }
 
   #open(extra: ChannelOptions = {}): Client {
