@@ -39,8 +39,10 @@ REPLACEMENT_OPTIONS = (
     # Connects to every address of a DNS name. By default gRPC would wait 20 s for the first, which may be the frozen node.
     ("grpc.lb_policy_name", "round_robin"),
 )
-#: How long a replacement connection may take to connect before it is replaced too.
-CONNECT_SECONDS = 3.0
+#: How long a replacement connection may take to connect before it is replaced too. The next one gets twice as long,
+#: for slow links.
+CONNECT_FIRST_SECONDS = 3.0
+CONNECT_MAX_SECONDS = 30.0
 #: While a node is down, the client connects to it at most this often.
 RECONNECT_SECONDS = 0.1
 
@@ -56,6 +58,9 @@ class Connection:
             router.backoff = replaces.router.backoff
         self.loop = loop
         self.is_replacement = replaces is not None
+        self.connect_seconds: float = CONNECT_FIRST_SECONDS
+        if replaces is not None and replaces.is_replacement and replaces.heard_at == -math.inf:
+            self.connect_seconds = min(2 * replaces.connect_seconds, CONNECT_MAX_SECONDS)
         self.opened_at = time.monotonic()
         self.heard_at = -math.inf
         self.attempts_running = 0
@@ -74,7 +79,7 @@ class Connection:
             return self.heard_at < silent_since
         # A replacement connects to every node behind a DNS name, so responses to other calls don't show that all
         # work.
-        return self.heard_at > -math.inf or time.monotonic() - self.opened_at >= CONNECT_SECONDS
+        return self.heard_at > -math.inf or time.monotonic() - self.opened_at >= self.connect_seconds
 
 
 class Connections:
