@@ -100,7 +100,7 @@ func New(options Options) (*Client, error) {
 	}, nil
 }
 
-func dialOptions(options Options) []grpc.DialOption {
+func dialOptions(options Options, connectTimeout time.Duration) []grpc.DialOption {
 	security := grpc.WithInsecure()
 	if options.TLS != nil {
 		security = grpc.WithTransportCredentials(credentials.NewTLS(options.TLS))
@@ -116,7 +116,7 @@ func dialOptions(options Options) []grpc.DialOption {
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)),
 		grpc.WithInitialWindowSize(windowBytes),
 		grpc.WithInitialConnWindowSize(windowBytes),
-		grpc.WithConnectParams(grpc.ConnectParams{Backoff: pauses, MinConnectTimeout: 5 * time.Second}),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: pauses, MinConnectTimeout: connectTimeout}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 30 * time.Second, Timeout: 5 * time.Second}),
 	}, options.DialOptions...)
 }

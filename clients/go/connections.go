@@ -1,18 +1,27 @@
 package folio
 
 import (
+	"context"
 	"net"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/metadata"
 
 	"folio-numbers/folio/sequentialid"
 )
 
-// connectTime is how long a replacement connection may take to connect before it is replaced too.
-const connectTime = 3 * time.Second
+const (
+	// connectTime is how long a connection may take to connect before a spare is dialled, and before a replacement is
+	// replaced too.
+	connectTime = 3 * time.Second
+	// After dialTimeout, gRPC gives up and dials again. Meanwhile it rejects calls at once, so they try another node.
+	dialTimeout = 5 * time.Second
+	// spareDialTimeout is for links on which no connection is set up within dialTimeout.
+	spareDialTimeout = 30 * time.Second
+)
 
 // connection is one gRPC connection to an address.
 type connection struct {
@@ -32,21 +41,28 @@ type connection struct {
 // connections holds a client's connection to each address, and replaces those that go silent.
 type connections struct {
 	options Options
+	// lifetime ends when the client is closed.
+	lifetime context.Context
+	end      context.CancelFunc
 
 	mutex   sync.Mutex
 	current map[string]*connection
 	// retired connections take no new attempts. Each is closed when its last one ends.
 	retired map[*connection]bool
-	closed  bool
+	// hasSpare holds the addresses for which dialSpare is running.
+	hasSpare map[string]bool
+	closed   bool
 }
 
 func openConnections(options Options) (*connections, error) {
 	all := &connections{options: options, current: map[string]*connection{}, retired: map[*connection]bool{}}
+	all.hasSpare = map[string]bool{}
+	all.lifetime, all.end = context.WithCancel(context.Background())
 	for _, address := range options.Addresses {
 		if all.current[address] != nil {
 			continue
 		}
-		opened, err := all.dial(address, address)
+		opened, err := all.dial(address, address, dialTimeout)
 		if err != nil {
 			all.close()
 			return nil, &Error{Code: ValidationError, Field: "addresses", Message: address + ": " + err.Error(), cause: err}
@@ -56,9 +72,9 @@ func openConnections(options Options) (*connections, error) {
 	return all, nil
 }
 
-func (c *connections) dial(address, target string, extra ...grpc.DialOption) (*connection, error) {
+func (c *connections) dial(address, target string, timeout time.Duration, extra ...grpc.DialOption) (*connection, error) {
 	// Dial and WithInsecure have successors in later versions of gRPC; these work in all of 1.x.
-	channel, err := grpc.Dial(target, append(dialOptions(c.options), extra...)...)
+	channel, err := grpc.Dial(target, append(dialOptions(c.options, timeout), extra...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +97,56 @@ func (c *connections) acquire(address string) *connection {
 	defer c.mutex.Unlock()
 	used := c.current[address]
 	used.attemptsRunning++
+	if !c.closed && !c.hasSpare[address] && !used.isConnected() {
+		c.hasSpare[address] = true
+		go c.dialSpare(address)
+	}
 	return used
+}
+
+func (c *connection) isConnected() bool {
+	return c.channel.GetState() == connectivity.Ready
+}
+
+// dialSpare dials an address once more if it has no connection after connectTime. The spare only replaces the current
+// connection if it connects first, so no call waits for it.
+func (c *connections) dialSpare(address string) {
+	var spare *connection
+	if wait(c.lifetime, connectTime) && c.needsSpare(address) {
+		// An error leaves it nil. The current connection then reports the cause.
+		spare, _ = c.dial(address, address, spareDialTimeout)
+	}
+	hasConnected := spare != nil && spare.awaitDial(c.lifetime)
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	delete(c.hasSpare, address)
+	if old := c.current[address]; hasConnected && !c.closed && !old.isConnected() {
+		c.retire(old, spare)
+		c.closeUnused()
+	} else if spare != nil {
+		go spare.channel.Close()
+	}
+}
+
+func (c *connections) needsSpare(address string) bool {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return !c.current[address].isConnected()
+}
+
+// awaitDial reports whether the connection's first dial succeeds.
+func (c *connection) awaitDial(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, spareDialTimeout)
+	defer cancel()
+	for {
+		state := c.channel.GetState()
+		if state == connectivity.Ready {
+			return true
+		}
+		if state == connectivity.TransientFailure || !c.channel.WaitForStateChange(ctx, state) {
+			return false
+		}
+	}
 }
 
 // reconnect is like acquire, but first replaces the given connection unless another attempt already has.
@@ -112,6 +177,10 @@ func (c *connections) release(used *connection, began time.Time, timeout time.Du
 			}
 		}
 	}
+	c.closeUnused()
+}
+
+func (c *connections) closeUnused() {
 	for old := range c.retired {
 		if old.attemptsRunning == 0 {
 			delete(c.retired, old)
@@ -138,11 +207,16 @@ func (c *connections) replace(old *connection) {
 		target = "dns:///" + target
 		extra = append(extra, grpc.WithDefaultServiceConfig(`{"loadBalancingPolicy":"round_robin"}`))
 	}
-	opened, err := c.dial(old.address, target, extra...)
+	opened, err := c.dial(old.address, target, dialTimeout, extra...)
 	if err != nil {
 		return
 	}
 	opened.isReplacement = true
+	c.retire(old, opened)
+}
+
+// retire sends new attempts to the opened connection instead of the old one.
+func (c *connections) retire(old, opened *connection) {
 	if old.draws != nil {
 		old.draws.mutex.Lock()
 		opened.draws.backoff = old.draws.backoff
@@ -168,6 +242,7 @@ func (c *connections) close() (first error) {
 		return nil
 	}
 	c.closed = true
+	c.end()
 	for old := range c.retired {
 		delete(c.retired, old)
 		old.channel.Close()
