@@ -62,7 +62,7 @@ class Connection:
         if replaces is not None and replaces.is_replacement and replaces.heard_at == -math.inf:
             self.connect_seconds = min(2 * replaces.connect_seconds, CONNECT_MAX_SECONDS)
         self.opened_at = time.monotonic()
-        self.heard_at = -math.inf
+        self.heard_at: float = -math.inf
         self.attempts_running = 0
         #: A retired connection takes no new attempts, and is closed when the last one ends.
         self.is_retired = False
