@@ -149,3 +149,13 @@ t.test("a retry over gRPC returns the differing date, both in unary calls and on
   const [{ answers }] = (await once(stream, "data")) as [StreamNextResponse];
   t.has(answers[0]?.number, { dated: "2026-11-02", documentDate: "2026-11-02" });
 });
+
+t.test("a retry over gRPC is dated as its number is after a correction", async (t) => {
+  const { backend, correct } = await startWithInvoices(t);
+  const client = new FolioClient({ addresses: [(await startGrpc(t, { backend })).address] });
+  t.teardown(() => client.close());
+  const next = () => client.next("INV", { documentRef: "7" });
+  t.equal((await next()).dated, "2026-11-20");
+  await correct("INV2026-1", "2026-11-03");
+  t.equal((await next()).dated, "2026-11-03");
+});
