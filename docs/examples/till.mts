@@ -12,7 +12,7 @@ interface Stock {
   readonly numbers: readonly string[];
 }
 
-/** The numbers of one till, in a file on its disk. */
+/** The numbers of one till, in a file on its disk. They repeat if two programs share the file, or if it is restored. */
 export class TillNumbers {
   readonly #site: string;
   readonly #path: string;
@@ -35,7 +35,7 @@ export class TillNumbers {
     this.#save({ refill: randomUUID(), numbers: [...this.#stock.numbers, ...fullNumbers] });
   }
 
-  /** Online or not. Saved before the receipt is printed: a crash may lose a number, and never prints one twice. */
+  /** Online or not. Saved before the receipt is printed: a crash may lose a number, but doesn't repeat it. */
   take(): string {
     const [number, ...numbers] = this.#stock.numbers;
     if (number === undefined) throw new Error(`till ${this.#site} has no numbers left: it must go online`);
