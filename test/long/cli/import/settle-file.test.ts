@@ -230,6 +230,13 @@ t.test("a message_id may be that of a later record, and another program's is ign
   t.equal(await states(), "void void void void confirmed");
 });
 
+t.test("another number's message_id doesn't stop a void", async (t) => {
+  const { command, run, states } = await startNode(t);
+  const { message_id: id } = JSON.parse((await command("find INV-2 --in INV")).stdout).numbers.at(-1);
+  t.match(await run("void INV --reason unused --write", ["number,message_id", `INV-1,${id}`]), { code: 0 });
+  t.match(await states(), /^void (?!void)/);
+});
+
 t.test("an application's ids aren't compared with attempts, and a reused number needs its draw", async (t) => {
   const { post, run, settle } = await startNode(t);
   const attempts = [1, 2, 3].map(() => `attempt:${randomUUID()}`);
