@@ -286,7 +286,7 @@ module.exports = {
       [
         "^src/(imports/(spreadsheet|number-lists)|shop/lists)/",
         "^src/api-calls/local-day\\.ts$",
-        "^src/lib/(csv-writer|shell-word|spreadsheet-formula|time)\\.ts$",
+        "^src/lib/(csv-writer|shell-word|spreadsheet-formula|text-encoding|time)\\.ts$",
         sequenceRules,
         productFields,
         "^node_modules/(csv-parse|fflate|saxen)/",
@@ -445,7 +445,7 @@ module.exports = {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
           "^src/(config|shop/settings)/",
-          "^src/lib/(access-problem|similar-names|thrown|net/loopback)\\.ts$",
+          "^src/lib/(access-problem|similar-names|text-encoding|thrown|net/loopback)\\.ts$",
           "^src/api/auth/(caller-name|roles|token-claims)\\.ts$",
           "^src/shop/api/users/token-issuer\\.ts$",
         ],

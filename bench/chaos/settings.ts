@@ -1,5 +1,4 @@
-import { variableNames } from "../../src/config/config.js";
-import { secretVariables } from "../../src/config/secret-files.js";
+import { secretVariables, variableNames } from "../../src/config/config.js";
 import { UsageError } from "../lib/usage.js";
 
 /** Variables of docs/configuration.md for every node that the benchmark starts. */

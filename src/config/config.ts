@@ -318,6 +318,18 @@ type VariableName = keyof Environment;
 /** The names of all variables that `loadConfig` reads. */
 export const variableNames = Object.keys(environmentSchema.properties) as readonly VariableName[];
 
+/** Variables that hold secrets. Selected by name, so that new ones are covered too. */
+export const secretVariables: readonly string[] = variableNames.filter((name) =>
+  /(KEYS?|SECRET|PASSWORD|TOKEN)$/.test(name),
+);
+
+/** The variables that name a file with a secret. */
+export const secretFileVariables = secretVariables.map((name) => `${name}_FILE`);
+
+export function defaultDataDir(nodeId: string): string {
+  return `./data/node-${nodeId}`;
+}
+
 /** The environment with Folio's variables cleaned of quotes and spaces. Others are unchanged. */
 export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return plainEnvironment(env, variableNames);
@@ -325,7 +337,7 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 
 /** Variables that are probably misspelt, and would otherwise be ignored silently. */
 export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
-  return findMisspelt(env, variableNames, shopSettings.formerNames);
+  return findMisspelt(env, [...variableNames, ...secretFileVariables], shopSettings.formerNames);
 }
 
 /** What a node and `folio cluster` say about variables that they ignore. It has no values, since one may be a key. */
@@ -490,7 +502,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     leave: variables.LEAVE,
     autoRejoin: variables.AUTO_REJOIN,
     learnerExpiryMs: variables.LEARNER_EXPIRY_MS,
-    dataDir: variables.DATA_DIR ?? `./data/node-${variables.NODE_ID}`,
+    dataDir: variables.DATA_DIR ?? defaultDataDir(variables.NODE_ID),
     peerTlsDir: variables.PEER_TLS_DIR,
     tlsDir: variables.TLS_DIR,
     tlsOptional: variables.TLS_OPTIONAL,

@@ -2,7 +2,8 @@
 import { CALLER_NAME_EXPECTED, isCallerName, type NamedKey, NO_SECRET } from "../api/auth/caller-name.js";
 import type { AccessProblem } from "../lib/access-problem.js";
 import { ConfigError, plainList, plainText, quoted } from "./parsers.js";
-import { readSecretLines, secretFileOf } from "./read-secret.js";
+import { readSecretText, secretFileOf } from "./read-secret.js";
+import { splitLines } from "./small-file.js";
 
 export const KEY_VARIABLES = ["API_KEYS", "ADMIN_API_KEYS", "MONITORING_KEYS"] as const;
 export type KeyVariable = (typeof KEY_VARIABLES)[number];
@@ -75,7 +76,7 @@ export function readKeyFile(variable: KeyVariable, path: string): KeyList {
   const name = `${variable}_FILE`;
   return combine(
     name,
-    readSecretLines(name, path).map((line, index) => parseLine(line, `line ${index + 1} of ${name}`)),
+    splitLines(readSecretText(name, path)).map((line, index) => parseLine(line.trim(), `line ${index + 1} of ${name}`)),
   );
 }
 

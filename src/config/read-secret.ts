@@ -1,6 +1,6 @@
-import { readFileSync, statSync } from "node:fs";
 import { errorText } from "../lib/thrown.js";
 import { ConfigError, plainText, quoted } from "./parsers.js";
+import { decodeFile, readSmallFile } from "./small-file.js";
 
 const BYTES_MAX = 65_536;
 
@@ -12,13 +12,10 @@ export function secretFileOf(name: string, env: NodeJS.ProcessEnv): string {
   throw new ConfigError(variable, `${variable} is ${quoted(path)}, but ${name} is set too; expected only one of them.`);
 }
 
-/** @returns the trimmed lines, including empty ones @throws ConfigError, which never shows the contents */
-export function readSecretLines(variable: string, path: string): readonly string[] {
+/** @throws ConfigError, which never shows the contents */
+export function readSecretText(variable: string, path: string): string {
   try {
-    if (statSync(path).size > BYTES_MAX) throw new Error(`it is larger than ${BYTES_MAX} bytes`);
-    return readFileSync(path, "utf8")
-      .split("\n")
-      .map((line) => line.trim());
+    return decodeFile(readSmallFile(path, BYTES_MAX));
   } catch (error) {
     throw new ConfigError(variable, `${variable} is ${quoted(path)}, which cannot be read: ${errorText(error)}.`);
   }

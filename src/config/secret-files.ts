@@ -1,12 +1,7 @@
-import { variableNames } from "./config.js";
+import { secretVariables } from "./config.js";
 import { KEY_VARIABLES } from "./key-lists.js";
 import { ConfigError, quoted } from "./parsers.js";
-import { readSecretLines, secretFileOf } from "./read-secret.js";
-
-/** Variables that hold secrets. Selected by name, so that new ones are covered too. */
-export const secretVariables: readonly string[] = variableNames.filter((name) =>
-  /(KEYS?|SECRET|PASSWORD|TOKEN)$/.test(name),
-);
+import { readSecretText, secretFileOf } from "./read-secret.js";
 
 /**
  * Reads secrets from files, as containers get them: `TOKEN_SECRET_FILE` names the file with TOKEN_SECRET. Files of API
@@ -23,7 +18,9 @@ export function withSecretFiles(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 function readSecret(variable: string, path: string): string {
-  const filled = readSecretLines(variable, path).filter((line) => line !== "");
+  // A lone carriage return doesn't end a line here, because it may be one of a secret's random bytes.
+  const lines = readSecretText(variable, path).split("\n");
+  const filled = lines.map((line) => line.trim()).filter((line) => line !== "");
   // An empty file would silently turn authentication off.
   if (filled.length === 0) throw new ConfigError(variable, `${variable} is ${quoted(path)}, which is empty.`);
   return filled.join(",");

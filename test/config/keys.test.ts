@@ -5,9 +5,10 @@ import fc from "fast-check";
 import t from "tap";
 import { ApiKeys } from "../../src/api/auth/api-keys.js";
 import { secretsOf } from "../../src/api/auth/caller-name.js";
-import { loadConfig } from "../../src/config/config.js";
-import { secretVariables, withSecretFiles } from "../../src/config/secret-files.js";
+import { loadConfig, secretVariables } from "../../src/config/config.js";
+import { withSecretFiles } from "../../src/config/secret-files.js";
 import { fault } from "./config-fault.js";
+import { WAYS_TO_SAVE } from "./ways-to-save.js";
 
 const read = (env: NodeJS.ProcessEnv) => loadConfig(withSecretFiles(env));
 
@@ -28,6 +29,16 @@ t.test("API keys never appear in error messages, and keys that are empty or cont
   }
   t.strictSame(loadConfig({ API_KEYS: "one, two" }).apiKeys, ["one", "two"]);
   t.end();
+});
+
+t.test("files with keys and secrets read the same however an editor saved them", async (t) => {
+  const path = join(t.testdir(), "secret");
+  for (const [how, save] of Object.entries(WAYS_TO_SAVE)) {
+    writeFileSync(path, save("# clients\nKEY-1\nKEY-2\n"));
+    t.same(read({ API_KEYS_FILE: path }).apiKeys, ["KEY-1", "KEY-2"], how);
+    writeFileSync(path, save("0123456789\n"));
+    t.equal(withSecretFiles({ TOKEN_SECRET_FILE: path })["TOKEN_SECRET"], "0123456789", how);
+  }
 });
 
 t.test("secrets can be read from files, one per line", (t) => {

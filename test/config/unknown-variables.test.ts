@@ -15,6 +15,10 @@ t.test("misspelt variable names are reported, and common environment variables a
     FOLIO_NODE_ID: "NODE_ID",
     API_KEY: "API_KEYS",
     ADMIN_API_KEY: "ADMIN_API_KEYS",
+    API_KEY_FILE: "API_KEYS_FILE",
+    ADMIN_API_KEYS_FILES: "ADMIN_API_KEYS_FILE",
+    FOLIO_API_KEYS_FILE: "API_KEYS_FILE",
+    TOKEN_SECRETS_FILE: "TOKEN_SECRET_FILE",
     DATADIR: "DATA_DIR",
     ADVERTISED_ADDRESS: "ADVERTISE_ADDRESS",
     ADVERTIZE_ADDRESS: "ADVERTISE_ADDRESS",
@@ -29,6 +33,7 @@ t.test("misspelt variable names are reported, and common environment variables a
     [],
     "a misspelling isn't reported if it is empty or the correct variable is set",
   );
+  t.strictSame(misspelt({ API_KEYS_FILE: "x", ADMIN_API_KEYS_FILE: "y", SIGNING_KEY_FILE: "z" }), []);
   const common = [
     ...[
       "HOME",

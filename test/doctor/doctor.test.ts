@@ -450,6 +450,20 @@ t.test("a debug bundle contains the diagnostics a maintainer needs, and no secre
   t.match(await folio(parameters, env), { code: 4, stderr: /exists/ });
 });
 
+t.test("a debug bundle hides the keys of a settings file in UTF-16", async (t) => {
+  const folder = t.testdir({
+    "node.env": Buffer.from("\ufeffAPI_KEYS=other-key-1\r\n  # zone\r\nTIME_ZONE=Asia/Tokyo\r\n", "utf16le"),
+    data: { "node-1.log": "said other-key-1" },
+  });
+  const file = join(folder, "fault.zip");
+  const options = ["--env", join(folder, "node.env"), "--data-dir", join(folder, "data")];
+  t.match(await folio(["debug", "bundle", file, ...options, "--server", (await restNode(t)).url], {}), { code: 0 });
+  const files = unzipSync(readFileSync(file));
+  const text = (name: string) => strFromU8(files[name] ?? new Uint8Array());
+  t.has(JSON.parse(text("configuration.json")), { API_KEYS: "[hidden]", TIME_ZONE: "Asia/Tokyo" });
+  t.equal(text("logs/node-1.log"), "said [hidden]\n");
+});
+
 t.test("a debug bundle redacts anything that looks like a secret and keeps other text", async (t) => {
   const hide = redactor(["abcd", "abcdef", "x"]);
   t.equal(hide("x abcdef abcd"), "x [hidden] [hidden]");

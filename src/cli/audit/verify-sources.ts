@@ -6,7 +6,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { unicodeEncoding } from "../../imports/spreadsheet/encoding.js";
+import { unicodeEncoding } from "../../lib/text-encoding.js";
 import { asCommandFailure, explainFileError } from "../base/file-errors.js";
 
 /** A file to check. */

@@ -7,10 +7,11 @@ import { strToU8, zipSync } from "fflate";
 import { secretsOf } from "../../api/auth/caller-name.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { variableNames } from "../../config/config.js";
+import { secretVariables, variableNames } from "../../config/config.js";
 import { KEY_VARIABLES, readKeyList } from "../../config/key-lists.js";
 import { ConfigError, plainList, plainText } from "../../config/parsers.js";
-import { secretVariables, withSecretFiles } from "../../config/secret-files.js";
+import { withSecretFiles } from "../../config/secret-files.js";
+import { addVariables, readSettingsFile } from "../../config/settings-file.js";
 import { diagnose, formatFinding } from "../../doctor/diagnose.js";
 import type { NodeReport } from "../../doctor/node-report.js";
 import { errorText } from "../../lib/thrown.js";
@@ -75,7 +76,7 @@ function bundleCommand(version: string) {
 
 function readVariables(file: string): void {
   try {
-    process.loadEnvFile(file);
+    addVariables(process.env, readSettingsFile(file));
   } catch (error) {
     throw new CommandFailure(exitCode.usage, `--env ${file} cannot be read: ${errorText(error)}`);
   }

@@ -9,6 +9,7 @@ import { exitCode } from "../../api-calls/exit-code.js";
 import { type Config, loadConfig, nodeEnvironment, variableNotices } from "../../config/config.js";
 import { ConfigError, quoted } from "../../config/parsers.js";
 import { withSecretFiles } from "../../config/secret-files.js";
+import { addVariables, earlierDataDirs, readSettingsFile } from "../../config/settings-file.js";
 import { founderWarnings } from "../../config/single-node-check.js";
 import { workerCount } from "../../config/worker-count.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
@@ -70,17 +71,25 @@ export function nodeCommand(version: string, saveCode?: () => void) {
       .option("--env <file>", "also read variables from a file; the environment takes precedence")
       .addHelpText("after", HELP)
       .action(({ env }, command) => {
-        if (env !== undefined) readVariables(env, command);
-        return runNode(version, saveCode);
+        // A worker inherits the node's variables. The file may have changed since, or have been a pipe.
+        const hasFile = env !== undefined && process.env[WORKER_MARKER] === undefined;
+        const earlierDirs = hasFile ? readVariables(env, command) : [];
+        return runNode(version, earlierDirs, saveCode);
       })
   );
 }
 
-function readVariables(file: string, command: CommandUnknownOpts): void {
+/** @returns the data folders that an earlier version may have used with this file */
+function readVariables(file: string, command: CommandUnknownOpts): readonly string[] {
   try {
-    process.loadEnvFile(file);
+    const settings = readSettingsFile(file);
+    // There is no log yet, and an ignored line may be the reason why there won't be one.
+    for (const warning of settings.warnings) process.stderr.write(`folio: ${quoted(file)}: ${warning}\n`);
+    const earlierDirs = earlierDataDirs(process.env, settings);
+    addVariables(process.env, settings);
+    return earlierDirs;
   } catch (error) {
-    command.error(`folio: ${quoted(file)} cannot be read: ${errorText(error)}`, { exitCode: exitCode.usage });
+    return command.error(`folio: ${quoted(file)} cannot be read: ${errorText(error)}`, { exitCode: exitCode.usage });
   }
 }
 
@@ -137,11 +146,12 @@ function endBySignal(code: number): void {
   process.kill(process.pid, code === exitCode.ok ? "SIGTERM" : "SIGKILL");
 }
 
-async function runNode(version: string, saveCode?: () => void): Promise<void> {
+async function runNode(version: string, earlierDirs: readonly string[], saveCode?: () => void): Promise<void> {
   keepTicksFast();
   silenceGrpc();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
   const config = orExit(() => resolveConfig(env));
+  orExit(() => requireNoDataLeftBehind(config.dataDir, earlierDirs));
   if (process.env[WORKER_MARKER] !== undefined) return runWorker(config);
   const level = config.logLevel;
   const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
@@ -342,6 +352,25 @@ export function findDataDir(meant: string, written = meant): string {
 }
 
 function commonSpellings(meant: string): readonly string[] {
+  // How earlier versions read a settings file that was saved in an encoding such as Windows-1252.
+  const misdecoded = meant.replace(/\P{ASCII}/gu, "\ufffd");
   const quotedOnes = [meant, `"${meant}"`, `'${meant}'`];
-  return [...quotedOnes.flatMap((text) => [text, `${text}\r`, `${text} `]), ` ${meant}`];
+  return [...quotedOnes.flatMap((text) => [text, `${text}\r`, `${text} `]), ` ${meant}`, misdecoded];
+}
+
+/**
+ * An earlier version may have missed DATA_DIR or NODE_ID in the settings file, and kept its data in the default folder.
+ * A node that now started in an empty folder would issue its numbers again.
+ * @throws ConfigError
+ */
+function requireNoDataLeftBehind(dataDir: string, earlierDirs: readonly string[]): void {
+  const used = hasData(dataDir) ? undefined : earlierDirs.find(hasData);
+  if (used === undefined) return;
+  throw new ConfigError(
+    "DATA_DIR",
+    `The data folder ${quoted(dataDir)} is empty, but ${quoted(used)} contains a node's data. Folio 0.20 and earlier ` +
+      "could misread this settings file and use that folder, so starting empty could repeat numbers. " +
+      `Set DATA_DIR to ${quoted(used)}, or move that folder's contents into ${quoted(dataDir)}. ` +
+      "If the data isn't this node's, set DATA_DIR in the environment for the first start.",
+  );
 }

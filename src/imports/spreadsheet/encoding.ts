@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { unicodeEncoding } from "../../lib/text-encoding.js";
 import { ListError } from "./errors.js";
 
 export interface ListText {
@@ -10,13 +11,6 @@ export interface ListText {
   readonly isAssumed: boolean;
 }
 
-/** The byte-order marks. */
-const MARKS = [
-  { encoding: "utf-8", mark: [0xef, 0xbb, 0xbf] },
-  { encoding: "utf-16le", mark: [0xff, 0xfe] },
-  { encoding: "utf-16be", mark: [0xfe, 0xff] },
-] as const;
-const SAMPLE_BYTES = 4096;
 const REPLACEMENT = "\ufffd";
 
 /**
@@ -38,12 +32,6 @@ export function decodeText(file: Buffer, given?: string): ListText {
   return { bytes: toUtf8(file, "windows-1252"), encoding: "windows-1252", isAssumed: true };
 }
 
-/** The encoding that a file's first bytes reveal; undefined if it has no byte-order mark and isn't UTF-16. */
-export function unicodeEncoding(start: Buffer): string | undefined {
-  const marked = MARKS.find(({ mark }) => mark.every((byte, index) => start[index] === byte));
-  return marked?.encoding ?? unmarkedUtf16(start);
-}
-
 export function encodingHint(assumed: string): string {
   return `Read as ${assumed}. If characters look wrong, pass --encoding.`;
 }
@@ -59,16 +47,6 @@ function rejectBrokenUtf8(file: Buffer): void {
   if (whole < text.split(REPLACEMENT).length) return;
   const line = text.slice(0, broken).split(/\r\n|\n|\r/).length;
   throw new ListError("invalid UTF-8 on this line: fix the character, or pass --encoding", line);
-}
-
-/** Plain text in UTF-16 has a zero in every second byte. */
-function unmarkedUtf16(file: Buffer): string | undefined {
-  const sample = file.subarray(0, SAMPLE_BYTES);
-  const zeros = [0, 0];
-  for (const [index, byte] of sample.entries()) if (byte === 0) zeros[index % 2] = (zeros[index % 2] ?? 0) + 1;
-  const [even = 0, odd = 0] = zeros;
-  if (odd > sample.length / 4 && even === 0) return "utf-16le";
-  return even > sample.length / 4 && odd === 0 ? "utf-16be" : undefined;
 }
 
 function toUtf8(file: Buffer, encoding: string): Buffer {

@@ -24,6 +24,13 @@ t.test("a node keeps its existing data folder after a malformed DATA_DIR value i
   t.end();
 });
 
+t.test("a node keeps its data folder after a settings file in Windows-1252 is saved as UTF-8", { skip }, (t) => {
+  const misread = Buffer.from("données", "latin1").toString();
+  const at = withData(t, misread);
+  t.equal(findDataDir(at("données")), at(misread));
+  t.end();
+});
+
 t.test("a folder that matches DATA_DIR exactly is used, even next to a similar one", { skip }, (t) => {
   const at = withData(t, "d", "d\r");
   t.equal(findDataDir(at("d")), at("d"));

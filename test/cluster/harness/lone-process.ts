@@ -8,12 +8,12 @@ import { exitOf } from "./wait.js";
 const HOST = "127.0.0.1";
 
 /** Starts `folio node` as the only member of a cluster, and kills it after the test. */
-export async function loneProcess(t: Test, env: NodeJS.ProcessEnv) {
+export async function loneProcess(t: Test, env: NodeJS.ProcessEnv, options: readonly string[] = []) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const folder = temporaryFolder(t);
   const node = await NodeProcess.start({
     id: 1,
-    command: nodeCommand(),
+    command: [...nodeCommand(), ...options],
     env: {
       ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,

@@ -105,6 +105,7 @@ t.test("an invalid option is reported by name", async (t) => {
     field: "TIMEZONE",
     message: /did you mean TIME_ZONE/,
   });
+  await t.rejects(startNode({ dataDir, settings: { API_KEY_FILE: "keys" } }), { message: /for the valid settings/ });
   await t.rejects(startNode({ dataDir, settings: { PORT: "x" } }), { code: "VALIDATION_ERROR", field: "PORT" });
 });
 

@@ -1,8 +1,8 @@
-import { readdirSync, renameSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../../cluster/free-ports.js";
+import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
 import type { NodeProcess } from "../../../../src/cli/launcher/node-process.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { folioProcess } from "../../../cli/harness/subprocess.js";
@@ -12,8 +12,8 @@ import { exitOf, fetch, once, until } from "../../../cluster/harness/wait.js";
 const HOST = "127.0.0.1";
 
 /** Starts `folio node` in its own process, and waits until it listens. */
-async function listening(t: Test, env: NodeJS.ProcessEnv = {}): Promise<NodeProcess> {
-  const { node } = await loneProcess(t, env);
+async function listening(t: Test, env: NodeJS.ProcessEnv = {}, options: readonly string[] = []): Promise<NodeProcess> {
+  const { node } = await loneProcess(t, env, options);
   await until(() => {
     if (!node.running) throw new Error(`the node ended:\n${node.lastLines().join("\n")}`);
     return node.lastLines().some((line) => line.includes("folio node listens"));
@@ -119,3 +119,39 @@ t.test("a node that can't start prints the reason on stderr if logging is off", 
   t.match(told.stdout, /^\{"level":"fatal".*this node cannot start: .*EADDRINUSE[^\n]*\n$/);
   t.equal(told.stderr, "", "the reason isn't repeated on stderr if it was logged");
 });
+
+t.test("a key in a settings file from Notepad takes effect, also in a worker, and a wrong line is named", async (t) => {
+  const file = join(t.testdir({ "node.env": "\ufeffAPI_KEYS=a-long-secret\r\nLOG_LEVEL: debug\r\n" }), "node.env");
+  const { rest } = (await freePorts(1, HOST))(1);
+  const node = await listening(t, { PORT: String(rest), FRONT_PROCESSES: "1" }, ["--env", file]);
+  t.match(readFileSync(node.logPath, "utf8").match(/line \d+ is ignored/g), ["line 2 is ignored"]);
+  const draw = async (headers = {}) => (await fetch(`http://${HOST}:${rest}/api/v1/next/INV`, { headers })).status;
+  await until(async () => (await draw({ "x-api-key": "a-long-secret" })) === 200);
+  t.equal(await draw(), 401);
+});
+
+t.test(
+  "a node doesn't start empty if an earlier version missed the file's DATA_DIR and kept data elsewhere",
+  async (t) => {
+    const cwd = t.testdir({
+      data: { "node-1": { log: {} } },
+      moved: { log: {} },
+      "lost.env": "\ufeffDATA_DIR=new\n",
+      "moved.env": "\ufeffDATA_DIR=moved\n",
+      "clean.env": "DATA_DIR=other\n",
+    });
+    // A node that gets past the check stops at this port.
+    const ports = { ...(await freePorts(1, HOST))(1), peer: (await takenPort(t)).port };
+    const start = (file: string, env = {}) =>
+      folioProcess(["node", "--env", file], { ...portVariables(ports), ...env }, { cwd });
+    t.match(await start("lost.env"), {
+      code: 2,
+      stderr: /"new" is empty, but ".\/data\/node-1" contains a node's data/,
+    });
+    t.notOk(readdirSync(cwd).includes("new"));
+    const started = { code: 1, stdout: /this node cannot start.*EADDRINUSE/ };
+    t.match(await start("moved.env"), started, "the data was moved");
+    t.match(await start("clean.env"), started, "earlier versions read this file correctly");
+    t.match(await start("lost.env", { DATA_DIR: "new" }), started, "the operator chose the empty folder");
+  },
+);

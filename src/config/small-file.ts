@@ -1,0 +1,29 @@
+import { closeSync, openSync, readSync } from "node:fs";
+import { unicodeEncoding } from "../lib/text-encoding.js";
+
+/** Stops at the limit instead of asking for the size, because the path may name a pipe or a device. */
+export function readSmallFile(path: string, bytesMax: number): Buffer {
+  const bytes = Buffer.alloc(bytesMax + 1);
+  const descriptor = openSync(path, "r");
+  try {
+    let length = 0;
+    while (length <= bytesMax) {
+      const count = readSync(descriptor, bytes, length, bytes.length - length, null);
+      if (count === 0) return bytes.subarray(0, length);
+      length += count;
+    }
+    throw new Error(`it is larger than ${bytesMax} bytes`);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Decodes UTF-8 or UTF-16, and drops the byte-order mark. Invalid bytes become U+FFFD. */
+export function decodeFile(bytes: Buffer): string {
+  return new TextDecoder(unicodeEncoding(bytes) ?? "utf-8").decode(bytes);
+}
+
+/** Splits at the line endings of Unix, Windows and old Macs. A file that was converted twice has two carriage returns. */
+export function splitLines(text: string): readonly string[] {
+  return text.split(/\r{0,2}\n|\r/);
+}
