@@ -1,8 +1,10 @@
 import { performance } from "node:perf_hooks";
 import { errorText } from "../../lib/thrown.js";
 import type { ScopeValues } from "../../sequence/public/definitions.js";
+import { SITES_SEQUENCE } from "../schema/sites.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
-import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
+import { type DemoReport, pluralize } from "./report.js";
+import { isCorrect, verdictStep, verdictText } from "./verdict.js";
 
 // The demos' names and the order of their steps match the dashboard of the multi-site service that Folio replaces.
 
@@ -19,18 +21,15 @@ export async function basicDemo(numbers: DemoNumbers): Promise<DemoReport> {
     drawn.push(number);
     steps.push(`${scope.site}, ${scope.partition}: ${number}`);
   }
-  const isInOrder = drawn.every((number, index) => index === 0 || number === (drawn[index - 1] ?? 0) + 1);
-  steps.push(`Drawn: ${drawn.join(", ")}`);
-  const verdict = isInOrder
-    ? "The numbers are consecutive across both sites."
-    : "The numbers are not consecutive: another client drew at the same time, or a released number was reused.";
-  return {
-    name: "Basic Sequence Generation Demo",
-    steps: [...steps, verdict],
-    sequences: drawn,
-    success: isInOrder,
-    summary: verdict,
-  };
+  const verdict = await numbers.check();
+  const success = isCorrect(verdict);
+  const isConsecutive = drawn.every((number, index) => number === (drawn[0] ?? 0) + index);
+  const summary =
+    success && isConsecutive
+      ? "The numbers are consecutive across both sites."
+      : `Two sites drew ${drawn.join(", ")}: ${verdictText(verdict)}.`;
+  steps.push(`Drawn: ${drawn.join(", ")}`, verdictStep(verdict));
+  return { name: "Basic Sequence Generation Demo", steps, sequences: drawn, success, summary };
 }
 
 export interface Load {
@@ -41,15 +40,15 @@ export interface Load {
 /** Many callers draw at the same time. */
 export async function concurrentDemo(numbers: DemoNumbers, { callers, calls }: Load): Promise<DemoReport> {
   const { drawn, failures, elapsedMs } = await drawConcurrently(numbers, { callers, calls });
-  const verdict = checkNumbers(drawn);
-  const success = failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  const summary = `${pluralize(callers, "caller")} drew ${pluralize(drawn.length, "number")} concurrently. Range ${verdictText(verdict)}.`;
+  const verdict = await numbers.check();
+  const success = failures.length === 0 && isCorrect(verdict);
+  const summary = `${pluralize(callers, "caller")} drew ${pluralize(drawn.length, "number")} concurrently: ${verdictText(verdict)}.${failedText(failures)}`;
   const steps = [
     `${pluralize(callers, "caller")} request numbers concurrently, ${pluralize(calls, "call")} in total.`,
     `It took ${Math.round(elapsedMs)} ms.`,
     `Numbers drawn: ${drawn.length} of ${calls}`,
     ...failures.slice(0, 1).map((reason) => `ERROR: ${pluralize(failures.length, "call")} failed: ${reason}`),
-    verdictText(verdict),
+    verdictStep(verdict),
     `${Math.round((drawn.length / elapsedMs) * 1000)} numbers per second`,
   ];
   return { name: "Concurrent Access Demo", steps, sequences: drawn, success, summary };
@@ -73,18 +72,26 @@ export async function gapsDemo(numbers: DemoNumbers): Promise<DemoReport> {
   const next = await draw(SECOND);
   await draw(SECOND);
   await draw(SECOND);
-  const verdict = checkNumbers(drawn);
-  const success = next === abandoned && verdict.missing === 0;
-  const summary = success
-    ? `${abandoned} was released and reused by the next invoice, so there is no gap.`
-    : `${abandoned} was released, but the next invoice got ${next}: another client drew at the same time, or an older gap was filled first.`;
-  return { name: "Gap Management Demo", steps: [...steps, summary], sequences: drawn, success, summary };
+  const verdict = await numbers.check();
+  const isReused = !verdict.stillReleased.includes(abandoned);
+  // The lowest released number is reused first, so this one may have to wait for older ones.
+  const isWaiting = !isReused && next < abandoned;
+  let summary = `${abandoned} was released, but the next invoice got ${next}. Check that the gap policy of ${SITES_SEQUENCE} is reuse.`;
+  if (isWaiting) summary = `${abandoned} was released, and will be reused once the older gaps are filled.`;
+  if (isReused) {
+    const reuser = next === abandoned ? "the next invoice" : "another invoice";
+    summary = `${abandoned} was released and reused by ${reuser}, so it left no gap.`;
+  }
+  if (!isCorrect(verdict)) summary = `The numbers are wrong: ${verdictText(verdict)}.`;
+  const success = isCorrect(verdict) && (isReused || isWaiting);
+  steps.push(verdictStep(verdict), summary);
+  return { name: "Gap Management Demo", steps, sequences: drawn, success, summary };
 }
 
 /** Draws as fast as possible, and reports throughput and latency. */
 export async function loadDemo(numbers: DemoNumbers, load: Load): Promise<DemoReport> {
   const { drawn, failures, elapsedMs, latenciesMs } = await drawConcurrently(numbers, load);
-  const verdict = checkNumbers(drawn);
+  const verdict = await numbers.check();
   const sorted = latenciesMs.sort((a, b) => a - b);
   const sum = sorted.reduce((total, each) => total + each, 0);
   const shown = (ms = 0) => `${ms.toFixed(1)} ms`;
@@ -97,11 +104,15 @@ export async function loadDemo(numbers: DemoNumbers, load: Load): Promise<DemoRe
     `Success: ${((drawn.length / load.calls) * 100).toFixed(1)} %`,
     `A call took ${shown(sum / Math.max(1, sorted.length))} on average, from ${shown(sorted[0])} to ${shown(sorted.at(-1))}.`,
     `${perSecond} numbers per second`,
-    verdictText(verdict),
+    verdictStep(verdict),
   ];
-  const success = failures.length === 0 && verdict.twice === 0;
-  const summary = `${pluralize(drawn.length, "number")} at ${perSecond} per second, ${verdict.twice === 0 ? "no duplicates" : "ERROR: duplicates found"}.`;
+  const success = failures.length === 0 && isCorrect(verdict);
+  const summary = `${pluralize(drawn.length, "number")} at ${perSecond} per second, ${verdictText(verdict)}.${failedText(failures)}`;
   return { name: "Load Test Demo", steps, sequences: drawn, success, summary };
+}
+
+function failedText(failures: readonly string[]): string {
+  return failures.length === 0 ? "" : ` ${pluralize(failures.length, "call")} failed.`;
 }
 
 interface LoadResult {

@@ -4,7 +4,8 @@ import type { Administration } from "../../lib/administration.js";
 import { errorText } from "../../lib/thrown.js";
 import type { Backend, MemberView } from "../backend.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
-import { checkNumbers, type DemoReport, pluralize, verdictText } from "./report.js";
+import { type DemoReport, pluralize } from "./report.js";
+import { isCorrect, verdictStep, verdictText } from "./verdict.js";
 
 const CALLERS = 16;
 const BEFORE_MS = 1000;
@@ -57,18 +58,19 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
   await pause(AFTER_MS);
   ending.abort();
   const { drawn, drawnAtMs, longestMs, failures } = await drawing;
+  const endedMs = performance.now();
 
-  const verdict = checkNumbers(drawn);
-  const success = next !== undefined && failures.length === 0 && verdict.twice === 0 && verdict.missing === 0;
-  steps.push(`${pluralize(drawn.length, "number")} were drawn during the demo. Range ${verdictText(verdict)}.`);
+  const verdict = await numbers.check();
+  const success = next !== undefined && failures.length === 0 && isCorrect(verdict);
+  steps.push(`${pluralize(drawn.length, "number")} were drawn during the demo.`, verdictStep(verdict));
   steps.push(`No caller waited longer than ${Math.round(longestMs)} ms.`);
   if (failures.length > 0) steps.push(`ERROR: ${pluralize(failures.length, "call")} failed: ${failures[0]}`);
   const summary = success
-    ? `The leader was killed, and draws resumed. The demo drew ${pluralize(drawn.length, "number")}: no duplicates, no gaps.`
+    ? `The leader was killed, and draws resumed. The demo drew ${pluralize(drawn.length, "number")}: ${verdictText(verdict)}.`
     : "The leader was killed, and the failover did not succeed. See the steps for details.";
   const timeline = next && {
     interval_ms: TIMELINE_INTERVAL_MS,
-    drawn: countPerInterval(drawnAtMs, startedMs, performance.now()),
+    drawn: countPerInterval(drawnAtMs, startedMs, endedMs),
     killed_ms: Math.round(killedMs - startedMs),
     elected_ms: Math.round(killedMs - startedMs) + Math.round(electionMs),
     old_leader_id: leader.id,
