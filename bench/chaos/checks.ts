@@ -73,11 +73,19 @@ export function checkResults(violations: readonly Violation[], open: Unchecked):
   });
 }
 
-export function headline(report: {
+interface Outcome {
   readonly violations: readonly Violation[];
   readonly checks: readonly CheckResult[];
   readonly isInterrupted: boolean;
-}): string {
+  readonly notRun: readonly unknown[];
+}
+
+export function headline(report: Outcome): string {
+  const { length } = report.notRun;
+  return `${checksText(report)}${length === 0 ? "" : `; ${length} ${length === 1 ? "fault" : "faults"} didn't run`}`;
+}
+
+function checksText(report: Outcome): string {
   const { violations, checks, isInterrupted } = report;
   if (violations.some(concernsSafety)) return "a safety check failed";
   if (violations.length > 0) {

@@ -3,7 +3,7 @@ import type { machine } from "../lib/printing.js";
 import { headline } from "./checks.js";
 import type { Plant, Violation } from "./history.js";
 import { PAUSE_CHART_STYLE, pauseChart } from "./pause-chart.js";
-import { BUCKET_MS, type FaultSummary, remarks, type SystemReport, targetName } from "./report.js";
+import { BUCKET_MS, type FaultSummary, remarks, type SystemReport, targetName, underVerdict } from "./report.js";
 import { describeFault } from "./run.js";
 import { FAULT_KINDS, FAULTS } from "./schedule.js";
 import { ATTEMPT_MS, DEADLINE_MS } from "./system.js";
@@ -39,7 +39,7 @@ const STYLE = `
 .stall, .swatch { --hatching: repeating-linear-gradient(45deg, var(--rule) 0 2px, transparent 2px 5px); }
 .key { display: inline-block; width: 1rem; height: 4px; margin-right: .4rem; vertical-align: middle; background: var(--line); }
 .swatch { display: inline-block; width: 1rem; height: .8rem; margin-right: .4rem; vertical-align: middle; background: var(--fill); }
-.legend span { margin-right: 1.5rem; white-space: nowrap; }
+.legend span { display: inline-block; margin-right: 1.5rem; }
 .timeline { position: relative; min-width: 46rem; padding-top: 3.8rem; }
 .timeline h3 { margin: .3rem 0 0 var(--axis); font-size: .85rem; position: relative; }
 .bands { position: absolute; inset: 0 var(--edge) 0 var(--axis); }
@@ -84,12 +84,16 @@ function violationSection(violation: Violation, faults: SystemReport["faults"]):
 }
 
 function verdictSection(report: SystemReport, processors: number): Html {
-  const { system, verdict, checked, faults, violations } = report;
+  const { system, verdict, checked, faults } = report;
   const through = faults.length === 0 ? "" : `, through ${faults.length} ${faults.length === 1 ? "fault" : "faults"}`;
+  const findings = underVerdict(report, processors, {
+    warning: (text) => html`<p><b>${text}</b></p>`,
+    violation: (violation) => violationSection(violation, faults),
+  });
   return html`<section class="verdict ${verdict}"><h2>${system}: ${headline(report)}</h2>
+${findings}
 <p>${whole(checked.calls)} calls with ${whole(checked.numbers)} numbers and ${whole(checked.reads)} reads${through}.</p>
-${violations.map((violation) => violationSection(violation, faults))}
-<ul>${remarks(report, processors).map((remark) => html`<li>${remark}</li>`)}</ul></section>`;
+<ul>${remarks(report).map((remark) => html`<li>${remark}</li>`)}</ul></section>`;
 }
 
 /** Explains the lines, and those bands and marks that the timeline has. */

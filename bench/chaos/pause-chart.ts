@@ -7,6 +7,7 @@ export const PAUSE_CHART_STYLE = `
 .pauses dd { margin: 0 10rem 0 0; font-size: 14px; white-space: nowrap; } .pauses small { color: var(--faint); }
 .pauses i { display: inline-block; height: .9rem; min-width: 2px; margin-right: .5rem; vertical-align: middle; }
 .pauses .bound i { opacity: .4; }
+@media (max-width: 40rem) { .pauses { grid-template-columns: minmax(0, 1fr); gap: 0; } .pauses dt { margin-top: .7rem; } }
 `;
 
 /** Names a fault for a reader who doesn't know the benchmark's options. */

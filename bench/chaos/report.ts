@@ -1,5 +1,5 @@
 import { machine, plainTable } from "../lib/printing.js";
-import { type CheckResult, checkResults, headline, overloadWarning } from "./checks.js";
+import { type CheckResult, checkResults, concernsSafety, headline, overloadWarning } from "./checks.js";
 import { checkEvents } from "./events.js";
 import {
   type Call,
@@ -120,19 +120,28 @@ function chargedFromMs({ faults, durationMs }: Run, issuedAtMs: readonly number[
   });
 }
 
+/** Why a fault may have lasted until the end of the run. */
+function whyFaultNeverEnded({ isInterrupted, violations }: Run): string | undefined {
+  if (violations.some(({ rule }) => rule === "recovery")) return "the nodes didn't recover from it";
+  return isInterrupted ? "the run was interrupted" : undefined;
+}
+
 /** What happened from each fault's start until the next fault. */
 function measureFaults(run: Run, issuedAtMs: readonly number[]) {
   const startsMs = chargedFromMs(run, issuedAtMs);
+  const earlyEnd = whyFaultNeverEnded(run);
   return run.faults.map((fault, position) => {
-    const [fromMs = 0, toMs = run.durationMs] = startsMs.slice(position);
+    const [fromMs = 0, nextMs = run.durationMs] = startsMs.slice(position);
+    // What callers saw of an attempt at a later fault isn't this one's cost.
+    const toMs = Math.min(nextMs, ...run.notRun.flatMap(({ triedAtMs = 0 }) => (triedAtMs > fromMs ? triedAtMs : [])));
     let notMeasured: string | undefined;
     if (!issuedAtMs.some((atMs) => atMs >= fault.fromMs - OUTAGE_MS && atMs <= fault.fromMs))
       notMeasured = "it began inside an outage";
     // Such a stall also cuts every link, so subtracting it would still leave its elections and timeouts.
     if (run.stalls.some((stall) => overlapMs({ fromMs, toMs }, [stall]) >= OUTAGE_MS))
       notMeasured = "the benchmark stalled";
-    const isCutShort = run.isInterrupted && fault.toMs >= run.durationMs;
-    if (isCutShort) notMeasured = "the run was interrupted";
+    const isCutShort = earlyEnd !== undefined && fault.toMs >= run.durationMs;
+    if (isCutShort) notMeasured = earlyEnd;
     const [longest] = notMeasured === undefined ? pausesIn({ fromMs, toMs }, issuedAtMs, []) : [];
     const [seen] = notMeasured === undefined ? [] : pausesIn({ fromMs: fault.fromMs, toMs }, issuedAtMs, []);
     // There is no bound if the pause lasted until the end of the run, or the fault was cut short.
@@ -259,7 +268,7 @@ function describeSnapshots({ snapshots, faults }: SystemReport): string {
 }
 
 /** What a reader must know to judge the verdict and the figures, in the terminal and on the page. */
-export function remarks(report: SystemReport, processors: number): string[] {
+export function remarks(report: SystemReport): string[] {
   const { callRate, stalls, faults, checks } = report;
   const { changed, unasked } = report;
   const lines: string[] = [];
@@ -305,13 +314,27 @@ export function remarks(report: SystemReport, processors: number): string[] {
     ...listByReason("Not measured", notMeasured),
     ...listByReason("Checks left out", checksThatAre("left out")),
     ...listByReason("Checks that didn't finish", checksThatAre("undecided")),
-    overloadWarning(report.load, processors),
-  ].filter((line) => line !== "");
+  ];
+}
+
+/**
+ * Puts the warning of an overloaded machine right under the verdict, since it may explain it. It can't explain a failed
+ * safety check, so then it follows the violations.
+ */
+export function underVerdict<Line>(
+  report: SystemReport,
+  processors: number,
+  show: { readonly warning: (text: string) => Line; readonly violation: (violation: Violation) => Line },
+): Line[] {
+  const warning = overloadWarning(report.load, processors);
+  const warnings = warning === "" ? [] : [show.warning(warning)];
+  const violations = report.violations.map(show.violation);
+  return report.violations.some(concernsSafety) ? [...violations, ...warnings] : [...warnings, ...violations];
 }
 
 /** A system's table and verdict for the terminal. */
 export function reportText(report: SystemReport): string {
-  const { system, byKind, checked, violations, faults, unasked } = report;
+  const { system, byKind, checked, faults, unasked } = report;
   const agreeing = unasked.length === 0 ? "all nodes" : "the nodes that were asked";
   const errors = ({ failed, unknown }: Errors) => `${failed} / ${unknown}`;
   const table = plainTable(
@@ -337,9 +360,12 @@ export function reportText(report: SystemReport): string {
   return [
     ...(byKind.length > 0 ? [table] : []),
     `${checked.calls} calls, ${checked.numbers} numbers, ${checked.reads} reads`,
-    ...remarks(report, machine().processors),
+    ...remarks(report),
     ...(report.verdict === "correct" ? [`every history is linearizable, and ${agreeing} agree`] : []),
     headline(report),
-    ...violations.flatMap((violation) => violationLines(violation, faults)),
+    ...underVerdict(report, machine().processors, {
+      warning: (text) => text,
+      violation: (violation) => violationLines(violation, faults).join("\n"),
+    }),
   ].join("\n");
 }

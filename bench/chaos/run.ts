@@ -14,7 +14,7 @@ import { type Interval, watchOwnStalls } from "./pauses.js";
 import type { Progress } from "./progress.js";
 import { estimateMs, type FaultKind, hitsAllNodes, type PlannedFault, SHORT_LOG_BYTES, TAIL_MS } from "./schedule.js";
 import type { NodeStates } from "./states.js";
-import { forAll, type Injector, type Logged, type System } from "./system.js";
+import { forAll, type Injector, type Logged, NotInjected, type System } from "./system.js";
 
 /** A fault as it happened. Times are milliseconds on the run's clock. */
 export interface InjectedFault {
@@ -28,6 +28,14 @@ export interface InjectedFault {
   readonly injectedMs?: number;
   /** When the fault ended and its nodes served again. */
   readonly toMs: number;
+}
+
+/** A fault that was asked for, but didn't happen. */
+interface FaultNotRun {
+  readonly kind: FaultKind;
+  readonly reason: string;
+  /** When it was tried; absent if it wasn't. The attempt can disturb callers, for example by restarting a node. */
+  readonly triedAtMs?: number;
 }
 
 /** What happened to one system. */
@@ -46,8 +54,7 @@ export interface Run {
   readonly load: number;
   readonly calls: readonly Call[];
   readonly faults: readonly InjectedFault[];
-  /** The faults that were asked for, but not injected. */
-  readonly notRun: readonly { readonly kind: FaultKind; readonly reason: string }[];
+  readonly notRun: readonly FaultNotRun[];
   /** The kinds of call that the callers didn't make. */
   readonly missingCalls: readonly MissingCall[];
   readonly events: readonly NumberEvent[];
@@ -143,6 +150,8 @@ class Runner {
   readonly #reader = new EventReader();
   readonly #stalls = watchOwnStalls(this.#now);
   readonly #faults: { -readonly [Field in keyof InjectedFault]: InjectedFault[Field] }[] = [];
+  /** The faults that were tried in vain, by their position in the schedule. */
+  readonly #notInjected = new Map<number, FaultNotRun>();
   readonly #violations: Violation[] = [];
   /** The checks that the run has yet to complete. */
   readonly #open = new Set<Rule>([
@@ -281,7 +290,8 @@ class Runner {
     const fault = { index, ...aimed, fromMs: Math.round(this.#now()), toMs: Number.POSITIVE_INFINITY };
     this.#faults.push(fault);
     progress.beginFault(describeFault(fault));
-    const heal = await inject(fault.nodes, planned);
+    const heal = await inject(fault.nodes, planned).catch((error: unknown) => this.#withdraw(fault, error));
+    if (heal === undefined) return;
     Object.assign(fault, { injectedMs: Math.round(this.#now()) });
     if (planned.kind !== "burst") await sleep(planned.durationMs);
     // Only a call that starts now proves anything. An earlier one may have been committed before the fault took effect.
@@ -292,6 +302,20 @@ class Runner {
     if (!(await this.#untilAlarm(heal()))) throw new Error("a node reported that its data may be wrong");
     fault.toMs = Math.round(this.#now());
     progress.endFault();
+  }
+
+  /** Takes back a fault that didn't happen, and waits until all nodes serve. Rethrows an error without an excuse. */
+  async #withdraw({ index, kind, fromMs }: InjectedFault, error: unknown): Promise<undefined> {
+    if (!(error instanceof NotInjected) || this.#isOver) throw error;
+    const { progress } = this.#options;
+    const reason = error.excuse ?? "it couldn't be injected";
+    this.#faults.pop();
+    this.#notInjected.set(index, { kind, reason, triedAtMs: fromMs });
+    progress.endFault();
+    progress.note(`${kind} didn't run: ${reason}`);
+    if (error.excuse === undefined) throw error;
+    await forAll(this.#nodes, (node) => this.#callers.catchUp(node));
+    return undefined;
   }
 
   async #checkAfterFaults(): Promise<void> {
@@ -354,12 +378,14 @@ class Runner {
   #notRun(): Run["notRun"] {
     const { faults, schedule, seconds } = this.#options;
     const unplanned = faults.filter((kind) => !schedule.some((planned) => planned.kind === kind));
-    const skipped = schedule.filter((_, index) => !this.#faults.some((fault) => fault.index === index));
     const whySkipped = (kind: FaultKind) =>
       kind in this.#injectors ? "the run ended early" : `not possible with ${this.#system.name}`;
     return [
       ...unplanned.map((kind) => ({ kind, reason: `--seconds ${seconds} is too short` })),
-      ...skipped.map(({ kind }) => ({ kind, reason: whySkipped(kind) })),
+      ...schedule.flatMap(({ kind }, index) => {
+        if (this.#faults.some((fault) => fault.index === index)) return [];
+        return this.#notInjected.get(index) ?? { kind, reason: whySkipped(kind) };
+      }),
     ];
   }
 

@@ -18,7 +18,22 @@ export const DEADLINE_MS = 6000;
 export const PADDING = "€".repeat(200);
 export const PADDED_BYTES = 3 * Buffer.byteLength(PADDING);
 
-/** Starts a fault on these nodes. @returns the function that ends it and waits until the nodes serve again */
+/** A fault didn't happen. Without an excuse, that fails the run. */
+export class NotInjected extends Error {
+  /** @param excuse why a correct cluster couldn't have allowed the fault */
+  constructor(
+    message: string,
+    readonly excuse?: string,
+  ) {
+    super(message);
+  }
+}
+
+/**
+ * Starts a fault on these nodes.
+ * @returns the function that ends it and waits until the nodes serve again
+ * @throws NotInjected
+ */
 export type Injector = (nodes: readonly number[], fault: PlannedFault) => Promise<() => Promise<unknown>>;
 
 /** One caller's connections to all nodes. Its calls never reject. */
@@ -137,7 +152,8 @@ export function localInjectors(processes: Processes, network: Network): System["
     (state: LinkState): Injector =>
     async (nodes, fault) => {
       const absent = nodes.find((node) => !network.connectedNodes.has(node));
-      if (absent !== undefined) throw new Error(`node ${absent} bypasses the proxies, so its links can't be disturbed`);
+      if (absent !== undefined)
+        throw new NotInjected(`node ${absent} bypasses the proxies, so its links can't be disturbed`);
       network.set((from, to) => (isHit(fault, nodes, from, to) ? state : "open"));
       return async () => network.set(() => "open");
     };

@@ -4,6 +4,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import { host, LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { describeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { fetchClusterView } from "../../../src/cli/launcher/readiness.js";
 import { Network } from "../network.js";
 import { CLOCK_OFFSET_MS, type ScheduleOptions, SLOW_DISK_MS } from "../schedule.js";
 import { describeSettings, type Settings } from "../settings.js";
@@ -12,6 +13,7 @@ import { alarmsInLog, snapshotsInLogs } from "./alarms.js";
 import { API_KEY, folioCalls } from "./folio-connection.js";
 import { dropUnsynced } from "./power-cut.js";
 import type { NodeControl } from "./preload.js";
+import { removeWatching, type View } from "./removal.js";
 
 /** What `npm run build` makes in a checkout. */
 export function builtProgram(checkout: string): string {
@@ -48,7 +50,13 @@ function folioInjectors(
     ),
     // A new node gets the lowest free id, which is that of the removed one.
     member: onEachNode(
-      (node) => cluster.removeNode(node),
+      (node) =>
+        removeWatching({
+          others: cluster.ids.filter((other) => other !== node),
+          remove: () => cluster.removeNode(node),
+          viewOf: (other) =>
+            fetchClusterView({ origin: cluster.rest(other), apiKey: API_KEY }) as Promise<View | undefined>,
+        }),
       () => cluster.addNode(),
     ),
   };
