@@ -34,6 +34,8 @@ export interface MemberView {
   readonly address: string;
   readonly restAddress: string;
   readonly grpcAddress: string;
+  /** Such as "Store s1"; absent if the member only has its id. */
+  readonly name?: string | undefined;
   readonly reachable: boolean;
   readonly term: number | undefined;
   readonly lastIndex: number | undefined;

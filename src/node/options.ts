@@ -9,6 +9,7 @@ import { memberOptions } from "./join/membership.js";
 import { requirePorts } from "./join/port-check.js";
 import type { NodeSecurity } from "./join/tls.js";
 import type { Plugin } from "./plugins/plugin.js";
+import { PLUGINS } from "./plugins/registry.js";
 import type { LineCounts } from "./telemetry/metrics/scraped.js";
 import type { WorkerHost, WorkerPool } from "./workers/pool.js";
 
@@ -57,6 +58,7 @@ export function hostOptions(options: SecuredOptions): HostOptions {
     whileJoining: (wait) => requirePorts(config).then(() => member.whileJoining(wait)),
     restAddress: addressAt(config.advertiseAddress, config.port),
     grpcAddress: addressAt(config.advertiseAddress, config.grpcPort),
+    name: (options.plugins ?? PLUGINS).flatMap((plugin) => plugin.nodeName?.(config) ?? [])[0],
     version,
     // HOLD_LEVEL keeps the cluster at its current level, so that an upgrade can still be rolled back.
     holdsLevel: config.holdLevel,

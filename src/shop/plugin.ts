@@ -16,6 +16,7 @@ import { shopMachines } from "./state-machines.js";
 /** The plugin for stock, users and orders. */
 export const shop: Plugin = {
   protocols: [stockProtocol],
+  nodeName: ({ store }) => store && `Store ${store.id}`,
   risks,
   mount: (state, senderRefusal) => {
     const machines = shopMachines(state, senderRefusal);

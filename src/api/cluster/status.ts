@@ -146,6 +146,11 @@ const response = Type.Object({
       address: Type.String({ description: "The peer address. All three addresses are empty for a tenant's key" }),
       rest_address: Type.String(),
       grpc_address: Type.String(),
+      name: Type.Optional(
+        Type.String({
+          description: "A name to display, such as Store s1; absent if there is none, and for a tenant's key",
+        }),
+      ),
       reachable: Type.Boolean(),
       term: nullableInteger,
       last_index: nullableInteger,
@@ -171,7 +176,7 @@ const response = Type.Object({
   ),
 });
 
-const NO_ADDRESSES = { address: "", restAddress: "", grpcAddress: "" };
+const NO_ADDRESSES = { address: "", restAddress: "", grpcAddress: "", name: undefined };
 
 /** The cluster as this node sees it. */
 export const GET_CLUSTER = defineEndpoint({
@@ -318,6 +323,7 @@ function memberJson(member: MemberView): Static<typeof response>["nodes"][number
     address: member.address,
     rest_address: member.restAddress,
     grpc_address: member.grpcAddress,
+    ...(member.name !== undefined && { name: member.name }),
     reachable: member.reachable,
     term: member.term ?? null,
     last_index: member.lastIndex ?? null,

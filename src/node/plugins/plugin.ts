@@ -25,6 +25,8 @@ import type { PortOptions } from "./port-options.js";
 export interface Plugin {
   /** The plugin's gRPC services, which worker processes relay without mounting the plugin. */
   readonly protocols: readonly PluginProtocol[];
+  /** What the console calls a node with these settings; undefined if the plugin gives it no name. */
+  nodeName?(config: Config): string | undefined;
   /** The security risks of the plugin's settings, for `folio doctor`. */
   risks(config: Config, exposure: Exposure): readonly Risk[];
   /**

@@ -44,7 +44,7 @@ export interface HostOptions
     Pick<ReplicaOptions, "electionTimeoutMs" | "heartbeatMs" | "maxClockSkewMs" | "requestDeadlineMs">,
     Pick<ReplicaOptions, "logEntriesMax" | "logBytesMax" | "logTailEntries" | "snapshotBytesPerSecond">,
     Pick<ReplicaOptions, "holdsLevel" | "loneFounderMs">,
-    Partial<Pick<ReplicaOptions, "version" | "restAddress" | "grpcAddress">> {
+    Partial<Pick<ReplicaOptions, "version" | "restAddress" | "grpcAddress" | "name">> {
   readonly nodeId: number;
   /** Where the node listens for its peers. Without a port, it runs alone. */
   readonly listen: {

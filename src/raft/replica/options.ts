@@ -14,6 +14,8 @@ export interface ReplicaOptions {
   readonly address: string;
   readonly restAddress: string;
   readonly grpcAddress: string;
+  /** What people call this node, if not by its id. It is only passed on to the other nodes' views. */
+  readonly name?: string | undefined;
   readonly version: string;
   /**
    * The newest level that this node supports (raft/state-machine/feature-levels.ts); default: NEWEST_LEVEL. Simulated

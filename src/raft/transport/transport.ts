@@ -143,6 +143,8 @@ export interface PeerStatus {
   /** Where clients reach the sender, host:port. */
   readonly restAddress: string;
   readonly grpcAddress: string;
+  /** Absent if the sender has none, or runs an older version. */
+  readonly name?: string;
   readonly ready: boolean;
   /** A rolling hash of everything applied, at the newest multiple of 64; absent before the first. */
   readonly stateDigest?: StateDigest;

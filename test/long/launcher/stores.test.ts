@@ -1,8 +1,10 @@
 import { join } from "node:path";
 import t from "tap";
+import type { Cluster } from "../../../src/api-calls/responses.js";
 import { inventoryPorts, localPorts, NODES_MOVE_BY, storePorts } from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
+import { getJson } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 
 t.test(
@@ -48,6 +50,10 @@ t.test(
     t.match(await call(store, "/v1/store/inventory/SKU-001"), { available: 438, version: 29 });
     t.match(await call(stock, "/v1/inventory/SKU-001"), { available: 438, version: 29 });
     t.match(await (await fetch(`http://${host}:${metrics}/metrics`)).text(), "inventory_api_requests_total{");
+
+    const names = async () => (await getJson<Cluster>(`${node}/api/v1/cluster`)).nodes.map(({ name }) => name);
+    await until(async () => (await names()).some(Boolean));
+    t.strictSame(await names(), [undefined, undefined, undefined, "Store s1"], "other nodes know the store's name");
 
     const rival = start("rival");
     t.equal(await rival.exited, 1);

@@ -134,6 +134,7 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     matches: fc.array(record({ nodeId, matchIndex: count }), { maxLength: 5 }),
     restAddress: text,
     grpcAddress: text,
+    name: fc.option(text, { nil: undefined }),
     ready: fc.boolean(),
     digests: record({ stateDigest: digest, rowsDigest: digest }),
     stateReport: fc.option(stateReport, { nil: undefined }),
@@ -144,8 +145,9 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
         nil: undefined,
       },
     ),
-  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, witness, vitals, ...status }) => ({
+  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, witness, vitals, name, ...status }) => ({
     ...status,
+    ...(name === undefined ? {} : { name }),
     ...(vitals === undefined ? {} : { vitals }),
     ...(witness === undefined ? {} : { witness }),
     ...(stateReport === undefined ? {} : { stateReport }),

@@ -283,10 +283,10 @@ export class Health implements ApplyObserver {
   }
 
   #selfReport(loop: LoopState): SelfReport {
-    const { nodeId, restAddress, grpcAddress } = this.#context.options;
+    const { nodeId, restAddress, grpcAddress, name } = this.#context.options;
     const appliedIndex = this.#context.replicated.applied.index;
     const reason = this.#unreadyReason(loop);
-    return { nodeId, restAddress, grpcAddress, appliedIndex, reason, blockage: this.#blockage() };
+    return { nodeId, restAddress, grpcAddress, name, appliedIndex, reason, blockage: this.#blockage() };
   }
 
   /**

@@ -13,6 +13,7 @@ export interface MemberReport {
   readonly address: string;
   readonly restAddress: string;
   readonly grpcAddress: string;
+  readonly name?: string;
   readonly reachable: boolean;
   readonly term: Term | undefined;
   readonly lastIndex: LogIndex | undefined;
@@ -74,6 +75,7 @@ export interface SelfReport {
   readonly appliedIndex: LogIndex;
   readonly restAddress: string;
   readonly grpcAddress: string;
+  readonly name?: string | undefined;
   readonly reason: Reason;
   /** Why the leader can't commit any node's commands; NO_REASON if it can, or if there is no leader. */
   readonly blockage: Reason;
@@ -85,7 +87,7 @@ export function buildStatus(
   checks: Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport" | "witness">,
 ): PeerStatus {
   const { configuration, roleName: role, term, lastIndex, commitIndex } = core;
-  const { appliedIndex, restAddress, grpcAddress } = self;
+  const { appliedIndex, restAddress, grpcAddress, name } = self;
   const [blockageKind] = self.blockage.kinds;
   const matches =
     role === "leader"
@@ -102,6 +104,7 @@ export function buildStatus(
     matches,
     restAddress,
     grpcAddress,
+    ...(name !== undefined && { name }),
     ready: self.reason.text === "",
     ...(role === "leader" && blockageKind !== undefined && { blockage: self.blockage.text, blockageKind }),
     ...checks,
@@ -163,6 +166,7 @@ export function buildView(
       role: status === undefined || (status.role === "leader" && id !== core.leader) ? "unknown" : status.role,
       restAddress: status?.restAddress ?? "",
       grpcAddress: status?.grpcAddress ?? "",
+      ...(status?.name !== undefined && { name: status.name }),
       reachable: id === self.nodeId || peers.isReachable(id),
       term: status?.term,
       lastIndex: status?.lastIndex,

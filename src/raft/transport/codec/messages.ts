@@ -148,8 +148,19 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
 }
 
 function statusFromWire(wire: WireStatus): PeerMessage {
-  const { stateDigest, rowsDigest, stateReport, witness, lastTerm, blockage, blockageKind, vitals, role, ...status } =
-    wire;
+  const {
+    stateDigest,
+    rowsDigest,
+    stateReport,
+    witness,
+    lastTerm,
+    blockage,
+    blockageKind,
+    vitals,
+    role,
+    name,
+    ...status
+  } = wire;
   return {
     type: "status",
     ...status,
@@ -157,6 +168,7 @@ function statusFromWire(wire: WireStatus): PeerMessage {
     ...(lastTerm === undefined ? {} : { lastTerm }),
     ...(blockage === undefined ? {} : { blockage }),
     ...(blockageKind === undefined ? {} : { blockageKind }),
+    ...(name === undefined ? {} : { name }),
     ...(vitals === undefined ? {} : { vitals: vitalsFromWire(vitals) }),
     ...(stateDigest === undefined ? {} : { stateDigest: copyDigest(stateDigest) }),
     ...(rowsDigest === undefined ? {} : { rowsDigest: copyDigest(rowsDigest) }),

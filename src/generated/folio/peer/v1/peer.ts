@@ -376,7 +376,11 @@ export interface NodeStatus {
     | Vitals
     | undefined;
   /** The kind of cause that blockage describes. Absent from versions before 0.15.0. */
-  blockageKind?: string | undefined;
+  blockageKind?:
+    | string
+    | undefined;
+  /** What people call the node; absent if it only has its id, and from versions before 0.21.0. */
+  name?: string | undefined;
 }
 
 export enum NodeStatus_Role {
@@ -2973,6 +2977,7 @@ function createBaseNodeStatus(): NodeStatus {
     blockage: undefined,
     vitals: undefined,
     blockageKind: undefined,
+    name: undefined,
   };
 }
 
@@ -3028,6 +3033,9 @@ export const NodeStatus: MessageFns<NodeStatus> = {
     }
     if (message.blockageKind !== undefined) {
       writer.uint32(138).string(message.blockageKind);
+    }
+    if (message.name !== undefined) {
+      writer.uint32(146).string(message.name);
     }
     return writer;
   },
@@ -3179,6 +3187,14 @@ export const NodeStatus: MessageFns<NodeStatus> = {
             }
 
             message.blockageKind = reader.string();
+            continue;
+          }
+          case 18: {
+            if (tag !== 146) {
+              break;
+            }
+
+            message.name = reader.string();
             continue;
           }
         }
