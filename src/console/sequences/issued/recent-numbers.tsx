@@ -2,6 +2,7 @@ import { useEffect } from "preact/hooks";
 import type { Api } from "../../../api-calls/calls.js";
 import { documentCell } from "../../../api-calls/draws.js";
 import type { AuditEntry, FoundNumbers } from "../../../api-calls/responses.js";
+import { isDraw } from "../../../sequence/public/reports.js";
 import { CallFailure } from "../../api/connection.js";
 import { LoadState } from "../../components/feedback.js";
 import { NumberLink } from "../../components/number-link.js";
@@ -46,16 +47,9 @@ async function loadRecent(api: Api, prefix: string): Promise<readonly Recent[]> 
       throw error;
     }
   };
-  return (await Promise.all(records.filter(isDraw).slice(0, SHOWN).map(lookUp))).flat();
-}
-
-/**
- * Whether the record gave out numbers. That includes imports ("takenOver"), and confirmations of reservations with late
- * binding. Such a reservation gets its numbers only when it is confirmed.
- */
-function isDraw(record: AuditEntry): boolean {
-  const isLateBinding = record.kind === "confirmed" && Reflect.get(record, "drawn") === true;
-  return Boolean(record.ranges?.length) && (isLateBinding || ["drawn", "reserved", "takenOver"].includes(record.kind));
+  // A reservation with late binding, and the start of an import, have no numbers yet.
+  const draws = records.filter((record) => isDraw(record) && record.ranges?.length);
+  return (await Promise.all(draws.slice(0, SHOWN).map(lookUp))).flat();
 }
 
 /** "Issued", or for a batch "1 confirmed, 1 released, 1 issued". Of a large batch, only the last number's is known. */
