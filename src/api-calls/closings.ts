@@ -14,5 +14,4 @@ export function closingOf(closings: readonly Closing[], dates: readonly string[]
 }
 
 /** A report only knows Folio's side, so it can't show that a number never reached its invoice. */
-export const RECONCILE_FIRST =
-  "Reconcile first: a close doesn't compare Folio's numbers with your invoices (docs/documents.md#reconcile-your-invoices).";
+export const RECONCILE_FIRST = "Reconcile first: a close doesn't compare Folio's numbers with your invoices";

@@ -4,6 +4,8 @@ import { SHOP_PAGES } from "../shop/console/pages.js";
 import { accessOf } from "./access.js";
 import { CallFailure, type Connection } from "./api/connection.js";
 import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";
+import { conditionOf, isOutage } from "./cluster/condition.js";
+import { Health, OutageNotice } from "./cluster/health.js";
 import { Empty } from "./components/feedback.js";
 import { KeyDialog } from "./components/key-dialog.js";
 import { DashboardOnDemand } from "./dashboard/on-demand.js";
@@ -107,25 +109,19 @@ function useToast() {
   return { toast, showToast };
 }
 
+function useCluster(connection: Connection) {
+  const load = async (signal: AbortSignal) => ({ cluster: await connection.readCluster(signal), heardAt: new Date() });
+  const { value, error, reload } = useLoaded(load, "cluster", CLUSTER_EVERY_MS);
+  useEffect(() => connection.onKey(reload), [connection, reload]);
+  return { cluster: value?.cluster, heardAt: value?.heardAt, error, condition: conditionOf(value?.cluster, error) };
+}
+
 export function App({ connection }: { readonly connection: Connection }) {
   const address = useAddress();
   const { question, withKey } = useKeys(connection);
   const { toast, showToast } = useToast();
   const [pageRound, setPageRound] = useState(0);
-  const {
-    value: cluster,
-    error,
-    reload,
-  } = useLoaded(
-    async (signal) => {
-      const response = await connection.call("getCluster", {}, { signal });
-      connection.learn(response);
-      return response;
-    },
-    "cluster",
-    CLUSTER_EVERY_MS,
-  );
-  useEffect(() => connection.onKey(reload), [connection, reload]);
+  const { cluster, heardAt, error, condition } = useCluster(connection);
   const clusterEvents = useClusterEvents(cluster);
   const access = accessOf(cluster, address.tenant);
   // `listed` is the chosen tenant, or else the first one. If there is any, the header shows the tenant switcher.
@@ -148,6 +144,7 @@ export function App({ connection }: { readonly connection: Connection }) {
     ...access,
     connection,
     cluster,
+    condition,
     clusterEvents,
     pages: served,
     isSuspended,
@@ -165,6 +162,9 @@ export function App({ connection }: { readonly connection: Connection }) {
   }, [current, served.length]);
   return (
     <SharedContext.Provider value={shared}>
+      <button type="button" class="skip no-print" onClick={() => document.querySelector("main")?.focus()}>
+        Skip to the content
+      </button>
       <header>
         <div>
           <a class="brand" href={linkTo(["sequences"])}>
@@ -181,12 +181,15 @@ export function App({ connection }: { readonly connection: Connection }) {
             ))}
           </nav>
           <div class="session">
-            <Health cluster={cluster} error={error} />
+            <Health error={error} />
             <SignedIn />
           </div>
         </div>
       </header>
-      <main tabIndex={-1}>{isKnown && <CurrentPage key={`${access.tenant} ${pageRound}`} address={address} />}</main>
+      <OutageNotice heardAt={heardAt} />
+      <main tabIndex={-1} class={isOutage(condition) ? "stale" : undefined}>
+        {isKnown && <CurrentPage key={`${access.tenant} ${pageRound}`} address={address} />}
+      </main>
       <div class={`toast ${toast?.kind ?? ""}`} role="status" hidden={toast === undefined}>
         {toast?.text}
       </div>
@@ -194,47 +197,6 @@ export function App({ connection }: { readonly connection: Connection }) {
         <KeyDialog reason={question.reason} onKey={question.answer} onClose={() => question.answer(undefined)} />
       )}
     </SharedContext.Provider>
-  );
-}
-
-function Health({ cluster, error }: { readonly cluster: Cluster | undefined; readonly error: Error | undefined }) {
-  const { isTenantKey } = useShared();
-  if (error instanceof CallFailure && error.needsKey) return <p class="health">A valid key is needed</p>;
-  if (cluster === undefined) {
-    return <p class="health">{error === undefined ? "Connecting …" : <Dot kind="bad" text="No node reachable" />}</p>;
-  }
-  const { nodes, leader_id: leader, healthy } = cluster;
-  if (isTenantKey) {
-    const isUp = healthy && error === undefined;
-    return (
-      <p class="health">
-        <Dot kind={isUp ? "good" : "bad"} text={isUp ? "Available" : "Unavailable"} />
-      </p>
-    );
-  }
-  const isWhole = healthy && nodes.every((node) => node.reachable);
-  const text = `${nodesText(nodes)}${leader === null ? ", no leader" : `, node ${leader} leads`}`;
-  return (
-    <a class="health" href={linkTo(["cluster"])}>
-      <Dot kind={error !== undefined || !healthy ? "bad" : isWhole ? "good" : "fair"} text={text} />
-    </a>
-  );
-}
-
-/** Learners, such as stores, are counted separately, because only voters make up a majority. */
-function nodesText(nodes: Cluster["nodes"]): string {
-  const up = (some: Cluster["nodes"]) => `${some.filter((node) => node.reachable).length} of ${some.length}`;
-  const voters = nodes.filter(({ kind }) => kind === "voter");
-  const learners = nodes.filter(({ kind }) => kind !== "voter");
-  return learners.length === 0 ? `${up(voters)} nodes` : `${up(voters)} voters, ${up(learners)} learners`;
-}
-
-function Dot({ kind, text }: { readonly kind: "good" | "fair" | "bad"; readonly text: string }) {
-  return (
-    <>
-      <span class={`dot ${kind}`} aria-hidden="true" />
-      {text}
-    </>
   );
 }
 

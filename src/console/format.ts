@@ -20,6 +20,11 @@ export function instant(text: string): string {
   return Number.isNaN(date.getTime()) ? text : `${day.format(date)} ${zonedClock(date)}`;
 }
 
+/** Like `instant`, but without the date if that is today's. */
+export function recentInstant(text: string): string {
+  return instant(text).replace(`${day.format(new Date())} `, "");
+}
+
 export function zonedClock(date: Date): string {
   return zonedTime.format(date);
 }

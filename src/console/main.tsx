@@ -10,6 +10,7 @@ import { render } from "preact";
 import { Connection, isLocal } from "./api/connection.js";
 import { App } from "./app.js";
 import { escapeInvisibleText } from "./escape-invisible.js";
+import { keepFocus } from "./keep-focus.js";
 
 /**
  * The sessionStorage entry for the API key. Its name includes the path, because clusters behind one proxy share an
@@ -72,6 +73,7 @@ function takePageFromQuery(): void {
 }
 
 escapeInvisibleText();
+keepFocus();
 removeKeyFromQuery();
 takePageFromQuery();
 // The page is at …/console/ and the API is next to it, under whatever path a proxy mounts the node.

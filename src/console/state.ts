@@ -5,6 +5,7 @@ import { readToday, type Today } from "../api-calls/today.js";
 import { asError } from "../lib/thrown.js";
 import type { Access } from "./access.js";
 import type { Connection, Download } from "./api/connection.js";
+import { type Condition, isOutage } from "./cluster/condition.js";
 import { count } from "./format.js";
 import type { Page } from "./page.js";
 import { isOutcomeUnknown } from "./writes/write-state.js";
@@ -18,8 +19,9 @@ export interface ClusterEvent {
 /** The context that all pages share. */
 export interface Shared extends Access {
   readonly connection: Connection;
-  /** Undefined until a node has responded. */
+  /** The last status that a node gave. It is outdated if `condition` is "unreachable" or "unknown". */
   readonly cluster: Cluster | undefined;
+  readonly condition: Condition;
   /** What happened to the nodes since the console was opened, newest first. */
   readonly clusterEvents: readonly ClusterEvent[];
   /** The pages in the navigation. */
@@ -76,7 +78,8 @@ export interface Loaded<Value> {
 }
 
 /**
- * Loads data and polls while the page is visible, one call at a time.
+ * Loads data and polls while the page is visible, one call at a time. A load that an outage has held up is repeated
+ * when the cluster is back.
  * @param subject identifies the data; changing it discards the old value
  * @param everyMs the polling interval; omit it to load once
  */
@@ -114,12 +117,24 @@ export function useLoaded<Value>(
 
   const reload = useCallback(() => setRound((before) => before + 1), []);
   const isCurrent = state.subject === subject;
+  const isLoaded = isCurrent && state.round === round && state.value !== undefined && state.error === undefined;
+  useAfterOutage(() => isLoaded || reload());
   return {
     value: isCurrent ? state.value : undefined,
     error: isCurrent ? state.error : undefined,
     reload,
     isReloading: state.round !== round,
   };
+}
+
+function useAfterOutage(action: () => unknown): void {
+  // The app polls the cluster itself, outside the context that it provides.
+  const isDown = isOutage(useContext(SharedContext)?.condition ?? "connecting");
+  const wasDown = useRef(isDown);
+  useEffect(() => {
+    if (wasDown.current && !isDown) action();
+    wasDown.current = isDown;
+  }, [isDown]);
 }
 
 /** Loads the cluster's time, and its day in the sequence's zone or else the cluster's. The browser's may differ. */

@@ -43,15 +43,16 @@ const HEIGHT_MAX = 1600;
  * Returns a function that saves a numbered screenshot in the folder FOLIO_SCREENSHOTS, or does nothing if that variable
  * isn't set. The manual's screenshots are made this way.
  * @param isViewport only show what is on the screen, not the whole page
+ * @param showsHealth keep the header's health indicator
  */
-export function camera(page: Page, { isViewport = false } = {}): (name: string) => Promise<void> {
+export function camera(page: Page, { isViewport = false, showsHealth = false } = {}): (name: string) => Promise<void> {
   const folder = process.env["FOLIO_SCREENSHOTS"];
   let taken = 0;
   return async (name) => {
     if (folder === undefined) return;
     const path = join(folder, `${String(++taken).padStart(2, "0")}-${name}.png`);
     // Hide the health indicator, which is meaningless for a test's node, and toasts, which would cover the page.
-    const style = ".health, .toast { display: none }";
+    const style = `${showsHealth ? "" : ".health,"} .toast { display: none }`;
     const hasDialog = (await page.getByRole("dialog").count()) > 0;
     const height = Math.min(HEIGHT_MAX, await page.evaluate<number>("document.body.offsetHeight"));
     const whole = { fullPage: true, clip: { x: 0, y: 0, width: page.viewportSize()?.width ?? 0, height } };

@@ -239,7 +239,7 @@ async function writeWarnings(report: PeriodReport, options: CloseOptions): Promi
 
 /** Not one of a sequence's warnings, because scripts may stop at those. */
 function adviseReconciling(): void {
-  process.stderr.write(`${RECONCILE_FIRST}\n`);
+  process.stderr.write(`${RECONCILE_FIRST} (docs/documents.md#reconcile-your-invoices).\n`);
 }
 
 /**

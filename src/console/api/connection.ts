@@ -34,8 +34,7 @@ export class CallFailure extends Error {
   readonly isRead: boolean;
 
   constructor(cause: FolioError, isRead: boolean) {
-    const isOffline = isRead && isNoResponse(cause);
-    super(isOffline ? "Can't reach any node. The page will reconnect automatically." : cause.message, { cause });
+    super(isRead && isNoResponse(cause) ? "No node responded to this request." : cause.message, { cause });
     this.isRead = isRead;
     this.code = cause.code;
     this.field = cause.field;
@@ -105,8 +104,37 @@ export class Connection {
     return () => this.#listeners.delete(listener);
   }
 
+  /**
+   * Reads the cluster's status. A node that is cut off reports an outage although the others serve, so the others are
+   * asked too before that is believed.
+   * @throws CallFailure if no node gives its status
+   */
+  async readCluster(signal: AbortSignal): Promise<Cluster> {
+    const views: Cluster[] = [];
+    const errors: FolioError[] = [];
+    /** Rejects unless the node reports a healthy cluster. */
+    const ask = async (base: string) => {
+      const request = this.#request("GET", "api/v1/cluster", { signal });
+      const response = await sendJson(new URL(base), request).catch((error: unknown) => {
+        if (error instanceof FolioError && !signal.aborted) this.#noteFailure(base, error, errors);
+        throw error;
+      });
+      const view = bodyOf({ path: "/cluster" }, response) as Cluster;
+      views.push(view);
+      return view.healthy ? view : Promise.reject(view);
+    };
+    const [first = this.#home, ...others] = this.bases;
+    const view = await ask(first)
+      .catch(() => Promise.any(others.map(ask)))
+      .catch(() => views[0]);
+    signal.throwIfAborted();
+    if (view === undefined) throw finalFailure(true, errors);
+    this.#learn(view);
+    return view;
+  }
+
   /** Remembers the other members, for failover. */
-  learn({ nodes }: Cluster): void {
+  #learn({ nodes }: Cluster): void {
     const { protocol, host } = new URL(this.#home);
     const served = nodes.map((node) => node.rest_address).filter((address) => address !== "");
     // If no member has the page's address, the page came through a proxy, and the members may be out of reach.
@@ -221,12 +249,17 @@ export class Connection {
         return await attempt(new URL(base), this.#request(method, path, options));
       } catch (error) {
         if (!(error instanceof FolioError) || options.signal?.aborted === true) throw error;
-        errors.unshift(error);
-        if (isNoResponse(error)) this.#coolingUntil.set(base, performance.now() + COOLDOWN_MS);
+        this.#noteFailure(base, error, errors);
         if (error.code !== "NOT_EXECUTED" && !(error.code === "OUTCOME_UNKNOWN" && mayRepeat)) break;
       }
     }
     throw finalFailure(isRead, errors);
+  }
+
+  /** Adds the error to those of a call, newest first. A node that didn't respond is asked last for a while. */
+  #noteFailure(base: string, error: FolioError, errors: FolioError[]): void {
+    errors.unshift(error);
+    if (isNoResponse(error)) this.#coolingUntil.set(base, performance.now() + COOLDOWN_MS);
   }
 
   #request(
@@ -266,12 +299,14 @@ function isNoResponse(error: FolioError): boolean {
 
 /**
  * Picks the error to show after all attempts have failed. If any attempt at a write had an unknown outcome, that error
- * wins: the write may have happened, even if another node rejected the retry.
+ * wins: the write may have happened, even if another node rejected the retry. Otherwise, a node's response says more
+ * than another node's silence.
  * @param errors newest first
  */
 function finalFailure(isRead: boolean, errors: readonly FolioError[]): CallFailure {
   const unknown = errors.find(({ code }) => code === "OUTCOME_UNKNOWN" && !isRead);
-  return new CallFailure(unknown ?? (errors[0] as FolioError), isRead);
+  const response = errors.find((error) => !isNoResponse(error));
+  return new CallFailure(unknown ?? response ?? (errors[0] as FolioError), isRead);
 }
 
 /**

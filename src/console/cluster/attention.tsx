@@ -1,8 +1,9 @@
 import type { ComponentChildren } from "preact";
-import { Failure } from "../components/feedback.js";
+import { Failure, Working } from "../components/feedback.js";
 import { sentence } from "../format.js";
 import { Typos, useTypos } from "../sequences/typos.js";
 import { useLoaded, useShared } from "../state.js";
+import { isOutage } from "./condition.js";
 import type { Attention } from "./findings.js";
 import { loadDoctor } from "./load-doctor.js";
 
@@ -10,14 +11,18 @@ const EVERY_MS = 10_000;
 
 /** Problems and their remedies, the same as in `folio doctor`. */
 export function NeedsAttention() {
-  const { connection } = useShared();
-  const { value, error } = useLoaded(async () => (await loadDoctor()).loadFindings(connection), "findings", EVERY_MS);
+  const { connection, condition } = useShared();
+  // A change of the cluster's state discards the findings, which are then outdated.
+  const { value, error } = useLoaded(async () => (await loadDoctor()).loadFindings(connection), condition, EVERY_MS);
   const typos = useTypos();
   const isClear = value?.findings.length === 0 && typos.value?.length === 0 && !error && !typos.error;
+  // Without a response there are no findings, but that doesn't mean that all is well.
+  if (condition === "unreachable") return null;
   return (
     <section class="card">
       <h2>Needs attention</h2>
       <Failure error={error} />
+      {(value ?? error) === undefined && <Working>Checking</Working>}
       {isClear && <p class="good-text">No problems found.</p>}
       <ul class="notes">
         {value?.findings.concat(value.notes).map((finding) => (
@@ -25,7 +30,9 @@ export function NeedsAttention() {
         ))}
       </ul>
       <Typos {...typos} />
-      {typos.error && <p class="failure">Couldn't check for mistyped prefixes: {typos.error.message}</p>}
+      {typos.error && !isOutage(condition) && (
+        <p class="failure">Couldn't check for mistyped prefixes: {typos.error.message}</p>
+      )}
       {value?.isRestricted && (
         <p class="hint">Overlaps and unfinished imports aren't checked, because your key can't read all sequences.</p>
       )}

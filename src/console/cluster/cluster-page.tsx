@@ -18,7 +18,7 @@ const EVENTS_MAX = 12;
 
 /** Shows the nodes' current state, with the operator's actions. */
 export function ClusterPage() {
-  const { cluster, clusterEvents: events, may } = useShared();
+  const { cluster, condition, clusterEvents: events, may } = useShared();
   if (cluster === undefined) return <Empty>Waiting for a node to respond.</Empty>;
   return (
     <>
@@ -29,9 +29,10 @@ export function ClusterPage() {
         </span>
         <AddNode cluster={cluster} />
       </div>
-      {!cluster.healthy && (
+      {/* The notice above the page only counts the voters. The node also knows what to do about it. */}
+      {condition === "noMajority" && (
         <p class="failure">
-          No node can issue numbers, according to node {cluster.node_id}. {cluster.refusal || cluster.reason}
+          Node {cluster.node_id} says: {cluster.refusal || cluster.reason}
         </p>
       )}
       <ul class="nodes">
@@ -84,6 +85,12 @@ function Node({ node, cluster }: { readonly node: Member; readonly cluster: Clus
   const report = async (call: Promise<{ readonly message: string }>) => showToast((await call).message);
   const details = (
     <>
+      {node.name !== undefined && (
+        <>
+          <dt>Node</dt>
+          <dd>{id}</dd>
+        </>
+      )}
       <dt>Address</dt>
       <dd>{node.rest_address || node.address}</dd>
       <dt>Version</dt>

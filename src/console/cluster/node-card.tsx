@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import type { Member } from "../../api-calls/responses.js";
 import { pluralize } from "../format.js";
+import { useShared } from "../state.js";
 
 interface NodeCardProps {
   readonly node: Member;
@@ -12,18 +13,23 @@ interface NodeCardProps {
 
 /** A node's role, term and lag. */
 export function NodeCard({ node, leader, details, children }: NodeCardProps) {
-  const { id, role, reachable, term, lag } = node;
+  const { condition } = useShared();
+  const { id, role, reachable } = node;
+  const isKnown = condition !== "unreachable" && condition !== "unknown";
+  // An unreachable node's last report is outdated, and so is the whole status if no node gives a new one.
+  const { term = null, lag = null, ready } = isKnown && reachable ? node : {};
+  const isAway = isKnown ? !reachable : condition === "unreachable";
   return (
-    <li class={`card node ${id === leader ? "leads" : ""} ${reachable ? "" : "away"}`}>
+    <li class={`card node ${isAway ? "away" : isKnown && id === leader ? "leads" : ""}`}>
       <h2>
-        Node {id} <span class="role">{reachable ? role : "unreachable"}</span>
+        {node.name ?? `Node ${id}`} <span class="role">{isAway ? "unreachable" : isKnown ? role : "unknown"}</span>
       </h2>
       <dl>
         <dt>Term</dt>
         <dd>{term ?? "unknown"}</dd>
         <dt>Behind by</dt>
         <dd>{lag === null ? "unknown" : pluralize(lag, "entry", "entries")}</dd>
-        {node.ready === false && (
+        {ready === false && (
           <>
             <dt>Ready</dt>
             <dd>no</dd>

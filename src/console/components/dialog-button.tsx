@@ -5,7 +5,7 @@ import { FormDialog, type FormDialogProps } from "./form-dialog.js";
 interface ButtonProps {
   readonly label: string;
   /** The name for screen readers, if the label needs its context. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   readonly class?: string;
   /** false hides the button. */
   readonly if?: boolean;

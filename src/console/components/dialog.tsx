@@ -21,9 +21,8 @@ export function Dialog({ title, dismissal, onClose, children }: DialogProps) {
     dialog?.showModal();
     return () => {
       dialog?.close();
-      // The opener may be gone: a released number no longer has a Release button.
-      const isThere = opener instanceof HTMLElement && opener !== document.body && opener.isConnected;
-      (isThere ? opener : document.querySelector("main"))?.focus();
+      // If the opener is gone, as a released number's Release button is, `keepFocus` takes over.
+      if (opener instanceof HTMLElement) opener.focus();
     };
   }, []);
   return (

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { CallFailure } from "../api/connection.js";
+import { isOutage, isUnanswered } from "../cluster/condition.js";
 import { type Loaded, useShared } from "../state.js";
 import { withLabels } from "./form-labels.js";
 
@@ -12,8 +13,10 @@ interface FailureProps {
 
 /** Shows why data is missing or stale, with a sign-in button if a key is needed. */
 export function Failure({ error, onRetry, form = null }: FailureProps) {
-  const { withKey } = useShared();
+  const { withKey, condition } = useShared();
   if (error === undefined) return null;
+  // The notice at the top of the page already says why.
+  if (form === null && isOutage(condition) && isUnanswered(error)) return <Working>Waiting for the cluster</Working>;
   const isLocked = error instanceof CallFailure && error.needsKey;
   const signIn = async (): Promise<void> => {
     let isFirstAttempt = true;

@@ -1,4 +1,3 @@
-import type { ComponentChildren } from "preact";
 import type { AuditEntry } from "../../api-calls/responses.js";
 import { describeNumbers, recordText } from "../api/audit-record.js";
 import { instant } from "../format.js";
@@ -8,12 +7,10 @@ interface RecordsProps {
   readonly records: readonly AuditEntry[];
   /** A line's first number links to its page. */
   readonly hasLinks?: true;
-  /** Shown at the end of a record's line. */
-  readonly noteOf?: (record: AuditEntry) => ComponentChildren;
 }
 
 /** Lists audit records, one per line. */
-export function Records({ records, hasLinks, noteOf }: RecordsProps) {
+export function Records({ records, hasLinks }: RecordsProps) {
   return (
     <ol class="log">
       {records.map((record) => (
@@ -21,7 +18,6 @@ export function Records({ records, hasLinks, noteOf }: RecordsProps) {
           <time>{instant(record.time)}</time>{" "}
           {describeNumbers(record) !== "" && <span class="sequence">{record.prefix}</span>}{" "}
           {hasLinks ? <LinkedText record={record} /> : recordText(record)}
-          {noteOf?.(record)}
         </li>
       ))}
     </ol>

@@ -47,7 +47,8 @@ export function Chart({ label, times, values }: ChartProps) {
   useEffect(() => {
     const element = container.current;
     if (element === null || !library) return undefined;
-    const style = getComputedStyle(element);
+    // The chart keeps these colours, so they must not be those of a page that is grey during an outage.
+    const style = getComputedStyle(document.body);
     const axis = {
       stroke: style.getPropertyValue("--quiet"),
       grid: { stroke: style.getPropertyValue("--line"), width: 1 },
@@ -93,10 +94,5 @@ export function Chart({ label, times, values }: ChartProps) {
   }, [label, isDark, library]);
   useEffect(() => chart.current?.setData([[...times], [...values]]), [times, values, isDark, library]);
   if (library === null) return <p class="aside">The chart could not be loaded. Reload the page to see it.</p>;
-  return (
-    <>
-      <link rel="stylesheet" href="plot.css" />
-      <div ref={container} class="chart" role="img" aria-label={label} />
-    </>
-  );
+  return <div ref={container} class="chart" role="img" aria-label={label} />;
 }

@@ -4,6 +4,7 @@ import { NumberLink } from "../components/number-link.js";
 import { capitalised } from "../format.js";
 import { useShared } from "../state.js";
 import { useWrite, WriteFailure } from "../writes/use-write.js";
+import { DemoFigures } from "./demo-figures.js";
 import { DEMO_SEQUENCE } from "./demos.js";
 
 const SCOPES = ["site-1", "site-2"].flatMap((site) =>
@@ -31,6 +32,7 @@ export function DemoDraws() {
   return (
     <section class="card demo-draws">
       <h2>Draw from {prefix}</h2>
+      <DemoFigures />
       <p class="hint">
         Each button draws a number for its site and partition. All four invoice types use up real numbers. If {prefix}{" "}
         doesn't exist yet, it is created with six sample draws.

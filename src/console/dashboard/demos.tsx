@@ -14,7 +14,7 @@ const DEMOS = [
   {
     name: "demoBasic",
     title: "Six documents",
-    about: "Two sites draw from one sequence: the numbers stay consecutive.",
+    about: "Two sites draw from one sequence: each gets the next free number.",
   },
   {
     name: "demoConcurrent",

@@ -1,10 +1,12 @@
 import { useEffect, useState } from "preact/hooks";
 import type { AuditEntry } from "../../api-calls/responses.js";
 import { asError } from "../../lib/thrown.js";
+import { describeNumbers } from "../api/audit-record.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty } from "../components/feedback.js";
-import { Records } from "../components/records.js";
-import { count } from "../format.js";
+import { NumberLink } from "../components/number-link.js";
+import { type Column, Table } from "../components/table.js";
+import { callerName, count, recentInstant } from "../format.js";
 
 const SCOPES_MAX = 12;
 
@@ -16,17 +18,33 @@ export function Draws({ draws, isFollowing }: RecentDraws) {
       {draws.length > 0 && (
         // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard
         <div class="recent-draws" tabIndex={0}>
-          <Records records={draws} noteOf={reuseNote} />
+          <Table label="Recent draws" rows={draws} columns={COLUMNS} keyOf={({ message_id: id }) => id} />
         </div>
       )}
     </section>
   );
 }
 
-/** The list shows no releases, so a reused number would look like a duplicate. */
-function reuseNote({ reused, count: numbers = 1 }: AuditEntry) {
-  if (reused === undefined) return null;
-  return <b> ({numbers === 1 ? "released earlier, now reused" : "includes reused numbers"})</b>;
+const COLUMNS: readonly Column<AuditEntry>[] = [
+  { title: "Time", cell: ({ time }) => <time dateTime={time}>{recentInstant(time)}</time>, class: "short" },
+  { title: "Number", cell: (draw) => <Numbers {...draw} /> },
+  { title: "Site", cell: ({ site = "" }) => site, class: "short" },
+  { title: "Caller", cell: callerName },
+];
+
+function Numbers(draw: AuditEntry) {
+  const { prefix, reused, count: numbers = 1, first_full_number: first } = draw;
+  const text = describeNumbers(draw);
+  return (
+    <>
+      {first === text ? <NumberLink prefix={prefix} text={first} /> : text}
+      {!text.startsWith(prefix) && <span class="aside">{prefix}</span>}
+      {/* The table shows no releases, so a reused number would look like a duplicate. */}
+      {reused !== undefined && (
+        <span class="aside">{numbers === 1 ? "released earlier, now reused" : "includes reused numbers"}</span>
+      )}
+    </>
+  );
 }
 
 export function Scopes({ scopes, isSample }: RecentDraws) {

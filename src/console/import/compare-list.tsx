@@ -34,14 +34,17 @@ const COLUMNS: readonly Column<Found>[] = [
 
 const SHOWN_MAX = 500;
 
-/** Compares a list of numbers from the user's accounting system with those that Folio issued. Changes nothing. */
-export function CompareList({ prefix }: { readonly prefix: string }) {
+/**
+ * Compares a list of numbers from the user's accounting system with those that Folio issued. Changes nothing.
+ * @param name the button's name for screen readers, on a page that has several
+ */
+export function CompareList({ prefix, name }: { readonly prefix: string; readonly name?: string }) {
   const { connection, withKey } = useShared();
   const [result, setResult] = useState<Comparison>();
   const read = (chosen: ChosenList) =>
     withKey(async () => (await loadLists()).compare({ connection, prefix, ...chosen }));
   return (
-    <Opener label="Compare a list">
+    <Opener label="Compare a list" name={name}>
       {(close) => (
         <Dialog title={`Compare a list with ${prefix}`} dismissal="Close" onClose={close}>
           <p>Find numbers that are in your books but were never issued by Folio, and vice versa. Nothing is changed.</p>

@@ -4,6 +4,7 @@ import { recentMonths } from "../../api-calls/today.js";
 import { Empty, LoadState } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
 import { capitalised, count, pluralize } from "../format.js";
+import { CompareList } from "../import/compare-list.js";
 import { linkTo } from "../router.js";
 import { PeriodForm } from "../sequences/reports/closings.js";
 import { periodName, type Review } from "../sequences/reports/report.js";
@@ -31,7 +32,9 @@ export function MonthEndPage({ query }: { readonly query: URLSearchParams }) {
           </span>
         )}
       </div>
-      <p class="hint">{RECONCILE_FIRST}</p>
+      <p class="hint">
+        {RECONCILE_FIRST}. To do that, choose <b>Compare a list</b> in each row.
+      </p>
       <Month key={`${period} ${after}`} period={period} after={after} today={today.day} />
     </>
   );
@@ -144,10 +147,13 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
     {
       title: "Actions",
       cell: ({ prefix, stage }) => (
-        <a href={report(prefix)}>
-          {stage === "work" ? "Settle" : stage === "ready" ? "Review" : "Report"}
-          <span class="unseen"> {prefix}</span>
-        </a>
+        <div class="row-actions">
+          <CompareList prefix={prefix} name={`Compare a list with ${prefix}`} />
+          <a href={report(prefix)}>
+            {stage === "work" ? "Settle" : stage === "ready" ? "Review" : "Report"}
+            <span class="unseen"> {prefix}</span>
+          </a>
+        </div>
       ),
     },
   ];

@@ -2,6 +2,7 @@ import { selects, withTenant } from "../../sequence/public/names.js";
 import type { Access } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { pluralize } from "../format.js";
+import { loadBundle } from "../load-bundle.js";
 import {
   type ClosingFields,
   closePeriod,
@@ -122,7 +123,7 @@ export async function loadAuditorFiles(connection: Connection, reviews: readonly
       name = review.fileName.replace(/\.json$/, `_${copy}.json`);
     files.set(name.toLowerCase(), [name, content]);
   });
-  return (await import("./zip.js")).zip(files.values());
+  return (await loadBundle(import("./zip.js"))).zip(files.values());
 }
 
 /** Maps a few items at a time. After a failure it starts no more, and waits for those that have started. */

@@ -1,4 +1,5 @@
 import { LoadState } from "../../console/components/feedback.js";
+import { loadBundle } from "../../console/load-bundle.js";
 import type { Page } from "../../console/page.js";
 import type { Address } from "../../console/router.js";
 import { useLoaded } from "../../console/state.js";
@@ -11,7 +12,7 @@ const isServed: Page["isServed"] = (cluster) => cluster.serves_orders;
 const isOffered: Page["isOffered"] = ({ tenant, isTenantKey }) => tenant === "" && !isTenantKey;
 
 function OnDemand(address: Address) {
-  const views = useLoaded(() => import("./shop-views.js"), "shop");
+  const views = useLoaded(() => loadBundle(import("./shop-views.js")), "shop");
   return views.value === undefined ? <LoadState of={views} /> : <views.value.ShopView {...address} />;
 }
 

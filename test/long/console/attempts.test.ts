@@ -45,8 +45,10 @@ t.test("an accountant can act on attempts and reused numbers", { skip: noBrowser
     await go("month-end?month=2026-10");
     t.match(await rowOf("Settle CN"), /CN210Needs work1 unconfirmed number/);
     t.match(await rowOf("Review INV"), "Ready to close");
-    await see(/^Reconcile first.*#reconcile-your-invoices/);
+    await see(/^Reconcile first.*choose Compare a list in each row/);
     await shoot("month-end");
+    await page.getByRole("button", { name: "Compare a list with CN" }).click();
+    await page.getByRole("dialog", { name: "Compare a list with CN" }).getByRole("button", { name: "Close" }).click();
   });
 
   await t.test("in a month without confirmations, only an attempt can be confirmed", async (t) => {

@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import type { Page, Request, Response } from "playwright-core";
 import t, { type Test } from "tap";
-import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import type { Cluster } from "../../../src/api-calls/responses.js";
+import { ADMIN_KEY, agreedLeader, getJson, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
@@ -68,7 +69,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     for (const [link, heading, route, text] of [
       ["../dashboard", "Dashboard", "#/dashboard", "Commands per log entry"],
       ["../dashboard#/numbers?q=WEB-001", "Numbers", "#/numbers?q=WEB-001", "Drawn on"],
-      ["#/live?prefix=WEB", "Dashboard", "#/live?prefix=WEB", "WEB-001 drawn"],
+      ["#/live?prefix=WEB", "Dashboard", "#/live?prefix=WEB", "WEB-001"],
       [`#/demos?key=${ADMIN_KEY}`, "Dashboard", "#/demos", "Signed in as administrator"],
     ] as const) {
       await t.test(link, async (t) => {
@@ -186,14 +187,21 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   await t.test("numbers appear live as they are drawn", async (t) => {
     const page = await open(t, "#/dashboard");
-    await page.getByText("WEB-003 drawn").waitFor();
+    await page.getByRole("cell", { name: "WEB-003" }).waitFor();
     await page.getByRole("heading", { name: /Numbers per second: \d/ }).waitFor();
     const headers = { "content-type": "application/json" };
     const body = JSON.stringify({ prefix: "WEB", site: "LYON", document_ref: "order-1", client_id: "demo" });
     await fetch(`${cluster.rest(2)}/api/v1/next`, { method: "POST", headers, body });
-    await page.getByText("WEB-004 drawn by an anonymous client (demo) for order-1").waitFor();
+    await page.getByRole("row", { name: "WEB-004 LYON an anonymous client (demo)" }).waitFor();
     await page.getByRole("heading", { name: /Commands per log entry: [1-9]/ }).waitFor();
     await page.getByRole("listitem").filter({ hasText: "LYON" }).locator(".number", { hasText: "1" }).waitFor();
+  });
+
+  await t.test("a node's card shows its name, if it has one", async (t) => {
+    const json = await getJson<Cluster>(`${cluster.rest(1)}/api/v1/cluster`);
+    const nodes = json.nodes.map((node) => (node.id === 3 ? { ...node, name: "Store s1" } : node));
+    await tab.route("**/api/v1/cluster", (route) => route.fulfill({ json: { ...json, nodes } }));
+    await t.resolves((await open(t, "#/dashboard")).getByRole("heading", { name: /^Store s1/ }).waitFor());
   });
 
   await t.test("the figures are unknown if nodes don't expose their metrics", async (t) => {
@@ -234,7 +242,7 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     // Each poll starts with one request, and the events with a second one for their cursor.
     const allowed = (performance.now() - startedMs) / 1000 + 2;
     const paths = new Set([...counts.keys()].map((url) => new URL(url).pathname.replace("/api/v1", "")));
-    t.same([...paths].sort(), ["/audit", "/cluster", "/events", "/metrics", "/tenants"]);
+    t.same([...paths].sort(), ["/audit", "/cluster", "/events", "/metrics", "/status/INVOICE", "/tenants"]);
     t.same(
       [...counts].filter(([, count]) => count > allowed),
       [],

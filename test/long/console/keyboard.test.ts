@@ -97,6 +97,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
       await write(page, "Reason", "audited");
       await close(page, "Close period");
       await page.getByText(/^Closed on/).waitFor();
+      await page.locator("main :focus").waitFor();
       await follow("Back to INV");
       await page.getByText("2020-01-01 to 2020-12-31: closed, and can be reopened").waitFor();
       await requireAccessible(t, page, "a sequence");
@@ -255,10 +256,26 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await requireAccessible(t, page, "an order");
   });
 
+  await t.test("the first stop skips the header, and the focus stays near a button that disappears", async (t) => {
+    await page.goto(`${page.url().split("#")[0]}#/numbers?q=INV${year}-4711`);
+    await page.reload();
+    await page.getByRole("button", { name: "Void" }).waitFor();
+    await page.keyboard.press("Tab");
+    await backAt("Skip to the content");
+    await page.keyboard.press("Enter");
+    await page.locator("main:focus").waitFor();
+    await open(page, "Void");
+    await write(page, "Reason", "only a test");
+    await close(page, "Void");
+    await page.getByRole("button", { name: "Void" }).waitFor({ state: "detached" });
+    await t.resolves(page.locator("main :focus").waitFor());
+  });
+
   await t.test("the Dashboard shows draws and is usable by keyboard", async (t) => {
     await follow("Dashboard");
     await press(page, "Run: An abandoned invoice");
     await page.locator("p.good-text").waitFor();
+    await backAt("Run: An abandoned invoice");
     t.notMatch(await page.locator("main").textContent(), /on-cycle/, "the page shows no internal codes");
     await requireAccessible(t, page, "a demonstration");
     await press(page, "site-1 / partition-b");

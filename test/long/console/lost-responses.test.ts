@@ -103,7 +103,7 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await page.route("**/export/**", (route) => route.abort(), { times: 1 });
     await press("Export");
     await submit("Save the file");
-    t.match(await dialog.getByRole("alert").textContent(), /^Can't reach any node/);
+    t.match(await dialog.getByRole("alert").textContent(), /^No node responded/);
     await submit("Cancel");
   });
 

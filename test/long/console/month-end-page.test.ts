@@ -309,6 +309,8 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
       "Show",
       "Print 1 report",
       "Save 1 file for the auditor",
+      "Compare a list",
+      "Compare a list",
     ]);
     await signIn(await make("tom", "operator", { prefixes: ["t201:*"] }), "month-end?month=2026-10");
     await press("Close 1 sequence permanently");

@@ -27,6 +27,7 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
   await callRest("POST", "/void", { prefix: "INV", counter: 2, reason: "a test" });
   world.time = Date.UTC(2027, 0, 4, 9, 30);
   world.apply(draw("INV"));
+  const draws = page.locator(".recent-draws tbody tr");
   const figure = (text: RegExp) => page.locator(".figures > div", { hasText: text }).waitFor();
 
   await t.test("in January, a sequence's page counts each year separately", async (t) => {
@@ -63,7 +64,10 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
     await page.clock.setFixedTime(world.time);
     await page.goto(`${home}#/dashboard`);
     await page.locator(".bars").getByText("LYON").waitFor();
-    const lines = await page.locator(".log li").allTextContents();
+    const lines = await draws.allTextContents();
+    t.same(await page.locator(".recent-draws th").allTextContents(), ["Time", "Number", "Site", "Caller"]);
+    t.match(lines[0], /^09:30:00 UTCINV2027-0003LYON/, "today's draws have no date");
+    t.match(lines[3], /^2026-11-20 08:30:00 UTC/);
     t.match(lines, [/INV2027-0003/, /INV2027-0002/, /INV2027-0001/, /INV2026-0001 to INV2026-0007/]);
     await until(() => page.evaluate<boolean>("painted.includes('09:29:30')"));
   });
@@ -90,19 +94,29 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
   });
 
   await t.test("a client id is shown beside the name of the caller's key", async (t) => {
-    await t.resolves(page.getByText("INVOICE000001 drawn by maria (demo)").waitFor());
-    await t.resolves(page.getByText(/INVOICE000007 drawn by maria$/).waitFor());
+    await t.resolves(draws.filter({ hasText: "INVOICE000001site-1maria (demo)" }).waitFor());
+    await t.resolves(draws.filter({ hasText: /INVOICE000007site-2maria$/ }).waitFor());
   });
 
   await t.test("Recent draws marks a reused number, and scrolls instead of stretching the page", async (t) => {
     await page.getByRole("button", { name: "Run: An abandoned invoice" }).click();
     await page.getByText("released earlier, now reused").waitFor();
-    const lines = await page.locator(".log li", { hasText: "INVOICE000016" }).allTextContents();
-    t.match(lines, [/now reused\)$/, /\(demo\)$/]);
+    const lines = await draws.filter({ hasText: "INVOICE000016" }).allTextContents();
+    t.match(lines, [/16released earlier, now reused/, /16site-2/]);
     const list = page.locator(".recent-draws");
-    const [shown, whole] = await Promise.all([list.boundingBox(), list.locator("ol").boundingBox()]);
+    const [shown, whole] = await Promise.all([list.boundingBox(), list.locator("table").boundingBox()]);
     t.ok(shown && whole && shown.height < Math.min(whole.height, DESK.height));
     await fitsPhone("reused");
+  });
+
+  await t.test("the Dashboard shows the current number and the open gaps of the demos' sequence", async (t) => {
+    const shows = (text: string) => page.locator(".demo-draws .figures", { hasText: text }).waitFor();
+    await shows("Current number18Next drawINVOICE000019Open gapsnone");
+    for (const counter of [3, 5]) await callRest("POST", "/release", { prefix: "INVOICE", counter, reason: "a test" });
+    await shows("Current number18Next drawINVOICE000003Open gaps2 released");
+    await fitsPhone("gaps");
+    await page.getByRole("button", { name: "site-1 / partition-a" }).click();
+    await t.resolves(shows("Next drawINVOICE000005Open gaps1 released"));
   });
 
   await t.test("a large sequence's periods are only counted on request", async (t) => {

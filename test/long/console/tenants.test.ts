@@ -215,11 +215,12 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await button("Show").click();
     await until(async () => String(await sequencesInActivity()) === "acme:CN");
     await link("Dashboard").click();
-    await page.locator(".log li").first().waitFor();
+    const draws = page.locator(".recent-draws tbody tr");
+    await draws.first().waitFor();
     for (const prefix of ["globex:INV", "acme:INV"]) await call("next", { prefix });
-    await see("INV-0003 drawn");
-    t.match(await page.locator(".log li").first().textContent(), /acme:INV INV-0003 drawn/);
-    t.equal(await page.locator(".log li", { hasNotText: "acme:" }).count(), 0);
+    await draws.first().getByText("INV-0003").waitFor();
+    t.match(await draws.first().textContent(), /INV-0003acme:INV/);
+    t.equal(await draws.filter({ hasNotText: "acme:" }).count(), 0);
     await go("numbers?prefix=globex:*");
     await button("globex: switch tenant").waitFor();
     t.same(await sequencesInActivity(), ["globex:CN", "globex:INV"]);
@@ -267,7 +268,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await go("numbers?tenant=globex");
     t.same(await sequencesInActivity(), ["acme:CN", "acme:INV"], "the URL can't change the tenant");
     await link("Dashboard").click();
-    await see("INV-0003 drawn");
+    await page.locator(".recent-draws").getByText("INV-0003").waitFor();
     await go("sequences/acme:INV");
     await button("Export").click();
     const [saved] = await Promise.all([page.waitForEvent("download"), submit("Export acme:INV", "Save the file")]);

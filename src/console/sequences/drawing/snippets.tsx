@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { Failure } from "../../components/feedback.js";
+import { loadBundle } from "../../load-bundle.js";
 import { useLoaded, useShared, useToday } from "../../state.js";
 
 /** The draw call, for a developer to copy. */
@@ -7,7 +8,7 @@ export function Snippets({ prefix, scope }: { readonly prefix: string; readonly 
   const { cluster, connection, showToast } = useShared();
   const [language, setLanguage] = useState("curl");
   const grpcAddresses = (cluster?.nodes ?? []).map((node) => node.grpc_address).filter((address) => address !== "");
-  const { value: samples, error } = useLoaded(() => import("./samples.js"), "samples");
+  const { value: samples, error } = useLoaded(() => loadBundle(import("./samples.js")), "samples");
   const today = useToday(prefix);
   const target = { bases: [...connection.bases].sort(), grpcAddresses, prefix, scope };
   const snippets = samples && today.value ? samples.buildSamples({ ...target, date: today.value.day }) : [];

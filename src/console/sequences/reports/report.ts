@@ -4,6 +4,7 @@ import { readToday } from "../../../api-calls/today.js";
 import { AGE_MS, SHOWN } from "../../../api-calls/unconfirmed.js";
 import type { Connection, Download } from "../../api/connection.js";
 import { pluralize } from "../../format.js";
+import { loadBundle } from "../../load-bundle.js";
 
 /**
  * A report can take minutes. If the sequence has records from an old version of Folio (before feature level 7), the
@@ -24,7 +25,9 @@ export function loadFigures(connection: Connection, prefix: string, period: stri
  * Loads a period's report in the wording of `folio report`, with the open tasks and warnings for closing the period.
  */
 export async function loadReview(connection: Connection, prefix: string, period: string, signal?: AbortSignal) {
-  const { checkUnfinished, closingWarnings, ownedText, reportDocument, reportName } = await import("./report-text.js");
+  const { checkUnfinished, closingWarnings, ownedText, reportDocument, reportName } = await loadBundle(
+    import("./report-text.js"),
+  );
   const figures = await loadFigures(connection, prefix, period, signal);
   const reader = signal ? connection.until(signal) : connection;
   const unfinished = await checkUnfinished(reader, prefix, period);
@@ -65,7 +68,9 @@ export async function loadReport(connection: Connection, prefix: string, period:
 
 /** Loads the period's unconfirmed numbers. An error is returned, not thrown, so the user can still close the period. */
 async function loadUnconfirmed(reader: Api, figures: PeriodReport) {
-  const { mayHaveUnconfirmed, readUnconfirmedOf, settlingAdvice, unconfirmedText } = await import("./report-text.js");
+  const { mayHaveUnconfirmed, readUnconfirmedOf, settlingAdvice, unconfirmedText } = await loadBundle(
+    import("./report-text.js"),
+  );
   if (!figures.unconfirmed && !mayHaveUnconfirmed(figures)) return undefined;
   const read = async () => {
     const found = await readUnconfirmedOf(reader, figures, { most: SHOWN });
@@ -86,7 +91,7 @@ export function closePeriod(connection: Connection, prefix: string, period: stri
 }
 
 export async function loadAuditorFile(download: Download, { figures }: Review): Promise<Blob> {
-  const { auditorFile, recordsQuery } = await import("./report-text.js");
+  const { auditorFile, recordsQuery } = await loadBundle(import("./report-text.js"));
   const exported = await download("exportRecords", recordsQuery(figures));
   const parts: string[] = [];
   for await (const part of auditorFile(figures, (await exported.text()).split("\n"))) parts.push(part);
@@ -98,7 +103,7 @@ export function isRecent(drawnAt: string, now: number): boolean {
 }
 
 export async function loadUnsettled(connection: Connection, prefix: string, signal: AbortSignal) {
-  const { readUnsettled, settlingAdvice } = await import("./report-text.js");
+  const { readUnsettled, settlingAdvice } = await loadBundle(import("./report-text.js"));
   const readReport = (month: string) => loadFigures(connection, prefix, month, signal);
   const found = await readUnsettled(connection.until(signal), prefix, readReport);
   return { ...found, advice: settlingAdvice(found.entries) };

@@ -4,11 +4,12 @@ import { ChoiceField, Field } from "../../../console/components/field.js";
 import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
 import { type Column, Table } from "../../../console/components/table.js";
 import { ListFile } from "../../../console/import/list-reader.js";
+import { loadBundle } from "../../../console/load-bundle.js";
 import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
 import { priceText } from "../shop.js";
 import type { ImportChoices, PreparedProducts } from "./product-lists.js";
 
-const loadLists = () => import("./product-lists.js");
+const loadLists = () => loadBundle(import("./product-lists.js"));
 
 /** The choice that leaves a column to Folio. Column names are trimmed, so none equals it. */
 const DETECT = " ";
