@@ -33,6 +33,10 @@ async function openTill(t: Test, page: Page) {
   return {
     store,
     button,
+    setPrice: async (productId: string, price: number) => {
+      const products = [{ productId, price }];
+      await stockOf(centre).change({ author: undefined, body: { $case: "set", value: { products } } });
+    },
     stock: (id: string) => centre.inventory.tables.product(id),
     add: (name: string) => button(`Add ${name} to the cart`).click(),
     see: (text: string | RegExp) => page.getByText(text).first().waitFor(),
@@ -91,9 +95,31 @@ async function sellOnline(t: Test, page: Page, { add, button, search, see, shows
   await button("Next customer").click();
 }
 
+async function scanAndReprice(t: Test, page: Page, { add, button, search, see, setPrice }: Till): Promise<void> {
+  const field = page.getByRole("searchbox");
+  const scan = async (text: string) => {
+    await field.fill(text);
+    await field.press("Enter");
+  };
+  // M-1 is only the start of several ids.
+  const lookedUp = page.waitForResponse("**/api/inventory/M-1");
+  await scan("M-1");
+  await lookedUp;
+  await scan("M-11");
+  await see("Sell for 12.50");
+  await until(async () => (await field.inputValue()) === "");
+  await search("", 50);
+  await setPrice("M-11", 10);
+  await see("Sell for 10.00");
+  await add("Mug 11");
+  await t.resolves(see("Sell for 20.00"), "an open line follows the list's price");
+  await button("Empty the cart").click();
+}
+
 async function sellOffline(t: Test, page: Page, till: Till): Promise<void> {
-  const { add, button, search, see, shows, sold, stock, store } = till;
+  const { add, button, search, see, setPrice, shows, sold, stock, store } = till;
   // The connection breaks during a sale, whose outcome the store can't learn until it is back online.
+  await search("kettle", 1);
   await add(KETTLE);
   store.line.cutAtNextCall();
   await button("Sell for 12.50").click();
@@ -120,8 +146,12 @@ async function sellOffline(t: Test, page: Page, till: Till): Promise<void> {
 
   store.line.mend();
   await page.getByText("Connected to central stock.", { exact: true }).waitFor();
+  await setPrice("Z", 99);
+  await search("filter", 1);
+  await see("99.00");
   await button("Send again").click();
   await sold.getByText("(an earlier sale)").waitFor();
+  t.match(await sold.textContent(), "(an earlier sale) 12.50", "a line that may have been sold keeps its price");
   t.equal(await sold.getByText("Total 1.00").count(), 1, "the earlier customer's line isn't in this one's total");
   t.match(["A", "Z"].map(stock), [{ available: 6, setAside: 2 }, { available: 436 }]);
 }
@@ -130,7 +160,13 @@ async function sellOffline(t: Test, page: Page, till: Till): Promise<void> {
 export async function sellOnPhone(t: Test, page: Page): Promise<void> {
   const till = await openTill(t, page);
   await sellOnline(t, page, till);
+  await scanAndReprice(t, page, till);
   await sellOffline(t, page, till);
+  await page.route("**/api/sync/status", (route) => route.abort());
+  await till.see("stock and prices aren't being updated");
+  await till.shows("no-store", page.locator(".products.stale").getByRole("listitem").first());
+  await page.unroute("**/api/sync/status");
+  await page.getByRole("searchbox").fill("");
   const json = { products: [], pagination: { offset: 0, limit: 50, total_count: 0 } };
   await page.route("**/api/inventory?*", (route) => route.fulfill({ json }));
   await t.resolves(till.see(/no products yet\. Add some on the Stock page/), "an empty till says how to add products");

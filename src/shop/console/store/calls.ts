@@ -55,6 +55,16 @@ export class StoreCalls {
     return this.#call(`inventory?${new URLSearchParams({ search, offset: String(offset), limit: String(limit) })}`);
   }
 
+  /** The product with exactly this id, if there is one. */
+  async product(id: string): Promise<Product | undefined> {
+    const found = await this.#call<Product>(`inventory/${encodeURIComponent(id)}`).catch((error: unknown) => {
+      if (error instanceof RestError && error.status === 404) return undefined;
+      throw error;
+    });
+    // An id such as "." leads to another path.
+    return found?.productId === id ? found : undefined;
+  }
+
   syncStatus(): Promise<SyncStatus> {
     return this.#call("sync/status");
   }

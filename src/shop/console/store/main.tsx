@@ -1,5 +1,6 @@
 import { render } from "preact";
 import { escapeInvisibleText } from "../../../console/escape-invisible.js";
+import { keepFocus } from "../../../console/keep-focus.js";
 import { StoreCalls } from "./calls.js";
 import { StoreApp } from "./store-app.js";
 import "../../../console/style/base.css";
@@ -7,4 +8,5 @@ import "./store.css";
 
 /** The entry point of a store's till. This call makes invisible characters in users' text visible. */
 escapeInvisibleText();
+keepFocus();
 render(<StoreApp calls={new StoreCalls(new URL("api/", location.href).href)} />, document.body);

@@ -1,9 +1,10 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { count, pluralize } from "../../../console/format.js";
 import { useDebounced } from "../../../console/state.js";
 import { KeyNeeded, type Product, type ProductList, type StoreCalls, type SyncStatus } from "./calls.js";
 import { CartPanel } from "./cart-panel.js";
 import { money } from "./money.js";
+import { Search } from "./search.js";
 import { type Till, useTill } from "./till.js";
 
 const EVERY_MS = 1000;
@@ -64,6 +65,8 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   useEffect(() => void window.scrollTo(0, 0), [search, offset]);
   const till = useTill(calls);
   const { list, syncStatus, error } = useLive(calls, { search, offset }, till.isBusy);
+  // Before the next paint, so that the list and the cart never show different prices.
+  useLayoutEffect(() => till.follow(list?.products ?? []), [list, till.isBusy]);
   const isOffline = syncStatus?.lastSyncSuccess === false;
   // A product that isn't in the current list keeps the stock that it had when it was added to the cart.
   const leftNow = (added: Product) =>
@@ -76,17 +79,8 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
         {error === undefined && syncStatus !== undefined && <SyncStatusLine syncStatus={syncStatus} />}
       </header>
       <main>
-        <section aria-label="Products" class="products">
-          <div class="search">
-            <input
-              type="search"
-              aria-label="Search products"
-              placeholder="Search by name or ID"
-              maxLength={200}
-              value={text}
-              onInput={({ currentTarget }) => setText(currentTarget.value)}
-            />
-          </div>
+        <section aria-label="Products" class={error === undefined ? "products" : "products stale"}>
+          <Search text={text} setText={setText} calls={calls} till={till} />
           {list?.pagination.total_count === 0 && (
             <p class="none">{search === "" ? NO_PRODUCTS : "No product matches."}</p>
           )}
@@ -111,13 +105,14 @@ function SyncStatusLine({ syncStatus }: { readonly syncStatus: SyncStatus }) {
   const age = ageSeconds < 120 ? `${ageSeconds} s` : `${count(Math.floor(ageSeconds / 60))} min`;
   return (
     <p class="standing offline">
-      Offline for {age}. You can only sell what is set aside for this store.{unsettled}
+      Offline for {age}: central stock doesn't respond. You can only sell what is set aside for this store.{unsettled}
     </p>
   );
 }
 
 function ErrorNotice({ error, onKey }: { readonly error: Error; readonly onKey: (key: string) => void }) {
-  if (!(error instanceof KeyNeeded)) return <p class="standing refused">Can't reach the store. Retrying …</p>;
+  if (!(error instanceof KeyNeeded))
+    return <p class="standing refused">Can't reach the store, so stock and prices aren't being updated. Retrying …</p>;
   return (
     <label class="refused">
       {error.message}{" "}

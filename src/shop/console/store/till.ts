@@ -12,7 +12,10 @@ export interface Till {
   /** The lines that were sold since the last customer's sale began. */
   readonly sold: readonly Sale[];
   readonly isBusy: boolean;
-  readonly add: (product: Product) => void;
+  /** @returns false if it wasn't added, because a sale is under way or the product's line is in doubt */
+  readonly add: (product: Product) => boolean;
+  /** Gives the open lines these products' prices and names. A line that may have been sold keeps its own. */
+  readonly follow: (products: readonly Product[]) => void;
   readonly setQuantity: (sale: Sale, quantity: number) => void;
   readonly remove: (sales: readonly Sale[]) => void;
   /** Clears the summary of what was sold. */
@@ -44,16 +47,26 @@ export function useTill(calls: StoreCalls): Till {
   };
   const nextCustomer = () =>
     save(now.sales.filter(({ isSold }) => !isSold).map((sale) => ({ ...sale, isEarlier: sale.isInDoubt })));
-  const add = (product: Product): void => {
-    if (now.isBusy) return;
+  const follow = (products: readonly Product[]): void => {
+    for (const sale of now.sales.filter(isEditable)) {
+      const { productId, price, name } = sale.line.product;
+      const product = products.find((listed) => listed.productId === productId);
+      if (product === undefined || (product.price === price && product.name === name)) continue;
+      put({ ...sale, line: { ...sale.line, product } });
+    }
+  };
+  const add = (product: Product): boolean => {
+    if (now.isBusy) return false;
+    follow([product]);
     const known = now.sales.find(({ line, isSold }) => !isSold && line.product.productId === product.productId);
     if (known !== undefined) {
       setQuantity(known, known.line.quantity + 1);
-      return;
+      return isEditable(known);
     }
     if (!now.sales.some(isEditable)) nextCustomer();
     const request = { key: randomHex(16), version: product.version, conflicts: 0, isInDoubt: false };
     save([...now.sales, { line: { product, quantity: 1 }, ...request }]);
+    return true;
   };
   const remove = (shown: readonly Sale[]): void => {
     const removed = latest(shown).filter(isEditable);
@@ -73,5 +86,5 @@ export function useTill(calls: StoreCalls): Till {
     setBusy(false);
   };
   const [cart, sold] = [sales.filter(({ isSold }) => !isSold), sales.filter(({ isSold }) => isSold)];
-  return { cart, sold, isBusy, add, setQuantity, remove, nextCustomer, checkOut };
+  return { cart, sold, isBusy, add, follow, setQuantity, remove, nextCustomer, checkOut };
 }
