@@ -345,7 +345,7 @@ module.exports = {
         "^src/shop/domain/orders/(money|refunds)\\.ts$",
         "^src/(lib/(escape-invisible|net/loopback|single-use-id)|api/auth/roles|api-calls/(audit-reader|calls|closings|draws|errors|local-day|pages|ranges|responses|snippets|today))\\.ts$",
         "^src/client/(error|idempotency-lanes|rest/(core|long-read))\\.ts$",
-        "^src/sequence/public/(definitions|names)\\.ts$",
+        "^src/sequence/public/(definitions|names|reports)\\.ts$",
         "^docs/examples/[^/]+\\.(cs|java|php)$",
         "^node_modules/(fflate|preact|uplot)/",
       ],

@@ -20,9 +20,9 @@ export function instant(text: string): string {
   return Number.isNaN(date.getTime()) ? text : `${day.format(date)} ${zonedClock(date)}`;
 }
 
-/** Like `instant`, but without the date if that is today's. */
-export function recentInstant(text: string): string {
-  return instant(text).replace(`${day.format(new Date())} `, "");
+/** Like `instant`, but without the date if `now` has the same one. */
+export function recentInstant(text: string, now: string | undefined): string {
+  return now === undefined ? instant(text) : instant(text).replace(`${day.format(new Date(now))} `, "");
 }
 
 export function zonedClock(date: Date): string {

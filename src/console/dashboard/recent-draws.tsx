@@ -7,6 +7,7 @@ import { Empty } from "../components/feedback.js";
 import { NumberLink } from "../components/number-link.js";
 import { type Column, Table } from "../components/table.js";
 import { callerName, count, recentInstant } from "../format.js";
+import { useShared } from "../state.js";
 
 const SCOPES_MAX = 12;
 
@@ -26,11 +27,16 @@ export function Draws({ draws, isFollowing }: RecentDraws) {
 }
 
 const COLUMNS: readonly Column<AuditEntry>[] = [
-  { title: "Time", cell: ({ time }) => <time dateTime={time}>{recentInstant(time)}</time>, class: "short" },
+  { title: "Time", cell: (draw) => <Time {...draw} />, class: "short" },
   { title: "Number", cell: (draw) => <Numbers {...draw} /> },
   { title: "Site", cell: ({ site = "" }) => site, class: "short" },
   { title: "Caller", cell: callerName },
 ];
+
+function Time({ time }: AuditEntry) {
+  const { cluster } = useShared();
+  return <time dateTime={time}>{recentInstant(time, cluster?.time)}</time>;
+}
 
 function Numbers(draw: AuditEntry) {
   const { prefix, reused, count: numbers = 1, first_full_number: first } = draw;
