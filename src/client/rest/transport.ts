@@ -1,3 +1,4 @@
+import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
 import { saysNoRoute } from "../../lib/older-phrases.js";
 import { propertiesOf } from "../../lib/properties.js";
 import { checkClientOptions, checkValue, invalid, snakeCase } from "../arguments.js";
@@ -87,10 +88,10 @@ export class RestTransport {
   }
 
   /** Returns the function that sends one attempt's requests to a node. They must all finish by `endsAt`. */
-  #asker(origin: URL, callHeaders: Json, endsAt: number): Ask {
+  #asker(origin: URL, callHeaders: Texts, endsAt: number): Ask {
     return async (route, given, extraHeaders) => {
       const { idempotency_key: key, deadline_ms: _deadline, request_id: _id, ...fields } = given;
-      const headers = { ...callHeaders, "idempotency-key": key, ...extraHeaders };
+      const headers = { ...callHeaders, "idempotency-key": key as string | undefined, ...extraHeaders };
       const timeoutMs = Math.max(1, endsAt - performance.now());
       try {
         const request = { ...toRequest(route, fields), headers, timeoutMs, fetch: this.#fetch };
@@ -102,25 +103,34 @@ export class RestTransport {
   }
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: JSON on its way between two typed forms, which test/client/fetch.test.ts compares
-type Json = Record<string, any>;
+/** JSON on its way between two typed forms, whose results test/client/fetch.test.ts compares. */
+type Json = Record<string, unknown>;
+type Texts = Readonly<Record<string, string | undefined>>;
 
 /** Makes one request. The health check is the only route outside /api/v1. */
-type Ask = (route: Route | "health", fields: Json, headers?: Json) => Promise<Json>;
+type Ask = (route: Route | "health", fields: Json, headers?: Texts) => Promise<Json>;
 
 /** Takes a request's fields in snake_case, and returns the RPC's response message. */
 type RestCall = (request: Json, ask: Ask) => Promise<Json>;
 
 /** gRPC's names of the fields that REST's errors name differently. */
-const FIELDS: Json = { "idempotency-key": "idempotency_key", from: "from_time", to: "to_time", id: "reservation_id" };
+const FIELDS: Texts = { "idempotency-key": "idempotency_key", from: "from_time", to: "to_time", id: "reservation_id" };
 
 /** REST's names of the settings that gRPC names differently. */
-const SETTINGS: Json = {
+const SETTINGS: Readonly<Record<string, string>> = {
   format: "format_template",
   padding: "padding_length",
   initial_value: "start",
   max_value: "maximum",
 };
+
+/** The fields of REST's responses that the gRPC messages lack, and so the clients leave out. */
+const ONLY_IN_REST_STATUS = ["version", "last_audit_counter", "redis_healthy", "queue_healthy", "database_healthy"];
+// biome-ignore format: several to a line
+const ONLY_IN_REST_DEFINITION = [
+  "format_template", "padding_length", "explicit", "warning", "notice", "removed_protections", "message",
+  "created_at", "updated_at",
+];
 
 /** The largest batch for which a node lists every number. */
 const FULL_NUMBERS_MAX = 10_000;
@@ -135,7 +145,7 @@ function same(route: Route, defaults?: Json): RestCall {
 
 /** Implements an RPC that returns one page of a list. Drops `prefix`, which only the REST response has. */
 function page(route: Route): RestCall {
-  return async (request, ask) => toMessage(omit(await ask(route, request), /^prefix$/));
+  return async (request, ask) => toMessage(omit(await ask(route, request), ["prefix"]));
 }
 
 /** Implements confirm or release, which have one route for a reservation and another for a single number. */
@@ -150,8 +160,8 @@ function settle(action: "confirm" | "release"): RestCall {
  */
 function list(route: Route, field: string, defaults?: Json): RestCall {
   return async (request, ask) => {
-    const { results } = await ask(route, { ...request, [field]: request[field].map(toJson) });
-    return { results: results.map((result: Json) => ({ ...defaults, ...toMessage(result) })) };
+    const { results } = await ask(route, { ...request, [field]: (request[field] as Json[]).map(toJson) });
+    return { results: (results as Json[]).map((result) => ({ ...defaults, ...toMessage(result) })) };
   };
 }
 
@@ -164,8 +174,10 @@ type RenamedRpc = Exclude<RpcName, Route | "streamNext" | "watch" | "healthCheck
 /** The RPCs whose route has another name or other fields. Any other RPC goes to the route with its name. */
 const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> = {
   getNext: same("drawNumber", DRAWN),
-  getNextBatch: async (request, ask) =>
-    toBatch(await ask("drawNumbers", { contiguous: true, expand: request["count"] <= FULL_NUMBERS_MAX, ...request })),
+  getNextBatch: async (request, ask) => {
+    const expand = (request["count"] as number) <= FULL_NUMBERS_MAX;
+    return toBatch(await ask("drawNumbers", { contiguous: true, expand, ...request }));
+  },
   numberDocuments: list("numberDocuments", "documents", DRAWN),
   confirm: settle("confirm"),
   confirmBatch: list("confirmBatch", "numbers"),
@@ -180,15 +192,15 @@ const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> =
   validate: same("validateNumbers"),
   listCheckpoints: same("listCheckpoints", { earlier: [] }),
   importNumbers: ({ numbers, last_numbers: ends, ...request }, ask) => {
-    const send = (more: Json) =>
-      same("takeNumbersOver", { drawnMeanwhile: [] })({ ...request, numbers: numbers.map(toJson), ...more }, ask);
-    return withLastNumbers(ends, send);
+    const send = same("takeNumbersOver", { drawnMeanwhile: [] });
+    const listed = { ...request, numbers: (numbers as Json[]).map(toJson) };
+    return withLastNumbers(ends as string[], (more) => send({ ...listed, ...more }, ask));
   },
   resetCounter: ({ scope, ...request }, ask) =>
-    ask("resetCounter", { ...request, ...toJson(scope) }).then(
-      (done) => toMessage(omit(done, /^reset_id$/)),
+    ask("resetCounter", { ...request, ...toJson(scope as Json) }).then(
+      (done) => toMessage(omit(done, ["reset_id"])),
       (error: unknown) =>
-        Promise.reject(renameField(error, (field) => (camelCase(field) in scope ? `scope.${field}` : field))),
+        Promise.reject(renameField(error, (field) => (camelCase(field) in (scope as Json) ? `scope.${field}` : field))),
     ),
   findDocument: (request, ask) =>
     ask("findNumbers", request).then(
@@ -201,7 +213,7 @@ const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> =
     ask("getDefinition", request).then((config) => ({ found: true, config: toConfig(config) }), notFound),
   getStatus: async (request, ask) => {
     const { prefix, consistency } = request;
-    const status = toMessage(omit(await ask("getStatus", request), /^(version|last_audit|redis|queue|database)/));
+    const status = toMessage(omit(await ask("getStatus", request), ONLY_IN_REST_STATUS));
     const config = await ask("getDefinition", consistency === "local" ? { prefix, consistency } : { prefix });
     return { unfinishedImports: [], ...status, config: toConfig(config) };
   },
@@ -209,7 +221,7 @@ const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> =
   audit: async ({ limit, newest_first, from_time: from, to_time: to, ...filter }, ask) => {
     const query = { ...filter, from, to, limit: limit || undefined, order: newest_first ? "desc" : undefined };
     const { records, next } = await ask("listAllRecords", query);
-    return { records: records.map(toEvent), next };
+    return { records: (records as Json[]).map(toEvent), next };
   },
   health: async (_request, ask) => {
     const health = await ask("health", {}).catch((error: unknown) => {
@@ -226,8 +238,9 @@ const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> =
   },
 };
 
-async function updateConfig({ config, expected_version: _version, ...request }: Json, ask: Ask): Promise<Json> {
-  const { version, template: _, ...settings } = config;
+async function updateConfig({ config: given, expected_version: _, ...request }: Json, ask: Ask): Promise<Json> {
+  const config = given as ConfigInfo & { readonly template?: string };
+  const { version, template: _template, ...settings } = config;
   for (const [name, value] of Object.entries(settings)) {
     // An empty string clears a setting, so it has to be sent.
     request[SETTINGS[snakeCase(name)] ?? snakeCase(name)] = typeof value === "bigint" ? Number(value) : value;
@@ -242,8 +255,8 @@ async function updateConfig({ config, expected_version: _version, ...request }: 
   const definition = await ask("setDefinition", request, headers).catch((error: unknown) =>
     Promise.reject(renameField(error, inConfig)),
   );
-  // REST's own `warning` is only one of those that follow the first semicolon of its message.
-  const [, warning] = /; (.+)/s.exec(definition["message"]) ?? [];
+  // REST's own `warning` is only one of them. The API promises that all follow the first semicolon of `message`.
+  const [, warning] = /; (.+)/s.exec(String(definition["message"])) ?? [];
   return { config: { ...toConfig(definition), warning } };
 }
 
@@ -282,16 +295,16 @@ function toJson(message: object): Json {
  * message accepts both numbers and bigints.
  */
 function toMessage(json: Json): Json {
-  if (Array.isArray(json)) return json.map(toMessage);
-  if (typeof json !== "object") return json;
-  return Object.fromEntries(
-    Object.entries(json).map(([name, value]) => [camelCase(name), toMessage(value ?? undefined)]),
-  );
+  return Object.fromEntries(Object.entries(json).map(([name, value]) => [camelCase(name), toValue(value)]));
 }
 
-/** Drops the fields that only REST has. */
-function omit(json: Json, names: RegExp): Json {
-  return Object.fromEntries(Object.entries(json).filter(([name]) => !names.test(name)));
+function toValue(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(toValue);
+  return typeof value === "object" && value !== null ? toMessage(value as Json) : (value ?? undefined);
+}
+
+function omit(json: Json, names: readonly string[]): Json {
+  return Object.fromEntries(Object.entries(json).filter(([name]) => !names.includes(name)));
 }
 
 function camelCase(name: string): string {
@@ -304,10 +317,7 @@ function toBatch({ first_counter: startCounter, last_counter: endCounter, contig
 
 function toConfig(definition: Json): Json {
   const renamed = Object.entries(SETTINGS).map(([name, restName]) => [name, definition[restName]]);
-  const same = omit(
-    definition,
-    /^(format_template|padding_length|explicit|warning|notice|removed_protections|message)$|_at$/,
-  );
+  const same = omit(definition, ONLY_IN_REST_DEFINITION);
   return toMessage({ ...same, ...Object.fromEntries(renamed), ranges: { items: same["ranges"] ?? [] } });
 }
 
