@@ -15,6 +15,7 @@ names:
 # Result types. `of` names the protocol's message, and `fields` defaults to all its fields. `later` lists fields that
 # were added after a release: they have defaults, so that existing code that constructs the record keeps working.
 # TypeScript has no defaults, so a later field must also be `omittable` for a program's test doubles to compile without it.
+# A field of the message that callers don't get must be listed in `left_out`.
 records:
   DrawnNumber:
     {
@@ -23,6 +24,7 @@ records:
       later: created document_date dated,
       absent: document_date dated,
       omittable: dated,
+      left_out: at_leader,
     }
   DrawnRange: { of: NumberRange }
   DrawnBatch:
@@ -32,6 +34,7 @@ records:
       document_date state imported
     later: created document_date state imported
     absent: document_date state
+    left_out: at_leader
   GrantedRange: { of: GrantedRange, later: valid_from valid_until }
   SequenceConfig:
     of: ConfigInfo
@@ -69,7 +72,7 @@ records:
   UnconfirmedPage: { of: ListUnconfirmedResponse }
   SeriesCount: { of: SeriesCount }
   Validation: { of: ValidateResponse }
-  ResetOutcome: { of: ResetCounterResponse, fields: old_value new_value message }
+  ResetOutcome: { of: ResetCounterResponse, fields: old_value new_value message, left_out: success }
   DeletedSequence: { of: DeleteSequenceResponse }
   Tenant: { of: Tenant }
   TenantPage: { of: ListTenantsResponse }
@@ -82,7 +85,10 @@ records:
   ImportedSeries: { of: ImportedSeries }
   DrawnMeanwhile: { of: DrawnMeanwhile }
   ImportedNumbers:
-    { of: ImportNumbersResponse, fields: taken_over repeated series drawn_meanwhile, later: drawn_meanwhile }
+    of: ImportNumbersResponse
+    fields: taken_over repeated series drawn_meanwhile
+    later: drawn_meanwhile
+    left_out: prefix
   GivenUpImport: { of: GiveUpImportResponse, later: warning }
   UnskippedCounter: { of: UnskippedCounter }
   EndedSkipping: { of: EndSkippingResponse }
@@ -196,7 +202,8 @@ flags:
 # `send` says when a call is retried after an unknown outcome: `read` always, `keyed` if it has a key or document,
 # `all_keyed` always, since each item of its list has a document, `idempotent` always, since a repeat changes nothing,
 # `own` if it can't affect another caller's number, `all_own` if that holds for its whole list, and `once` never.
-# `part` is the field of the response to return. A parameter that lists messages needs an option type of their name.
+# `part` is the field of the response to return, and `left_out` lists its others.
+# A parameter that lists messages needs an option type of their name.
 # Without `gives`, only the request is generated, and the call itself is handwritten.
 calls:
   next: { rpc: GetNext, takes: prefix, options: DrawOptions, gives: DrawnNumber, send: keyed }
@@ -262,7 +269,13 @@ calls:
   status: { rpc: GetStatus, takes: prefix, options: StatusOptions, gives: SequenceStatus, send: read }
   get_config: { rpc: GetConfig, takes: prefix, part: config, gives: SequenceConfig, send: read }
   update_config:
-    { rpc: UpdateConfig, takes: prefix change, options: UpdateOptions, part: config, gives: SequenceConfig, send: once }
+    rpc: UpdateConfig
+    takes: prefix change
+    options: UpdateOptions
+    part: config
+    left_out: success message
+    gives: SequenceConfig
+    send: once
   reset: { rpc: ResetCounter, takes: prefix new_value, options: ResetOptions, gives: ResetOutcome, send: once }
   delete_sequence: { rpc: DeleteSequence, takes: prefix, options: DeleteOptions, gives: DeletedSequence, send: once }
   tenants: { rpc: ListTenants, options: TenantsOptions, gives: TenantPage, send: read }

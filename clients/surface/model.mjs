@@ -86,12 +86,21 @@ function pick(message, names) {
   });
 }
 
+/** Rejects a field of a response that callers would not get, unless the entry lists it as `left_out`. */
+function requireListed(message, returned, { left_out: leftOut }, where) {
+  const listed = [...returned, ...pick(message, leftOut?.split(" ") ?? []).map(({ name }) => name)];
+  const missing = messages.get(message).fields.find(({ name }) => !listed.includes(name));
+  if (missing === undefined) return;
+  throw new Error(`clients/surface.yaml: ${where} lacks ${message}.${missing.name}. Return it, or list it as left_out`);
+}
+
 /** The result types in a language. */
 export function records(language) {
   return Object.entries(table.records).map(([name, entry]) => {
     const { of, fields, presets, absent = "", always = "", later = "", omittable = "", else: others = {} } = entry;
     const own = fields === undefined ? messages.get(of).fields : pick(of, namesIn(fields));
     const inherited = entry.extends && messages.get(table.records[entry.extends].of).fields.map((field) => field.name);
+    requireListed(of, [...own.map((field) => field.name), ...(inherited ?? [])], entry, `the record ${name}`);
     return {
       name: entry[language] ?? name,
       converter: `${camel(name)}Of`,
@@ -116,6 +125,7 @@ export function records(language) {
 
 function recordOf(message, language) {
   const name = recordsByMessage.get(message);
+  if (name === undefined) throw new Error(`clients/surface.yaml: the message ${message} needs a line under records`);
   return { name: table.records[name][language] ?? name, converter: `${camel(name)}Of` };
 }
 
@@ -182,6 +192,7 @@ export function calls(language) {
         return { ...field, compound, isOmissible: marked.endsWith("?") };
       });
     const part = entry.part && messages.get(rpc.response).fields.find((field) => field.name === entry.part);
+    if (part) requireListed(rpc.response, [entry.part, "found"], entry, `the call ${name}`);
     return {
       name,
       rpc,
