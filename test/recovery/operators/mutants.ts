@@ -23,16 +23,16 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   mutant(
     "drill-prunes",
     "a drill deletes production's backups",
-    "archive/archiver",
+    "archive/upkeep",
     "prune(target, own,",
-    "prune(target, this.#seen.catalog.clusters.find(({ id }) => own.predecessors.includes(id)) ?? own,",
+    "prune(target, this.#gate.seen.catalog.clusters.find(({ id }) => own.predecessors.includes(id)) ?? own,",
   ),
   mutant(
     "hiccup",
     "a starting node serves after the archive's first error",
-    "archive/archiver",
+    "archive/gate",
     "clock.monotonic() >= deadline",
-    'clock.monotonic() >= deadline || this.#failure !== ""',
+    'clock.monotonic() >= deadline || this.failure !== ""',
   ),
   mutant("hole", "the leader never checks its archive", "archive/writer", "!isRestorable || !mayWrite()", "true"),
   mutant(
@@ -73,12 +73,12 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     name: "an overtaken leader only stops itself",
     patches: [
       {
-        file: "src/recovery/archive/archiver.js",
+        file: "src/recovery/archive/gate.js",
         find: "stopsPeers = this.#isHeld",
         replace: "stopsPeers = false",
       },
       {
-        file: "src/recovery/archive/archiver.js",
+        file: "src/recovery/archive/gate.js",
         find: 'isOvertaken ? "overtaken"',
         replace: 'false ? "overtaken"',
       },
