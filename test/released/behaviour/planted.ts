@@ -20,8 +20,8 @@ export const PLANTED: readonly Planted[] = [
   {
     name: "a moved column",
     file: "src/cli/import/reconcile.ts",
-    find: '"listed_dates", "document_date"]',
-    replace: '"document_date", "listed_dates"]',
+    find: '"listed_dates", "document_date",',
+    replace: '"document_date", "listed_dates",',
     reported: /^folio reconcile .* -o csv: column (?:listed_dates: 10 -> 11|document_date: 11 -> 10)$/,
   },
   {
