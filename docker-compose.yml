@@ -333,7 +333,7 @@ services:
 
   # One address for all nodes; docs/operations/containers.md#one-address-for-all-nodes
   proxy:
-    image: haproxy:3.2-alpine
+    image: haproxy:3.4-alpine
     profiles: [proxy]
     restart: unless-stopped
     logging: *logging
@@ -346,7 +346,7 @@ services:
 
   # Metrics, dashboards and logs of the nodes above; docs/monitoring.md
   prometheus:
-    image: prom/prometheus:v3.5.0
+    image: prom/prometheus:v3.16.0
     profiles: [monitoring]
     restart: unless-stopped
     logging: *logging
@@ -360,7 +360,7 @@ services:
     volumes: ["./cluster/monitoring:/etc/prometheus:ro", "prometheus:/prometheus", *authority]
 
   grafana:
-    image: grafana/grafana:12.1.1
+    image: grafana/grafana:12.4.12
     profiles: [monitoring]
     restart: unless-stopped
     logging: *logging
@@ -376,7 +376,7 @@ services:
       - "grafana:/var/lib/grafana"
 
   loki:
-    image: grafana/loki:3.5.3
+    image: grafana/loki:3.7.9
     profiles: [monitoring]
     restart: unless-stopped
     logging: *logging
@@ -384,7 +384,7 @@ services:
 
   # Reads what the nodes write to their log, and nothing else of Docker.
   alloy:
-    image: grafana/alloy:v1.10.2
+    image: grafana/alloy:v1.21.2
     profiles: [monitoring]
     restart: unless-stopped
     logging: *logging

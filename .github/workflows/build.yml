@@ -28,17 +28,17 @@ jobs:
     container: node:24-bookworm
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # Tests run earlier versions, built from the history.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # For SeaweedFS, Helm, actionlint and the other Node versions.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: bash .ci/run ${{ matrix.stages }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-test-${{ strategy.job-index }}
@@ -54,15 +54,15 @@ jobs:
       options: --privileged
     timeout-minutes: 150
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: bash .ci/run --all
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-all
@@ -77,10 +77,10 @@ jobs:
       # A missing engine fails the job instead of skipping its tests.
       FOLIO_TEST_ALL: "1"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
       # Otherwise the test needs these programs on the runner.
@@ -89,7 +89,7 @@ jobs:
       - run: npm test -- --grep Compose test/deploy/earlier-images.ts
       - run: npm test -- --grep Compose test/deploy/other-images.ts
         if: github.event_name == 'schedule' || github.ref_type == 'tag'
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-compose
@@ -102,13 +102,13 @@ jobs:
     env:
       FOLIO_TEST_ALL: "1"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Install Helm, SeaweedFS and Syft
@@ -123,7 +123,7 @@ jobs:
       - run: FOLIO_TEST_IMAGE_TAR="$RUNNER_TEMP/image.tar" npm test -- test/deploy/scanner.ts
       - run: kind load docker-image folio:local --name folio
       - run: KUBECONFIG="$HOME/.kube/config" npm run test:kubernetes
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-kubernetes
@@ -138,7 +138,7 @@ jobs:
     container: node:${{ matrix.node }}-bookworm
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: npm test -- --quick
       - run: npm test -- test/long/cluster/{crashes,backup}.test.ts
         shell: bash
@@ -151,12 +151,12 @@ jobs:
     timeout-minutes: 45
     continue-on-error: true
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
       - run: npm test
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-macos
@@ -168,12 +168,12 @@ jobs:
     timeout-minutes: 45
     continue-on-error: true
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
       - run: npm test
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-windows
@@ -186,7 +186,7 @@ jobs:
     container: node:24-bookworm
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run simulate -- --from 6 --seeds 2195 --jobs 2
       - run: npm test -- test/long/raft/core/random-{run,reconfiguration}.test.ts test/long/simulated/random-membership.test.ts
@@ -201,7 +201,7 @@ jobs:
     env:
       FOLIO_TEST_PACKAGE: long
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run test:package
 
@@ -214,8 +214,8 @@ jobs:
       # npm's trusted publishing accepts this identity instead of a stored token. It also signs where the package was built.
       id-token: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           # Trusted publishing needs npm 11.5.1 or later, which comes with the current Node.js 24.
           node-version: 24
@@ -234,7 +234,7 @@ jobs:
       contents: read
       packages: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: echo "$TOKEN" | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
         env:
           TOKEN: ${{ secrets.GITHUB_TOKEN }}
