@@ -49,6 +49,11 @@ t.test("a forgotten document, and a counter that a power cut set back, fail thei
   t.same(brokenRules(afterCut(20)), ["no number twice", "power cut"]);
 });
 
+t.test("a stale read can be planted even if the second half of a history has no read", async (t) => {
+  const resends = Array.from({ length: 60 }, (_, at) => ({ ...call(500 + at, "draw", 1, "d0"), resent_to: 2 }));
+  t.same(brokenRules(runWith(plant([...CORRECT, ...resends], "stale-read"))), ["real time"]);
+});
+
 t.test("different states, broken invariants and damaged data in a node's log concern safety", async (t) => {
   const found = (line: object) =>
     alarmsInLog(1, `{"level":"error","cut{}\n${JSON.stringify(line)}\n`)
