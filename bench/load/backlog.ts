@@ -1,7 +1,7 @@
-// Measures how fast the recipe's timer numbers the invoices that an outage left waiting.
+// Measures how fast a timer numbers the invoices that an outage left waiting.
 
 import type pg from "pg";
-import { createTables, type Recipe } from "./invoice-program.js";
+import type { Timer } from "./invoice-timer.js";
 import { checkCount, type Prepared, type Target } from "./workload.js";
 
 /** Whether PostgreSQL's statistics know of the backlog, or date from a time when every invoice had its number. */
@@ -12,44 +12,37 @@ interface Backlog {
   readonly statistics: (typeof STATISTICS)[number];
 }
 
-const INSERT = `INSERT INTO invoices (prefix, final_at, number)
-  SELECT $1, clock_timestamp(), CASE WHEN $3 THEN 'OLD-' || counter END FROM generate_series(1, $2) counter`;
-const NUMBERED = "SELECT count(DISTINCT number) FROM invoices WHERE prefix = $1";
-
-/** Makes a table with as many numbered invoices as waiting ones. */
-async function fill(pool: pg.Pool, recipe: Recipe, prefix: string, { invoices, statistics }: Backlog): Promise<void> {
-  await createTables(pool, recipe);
-  await pool.query("ALTER TABLE invoices SET (autovacuum_enabled = off)");
-  await pool.query(INSERT, ["OLD", invoices, true]);
-  if (statistics === "stale") await pool.query("ANALYZE invoices");
-  await pool.query(INSERT, [prefix, invoices, false]);
-  if (statistics === "fresh") await pool.query("ANALYZE invoices");
+/** Adds as many numbered invoices as waiting ones. The old ones are another sequence's, because Folio doesn't know them. */
+async function fill(connection: pg.PoolClient, table: string, prefix: string, { invoices, statistics }: Backlog) {
+  const insert = `INSERT INTO ${table} (prefix, final_at, number)
+    SELECT $1, clock_timestamp(), CASE WHEN $3 THEN 'OLD-' || counter END FROM generate_series(1, $2) counter`;
+  await connection.query(insert, ["OLD", invoices, true]);
+  if (statistics === "stale") await connection.query(`ANALYZE ${table}`);
+  await connection.query(insert, [prefix, invoices, false]);
+  if (statistics === "fresh") await connection.query(`ANALYZE ${table}`);
 }
 
-/** Runs one pass of the timer. To end a slow one, Folio seems to go down when the time is up. */
-async function numberFor(seconds: number, { folio, numberWaiting }: Recipe): Promise<void> {
-  const outage = Object.assign(new Error("the time is up"), { code: "NOT_EXECUTED" });
-  const timer = setTimeout(() => Object.assign(folio, { next: () => Promise.reject(outage) }), seconds * 1000);
-  try {
-    await numberWaiting();
-  } catch (error) {
-    if (error !== outage) throw error;
-  } finally {
-    clearTimeout(timer);
-    Reflect.deleteProperty(folio, "next");
-  }
-}
-
-/** Each run gets a new backlog, and counts the invoices that have their number when it ends. */
-export function clearing(pool: pg.Pool, recipe: Recipe, target: Target, backlog: Backlog): Prepared {
+/** Each run gets a new backlog, and lasts from its commit until every invoice has its number. */
+export function clearing(pool: pg.Pool, timer: Timer, target: Target, backlog: Backlog): Prepared {
+  const { table } = timer;
+  const numbered = `SELECT count(DISTINCT number) FROM ${table} WHERE prefix = $1`;
   return {
-    async run(seconds) {
-      await fill(pool, recipe, target.prefix, backlog);
-      const startMs = performance.now();
-      await numberFor(seconds, recipe);
-      const tookMs = performance.now() - startMs;
-      const [{ count }] = (await pool.query(NUMBERED, [target.prefix])).rows;
-      return { acknowledged: Number(count), failed: 0, seconds: tookMs / 1000 };
+    async run() {
+      await pool.query(`TRUNCATE ${table}; ALTER TABLE ${table} SET (autovacuum_enabled = off)`);
+      const connection = await pool.connect();
+      const clear = async () => {
+        await connection.query("BEGIN");
+        await fill(connection, table, target.prefix, backlog);
+        return timer.whenWarm(async () => {
+          await connection.query("COMMIT");
+          const startMs = performance.now();
+          await timer.untilAllAreNumbered();
+          return (performance.now() - startMs) / 1000;
+        });
+      };
+      const seconds = await clear().finally(() => connection.release(true));
+      const [{ count }] = (await pool.query(numbered, [target.prefix])).rows;
+      return { acknowledged: Number(count), failed: 0, seconds };
     },
     check: (acknowledged) => checkCount(target, acknowledged),
   };

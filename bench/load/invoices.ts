@@ -1,25 +1,31 @@
 import pg from "pg";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { pidsOf } from "../lib/measured-cluster.js";
 import { clearing, STATISTICS } from "./backlog.js";
 import type { DelayedLinks } from "./delayed-links.js";
 import { startInvoiceDatabase } from "./invoice-database.js";
-import { createTables, loadRecipe, type Recipe, saving, WAYS, waitForNumberMs } from "./invoice-program.js";
+import {
+  CREATE_COUNTERS,
+  closeRecipe,
+  createInvoices,
+  loadRecipe,
+  type Recipe,
+  type Series,
+  SHARED_TABLE,
+  WAYS,
+  waitForNumberMs,
+} from "./invoice-program.js";
+import { type Build, Timer } from "./invoice-timer.js";
 import type { BenchOptions, InvoiceWay } from "./options.js";
-import { checkConfirmed, checkCount } from "./workload.js";
+import { checkConfirmed, checkCount, repeat } from "./workload.js";
 import { Runs, type WorkloadCost } from "./workload-costs.js";
 
-/** For the recipes' own pools. */
+/** For the recipes' own pools, and the command. */
 const SPARE_CONNECTIONS = 50;
-
-export interface Build {
-  readonly cluster: LocalCluster;
-  /** undefined for this build. */
-  readonly checkout: string | undefined;
-}
 
 interface Loaded extends Build {
   readonly recipe: Recipe;
+  /** undefined if that way isn't measured. */
+  readonly timer: Timer | undefined;
 }
 
 interface Contender extends Loaded {
@@ -36,20 +42,22 @@ interface Plan extends Pick<BenchOptions, "invoices" | "backlog" | "inFlight" | 
 export async function measureInvoices(builds: readonly Build[], plan: Plan): Promise<WorkloadCost[]> {
   const workersMax = Math.max(...plan.inFlight);
   const server = await startInvoiceDatabase(workersMax + SPARE_CONNECTIONS, plan.links);
+  // A backlog needs two connections, because one holds it back until the timer is warm.
+  const limits = { max: Math.max(workersMax, 2), idleTimeoutMillis: 0 };
   // A failed connection also fails its query. An idle one only fails when the server stops.
-  const pool = new pg.Pool({ ...server.address, max: workersMax, idleTimeoutMillis: 0 }).on("error", () => undefined);
+  const pool = new pg.Pool({ ...server.address, ...limits }).on("error", () => undefined);
   const loaded: Loaded[] = [];
   try {
-    for (const build of builds)
-      loaded.push({ ...build, recipe: await loadRecipe(build.cluster, server.address, build.checkout) });
+    for (const [index, build] of builds.entries()) {
+      const recipe = await loadRecipe(build.cluster, server.address, build.checkout);
+      const hasTimer = plan.invoices.includes("timer");
+      const timer = hasTimer ? await Timer.start(pool, build, server.address, `timer_${index}`) : undefined;
+      loaded.push({ ...build, recipe, timer });
+    }
     return await (plan.backlog > 0 ? measureBacklogs : measureWays)(pool, loaded, plan);
   } finally {
-    for (const { recipe } of loaded) {
-      recipe.folio.close();
-      // The recipe would log the connections that are still closing when the server stops.
-      recipe.db.removeAllListeners("error").on("error", () => undefined);
-    }
-    await Promise.all([pool, ...loaded.map(({ recipe }) => recipe.db)].map((one) => one.end()));
+    for (const { recipe, timer } of loaded) await Promise.all([closeRecipe(recipe), timer?.stop()]);
+    await pool.end();
     await server.stop();
   }
 }
@@ -62,9 +70,10 @@ async function measureBacklogs(pool: pg.Pool, loaded: readonly Loaded[], plan: P
   const costs: WorkloadCost[] = [];
   for (const statistics of STATISTICS) {
     const label = `a backlog of ${plan.backlog}, ${statistics} statistics`;
-    const all = loaded.map((build) => {
+    const all = loaded.flatMap(({ timer, ...build }) => {
+      if (timer === undefined) return [];
       const target = { cluster: build.cluster, client: build.recipe.folio, prefix: statistics.toUpperCase() };
-      return new Runs(folioOf(build), clearing(pool, build.recipe, target, { invoices: plan.backlog, statistics }));
+      return new Runs(folioOf(build), clearing(pool, timer, target, { invoices: plan.backlog, statistics }));
     });
     for (const runs of all) await runs.run(plan.warmUpSeconds);
     await takeTurns(all, label, plan);
@@ -75,13 +84,19 @@ async function measureBacklogs(pool: pg.Pool, loaded: readonly Loaded[], plan: P
 
 async function measureWays(pool: pg.Pool, loaded: readonly Loaded[], plan: Plan): Promise<WorkloadCost[]> {
   const own = loaded.slice(0, 1);
-  for (const { recipe } of own) await createTables(pool, recipe);
+  await createInvoices(pool, "public");
+  await pool.query(CREATE_COUNTERS);
   const contenders = plan.invoices.flatMap((way) =>
-    (WAYS[way].usesFolio ? loaded : own).map((build) => ({ ...build, way })),
+    (WAYS[way].usesFolio ? loaded : own).map((build) => ({
+      ...build,
+      way,
+      timer: way === "timer" ? build.timer : undefined,
+    })),
   );
   plan.say("warming up ...");
   for (const [index, contender] of contenders.entries()) {
-    await (await prepare(pool, contender, Math.max(...plan.inFlight), `WARM-${index}-`)).run(plan.warmUpSeconds);
+    const runs = await prepare(pool, contender, Math.max(...plan.inFlight), seriesOf(contender, `WARM-${index}-`));
+    await runs.run(plan.warmUpSeconds);
   }
   const costs: WorkloadCost[] = [];
   for (const workers of new Set(plan.inFlight)) costs.push(...(await measureWorkers(pool, contenders, workers, plan)));
@@ -90,10 +105,10 @@ async function measureWays(pool: pg.Pool, loaded: readonly Loaded[], plan: Plan)
 
 async function measureWorkers(pool: pg.Pool, contenders: readonly Contender[], workers: number, plan: Plan) {
   const label = `${workers} ${workers === 1 ? "worker" : "workers"}`;
-  const all: { readonly way: InvoiceWay; readonly prefix: string; readonly runs: Runs }[] = [];
+  const all: { readonly way: InvoiceWay; readonly series: Series; readonly runs: Runs }[] = [];
   for (const [index, contender] of contenders.entries()) {
-    const prefix = `INV-${workers}-${index}-`;
-    all.push({ way: contender.way, prefix, runs: await prepare(pool, contender, workers, prefix) });
+    const series = seriesOf(contender, `INV-${workers}-${index}-`);
+    all.push({ way: contender.way, series, runs: await prepare(pool, contender, workers, series) });
   }
   await takeTurns(
     all.map(({ runs }) => runs),
@@ -101,9 +116,9 @@ async function measureWorkers(pool: pg.Pool, contenders: readonly Contender[], w
     plan,
   );
   return Promise.all(
-    all.map(async ({ way, prefix, runs }) => ({
+    all.map(async ({ way, series, runs }) => ({
       ...(await runs.cost(`${way}, ${label}`, all.find((own) => own.way === way)?.runs)),
-      waitForNumberMs: await waitForNumberMs(pool, prefix),
+      waitForNumberMs: await waitForNumberMs(pool, series),
     })),
   );
 }
@@ -115,15 +130,28 @@ async function takeTurns(all: readonly Runs[], label: string, plan: Plan): Promi
   }
 }
 
-async function prepare(pool: pg.Pool, contender: Contender, workers: number, prefix: string): Promise<Runs> {
+function seriesOf({ timer }: Contender, prefix: string): Series {
+  return { table: timer?.table ?? SHARED_TABLE, prefix };
+}
+
+/** The workers save invoices until the time is up. A run only ends when the last invoice has its number. */
+function saving(pool: pg.Pool, { way, recipe, timer }: Contender, series: Series, workers: number) {
+  const save = () => WAYS[way].save(pool, series, recipe);
+  const run = (seconds: number) =>
+    repeat(seconds, save, { callers: workers, finish: () => timer?.untilAllAreNumbered() });
+  return timer === undefined ? run : (seconds: number) => timer.whenWarm(() => run(seconds));
+}
+
+async function prepare(pool: pg.Pool, contender: Contender, workers: number, series: Series): Promise<Runs> {
   const { way, cluster, recipe } = contender;
+  const { table, prefix } = series;
   const { usesFolio } = WAYS[way];
   await pool.query("INSERT INTO counters (prefix) VALUES ($1)", [prefix]);
   return new Runs(usesFolio ? folioOf(contender) : { name: "PostgreSQL alone", pids: [] }, {
-    run: saving(pool, recipe, WAYS[way], prefix, workers),
+    run: saving(pool, contender, series, workers),
     async check(acknowledged) {
       const counted = way === "unnumbered" ? "*" : "DISTINCT number";
-      const [{ count }] = (await pool.query(`SELECT count(${counted}) FROM invoices WHERE prefix = $1`, [prefix])).rows;
+      const [{ count }] = (await pool.query(`SELECT count(${counted}) FROM ${table} WHERE prefix = $1`, [prefix])).rows;
       if (Number(count) !== acknowledged) return `SAVED: ${count} of ${acknowledged} invoices`;
       if (!usesFolio) return "";
       const target = { cluster, client: recipe.folio, prefix };

@@ -42,7 +42,7 @@ export interface BenchOptions {
   readonly invoices: readonly InvoiceWay[];
   /** Whether the invoices' database has a synchronous standby. Its link and Folio's peer links are then delayed. */
   readonly standby: boolean;
-  /** If above 0, the timer numbers this many waiting invoices instead of keeping up with workers. */
+  /** If above 0, `folio number-rows` numbers this many waiting invoices instead of keeping up with workers. */
   readonly backlog: number;
   /** Another built checkout that runs the workloads or invoices too. */
   readonly baseline: string | undefined;
@@ -101,10 +101,11 @@ Options:
   --workloads LIST     measure confirms, lists and status reads beside the plain draw instead:
                        ${WORKLOAD_NAMES.join(",")}, or all
   --invoices LIST      measure whole invoices in PostgreSQL instead, numbered in these ways:
-                       ${INVOICE_WAYS.join(",")}, or all
+                       ${INVOICE_WAYS.join(",")}, or all.
+                       With timer, folio number-rows numbers them
   --standby            with --invoices: PostgreSQL has a synchronous standby. Its link and the links between Folio's
                        nodes take 1 to 2 ms for a round trip
-  --backlog N          with --invoices timer: number N waiting invoices instead, for at most --seconds
+  --backlog N          with --invoices timer: number N waiting invoices instead. A run lasts until all have a number
   --baseline FOLDER    with --workloads or --invoices: take turns with another built checkout, such as the last release
   --quick              one short run per load, and no draws from many sequences unless you ask for them
   --seconds N          seconds per run (default 10, and 30 for --rates)

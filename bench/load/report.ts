@@ -220,15 +220,25 @@ function killTable(kills: readonly Kill[]): string {
 }
 
 function workloadTable(costs: readonly WorkloadCost[]): string {
-  const rows = costs.map(({ workload, system, perSecond, processorUs, ratio, disagreement }) => [
+  const rows = costs.map(({ workload, system, perSecond, rateRatio, processorUs, ratio, disagreement }) => [
     workload,
     system,
     Math.round(perSecond),
+    decimal(rateRatio, 2),
     decimal(processorUs, 0),
     decimal(ratio, 2),
     disagreement || "passed",
   ]);
-  return plainTable(["workload", "system", "per second", "CPU µs each", "Folio's CPU ÷ this", "check"], rows);
+  const head = [
+    "workload",
+    "system",
+    "per second",
+    "Folio's rate ÷ this",
+    "CPU µs each",
+    "Folio's CPU ÷ this",
+    "check",
+  ];
+  return plainTable(head, rows);
 }
 
 function waitRows(costs: readonly WorkloadCost[]): string[][] {

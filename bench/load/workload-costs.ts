@@ -21,6 +21,8 @@ export interface WorkloadCost {
   readonly processorUs: number;
   /** This build's CPU time as a share of the system's, in the same round. */
   readonly ratio: number;
+  /** This build's rate as a multiple of the system's, in the same round. */
+  readonly rateRatio: number;
   /** The failure's description, or "" after a success. */
   readonly disagreement: string;
   /** For invoices that are numbered after their commit: how long after. */
@@ -111,6 +113,7 @@ export class Runs {
       perSecond: median(rates),
       processorUs: median(costsUs),
       ratio: median(costsUs.map((costUs, round) => (own?.costsUs[round] ?? Number.NaN) / costUs)),
+      rateRatio: median(rates.map((rate, round) => (own?.rates[round] ?? Number.NaN) / rate)),
       disagreement: tooManyFailed(total) || ((await load.check?.(total.acknowledged)) ?? ""),
     };
   }

@@ -16,7 +16,7 @@ export class ServerProcess {
   constructor(
     program: string,
     parameters: readonly string[],
-    options: Pick<SpawnOptions, "cwd" | "uid" | "gid" | "detached"> = {},
+    options: Pick<SpawnOptions, "cwd" | "env" | "uid" | "gid" | "detached"> = {},
   ) {
     this.#program = program;
     this.#child = spawn(program, parameters, { ...options, stdio: ["ignore", "ignore", "pipe"] });
@@ -39,6 +39,11 @@ export class ServerProcess {
 
   get hasEnded(): boolean {
     return this.#child.pid === undefined || this.#child.exitCode !== null || this.#child.signalCode !== null;
+  }
+
+  /** The end of what it wrote to stderr. */
+  get log(): string {
+    return this.#log;
   }
 
   /** Waits until the server writes this text to stderr. */

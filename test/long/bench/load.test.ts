@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
@@ -7,10 +7,13 @@ import { DelayedLinks } from "../../../bench/load/delayed-links.js";
 import { measureInvoices } from "../../../bench/load/invoices.js";
 import { INVOICE_WAYS, WORKLOAD_NAMES } from "../../../bench/load/options.js";
 import { folioSystem, type WorkloadCost } from "../../../bench/load/workload-costs.js";
+import { hasCommit, readAt } from "../../cluster/harness/earlier-version.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { root } from "../../docs/page.js";
 import { compiledOf } from "../../runner/files.js";
 import { openClient } from "../../support/client.js";
 import { withoutPostgres } from "../../support/postgres.js";
+import { skipUnless } from "../../support/probes.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 function bench(cwd: string, server: string, ...more: string[]) {
@@ -81,8 +84,40 @@ t.test("invoices are saved in every way, and a number without an invoice fails t
   t.same(again.map(hasPassed), [true, true, true, false, false, false], "a new database lacks the first run's numbers");
 });
 
-t.test("the timer clears a backlog with fresh and with stale statistics", { skip }, async (t) => {
-  const builds = [{ cluster: await inProcessCluster(t, { nodes: 1 }), checkout: undefined }];
-  const costs = await measureInvoices(builds, { ...SHORT_PLAN, invoices: ["timer"], backlog: 300, seconds: 60 });
+const BACKLOG_PLAN = { ...SHORT_PLAN, invoices: ["timer"], backlog: 300 } as const;
+
+t.test("folio number-rows clears a backlog with fresh and with stale statistics", { skip }, async (t) => {
+  const cluster = await inProcessCluster(t, { nodes: 1 });
+  process.env["DATABASE_URL"] = "the user's own, which the benchmark must not use";
+  const costs = await measureInvoices([{ cluster, checkout: undefined }], BACKLOG_PLAN);
   t.same(costs.map(hasPassed), [true, true]);
+  t.has(await openClient(t, { addresses: [cluster.grpc(1)] }).status("STALE"), { totalGenerated: 600 }, "twice");
+});
+
+/** 0.20.0, the last release whose recipe has a timer. */
+const WITH_TIMER = "cf310378";
+const withoutRelease = skip || skipUnless(hasCommit(WITH_TIMER), "needs git's history");
+
+t.test("a baseline's own timer takes turns with the command", { skip: withoutRelease }, async (t) => {
+  const checkout = temporaryFolder(t);
+  symlinkSync(join(root, "src"), join(checkout, "src"), "junction");
+  const builds = [
+    { cluster: await inProcessCluster(t, { nodes: 1 }), checkout: undefined },
+    { cluster: await inProcessCluster(t, { nodes: 1 }), checkout },
+  ];
+  await t.rejects(measureInvoices(builds.slice(1), BACKLOG_PLAN), /number-rows exited.*needs its own docs\/examples/s);
+
+  const recipe = "docs/examples/number-afterwards.mts";
+  mkdirSync(join(checkout, "docs/examples"), { recursive: true });
+  writeFileSync(join(checkout, recipe), readAt(WITH_TIMER, recipe));
+  for (const backlog of [0, 20]) {
+    const costs = await measureInvoices(builds, { ...BACKLOG_PLAN, backlog });
+    t.same(
+      costs.filter((cost) => !hasPassed(cost)),
+      [],
+      "each cluster numbered only its own invoices",
+    );
+    const [own, baseline] = costs;
+    t.has(baseline, { system: "baseline", rateRatio: Number(own?.perSecond) / Number(baseline?.perSecond) });
+  }
 });

@@ -1,0 +1,131 @@
+// What numbers the invoices that workers only commit: `folio number-rows`, or the timer in an earlier release's recipe.
+
+import { setTimeout as pause } from "node:timers/promises";
+import type pg from "pg";
+import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { builtProgram } from "../chaos/systems/local-folio.js";
+
+import type { PostgresqlAddress } from "../systems/postgresql-server.js";
+import { ServerProcess } from "../systems/server-process.js";
+import { closeRecipe, createInvoices, loadRecipe, ROOT } from "./invoice-program.js";
+import { LoadFailure } from "./running-cluster.js";
+
+/** The pause that 0.20.0's manual recommends for a busy application. The command has the same. */
+const BUSY_PAUSE_MS = 50;
+const POLL_MS = 10;
+/** How long the oldest waiting invoice may stay the same. */
+const STALL_MS = 120_000;
+
+export interface Build {
+  readonly cluster: LocalCluster;
+  /** undefined for this build. */
+  readonly checkout: string | undefined;
+}
+
+type Address = PostgresqlAddress & { readonly options: string };
+
+/** One of the two programs, with a build's nodes. */
+interface Program {
+  /** Numbers invoices at least until the work ends. */
+  during<Result>(work: () => Promise<Result>): Promise<Result>;
+  /** @throws LoadFailure if it has exited, or if `isStalled` */
+  check(isStalled: boolean): void;
+  stop(): Promise<void>;
+}
+
+/** Each timer has its own table, so it never meets another way's invoices or another cluster's numbers. */
+export class Timer {
+  readonly table: string;
+  readonly #pool: pg.Pool;
+  readonly #program: Program;
+
+  /** @param schema a new one, for its table */
+  static async start(pool: pg.Pool, build: Build, database: PostgresqlAddress, schema: string): Promise<Timer> {
+    await createInvoices(pool, schema);
+    const address = { ...database, options: `-c search_path=${schema}` };
+    const program = (await recipeTimer(build, address)) ?? command(build, address);
+    return new Timer(pool, `${schema}.invoices`, program);
+  }
+
+  private constructor(pool: pg.Pool, table: string, program: Program) {
+    this.#pool = pool;
+    this.table = table;
+    this.#program = program;
+  }
+
+  /** Begins the work just after one invoice got its number, so neither a start nor an idle pause is measured. */
+  whenWarm<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#program.during(async () => {
+      await this.#pool.query(`INSERT INTO ${this.table} (prefix, final_at) VALUES ('LEAD-IN', now())`);
+      await this.untilAllAreNumbered();
+      return work();
+    });
+  }
+
+  async untilAllAreNumbered(): Promise<void> {
+    // As a subquery, the limit makes PostgreSQL follow the index. With stale statistics, it would sort the whole backlog.
+    const select = `SELECT id FROM ${this.table} WHERE number IS NULL AND final_at IS NOT NULL
+      ORDER BY final_at LIMIT (SELECT 1)`;
+    for (let oldest = { id: "", sinceMs: 0 }; ; await pause(POLL_MS)) {
+      const [row] = (await this.#pool.query(select)).rows;
+      if (row === undefined) return;
+      if (row.id !== oldest.id) oldest = { id: row.id, sinceMs: performance.now() };
+      this.#program.check(performance.now() - oldest.sinceMs > STALL_MS);
+    }
+  }
+
+  stop(): Promise<void> {
+    return this.#program.stop();
+  }
+}
+
+const STALLED = `numbered no invoice for ${STALL_MS / 1000} s`;
+
+/** One process serves all runs, so its code is as warm as the recipe's. Between them it is idle. */
+function command({ cluster, checkout }: Build, { host, port, user, database, options }: Address): Program {
+  // It inherits no variables, because a DATABASE_URL would send it to another database.
+  const env = {
+    PGHOST: host,
+    PGPORT: String(port),
+    PGUSER: user,
+    PGDATABASE: database,
+    PGOPTIONS: options,
+    FOLIO_SERVER: cluster.ids.map((id) => cluster.rest(id)).join(),
+  };
+  const child = new ServerProcess(process.execPath, [builtProgram(checkout ?? ROOT), "number-rows", "invoices"], {
+    env,
+  });
+  const advice = checkout === undefined ? "" : "\nA baseline without that command needs its own docs/examples.";
+  return {
+    during: (work) => work(),
+    check(isStalled) {
+      if (child.hasEnded) throw new LoadFailure(`folio number-rows exited: ${child.log.trim()}${advice}`);
+      if (isStalled) throw new LoadFailure(`folio number-rows ${STALLED}: ${child.log.trim()}`);
+    },
+    stop: () => child.stop(),
+  };
+}
+
+/** @returns undefined if the build's recipe has no timer */
+async function recipeTimer({ cluster, checkout }: Build, address: Address): Promise<Program | undefined> {
+  if (checkout === undefined) return undefined;
+  const recipe = await loadRecipe(cluster, address, checkout);
+  const { runTimer } = recipe;
+  if (runTimer === undefined) return closeRecipe(recipe).then(() => undefined);
+  return {
+    async during(work) {
+      const stop = new AbortController();
+      const running = runTimer(stop.signal, BUSY_PAUSE_MS);
+      try {
+        return await work();
+      } finally {
+        stop.abort();
+        await running;
+      }
+    },
+    check(isStalled) {
+      if (isStalled) throw new LoadFailure(`the baseline's timer ${STALLED}`);
+    },
+    stop: () => closeRecipe(recipe),
+  };
+}
