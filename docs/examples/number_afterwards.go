@@ -1,6 +1,6 @@
 // Package invoices commits first and numbers afterwards, with database/sql and the table of number-afterwards.sql.
 // Your own transaction saves the invoice as final, and never calls Folio. docs/documents.md has the rules.
-// This timer numbers one invoice at a time. For a busy application, number-afterwards.mts has a faster one.
+// This timer numbers one invoice at a time. On PostgreSQL, `folio number-rows` is faster: docs/number-rows.md.
 package invoices
 
 import (
@@ -28,11 +28,12 @@ func (n Numbering) NumberInvoice(ctx context.Context, id string) (string, error)
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 
-	const query = `SELECT id, prefix, number, coalesce(dated::text, '') FROM invoices
+	const query = `SELECT id, prefix, number, coalesce(to_char(dated, 'YYYY-MM-DD'), '') FROM invoices
 		WHERE id = $1 AND final_at IS NOT NULL`
 	var storedID, prefix, date string
 	var number sql.NullString
-	if err := n.DB.QueryRowContext(ctx, query, id).Scan(&storedID, &prefix, &number, &date); err != nil {
+	read := func() error { return n.DB.QueryRowContext(ctx, query, id).Scan(&storedID, &prefix, &number, &date) }
+	if err := within(ctx, read); err != nil {
 		return "", fmt.Errorf("reading the final invoice %s: %w", id, err)
 	}
 	if number.Valid {
@@ -50,11 +51,16 @@ func (n Numbering) NumberInvoice(ctx context.Context, id string) (string, error)
 
 	const update = `UPDATE invoices SET number = $3, dated = $4
 		WHERE id = $1 AND prefix = $2 AND coalesce(number, $3) = $3 AND coalesce(dated, $4) = $4 RETURNING number`
-	err = n.DB.QueryRowContext(ctx, update, id, prefix, drawn.FullNumber, drawn.Dated).Scan(&number)
+	err = within(ctx, func() error {
+		return n.DB.QueryRowContext(ctx, update, id, prefix, drawn.FullNumber, drawn.Dated).Scan(&number)
+	})
 	if err == sql.ErrNoRows {
 		return "", fmt.Errorf("invoice %s was changed after it drew %s, dated %s", id, drawn.FullNumber, drawn.Dated)
 	}
-	return number.String, err
+	if err != nil {
+		return "", err
+	}
+	return number.String, nil
 }
 
 // NumberWaiting numbers the invoices that a crash or an outage left waiting. Several processes may run it at once.
@@ -90,19 +96,41 @@ func (n Numbering) RunTimer(ctx context.Context) {
 }
 
 func (n Numbering) waiting(ctx context.Context) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+
 	const query = "SELECT id FROM invoices WHERE number IS NULL AND final_at IS NOT NULL ORDER BY dated, final_at"
-	rows, err := n.DB.QueryContext(ctx, query)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
 	var ids []string
-	for rows.Next() {
-		var id string
-		if err := rows.Scan(&id); err != nil {
-			return nil, err
+	err := within(ctx, func() error {
+		rows, err := n.DB.QueryContext(ctx, query)
+		if err != nil {
+			return err
 		}
-		ids = append(ids, id)
+		defer rows.Close()
+		for rows.Next() {
+			var id string
+			if err := rows.Scan(&id); err != nil {
+				return err
+			}
+			ids = append(ids, id)
+		}
+		return rows.Err()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the waiting invoices: %w", err)
 	}
-	return ids, rows.Err()
+	return ids, nil
+}
+
+// within stops waiting when the context ends. After a failover, an open connection may never answer, and lib/pq would
+// wait for it regardless. The query may then still be running, so don't read its results after an error.
+func within(ctx context.Context, query func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- query() }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

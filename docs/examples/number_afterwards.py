@@ -1,15 +1,19 @@
 """Commit first, number afterwards, with Django 3.2 or later on PostgreSQL. docs/documents.md has the rules.
 
 Put it in your app's models.py, and add the index invoices_waiting and the trigger of number-afterwards.sql to its
-migration. This timer numbers one invoice at a time. For a busy application, number-afterwards.mts has a faster one.
+migration. Give the database `"OPTIONS": {"connect_timeout": 10}` in your settings.
+This timer numbers one invoice at a time. `folio number-rows` is faster: docs/number-rows.md.
 """
 
 import logging
 import os
+import socket
+import threading
 import time
 import uuid
+from contextlib import contextmanager
 
-from django.db import close_old_connections, connection, models, transaction
+from django.db import connection, models, transaction
 from django.db.models import Q
 from django.utils import timezone
 from folio_numbers import FolioClient, FolioError
@@ -57,7 +61,8 @@ def number_invoice(invoice_id):
     """Numbers a committed invoice. It is safe to repeat."""
     # A durable block fails inside another transaction, which would see an invoice that can still roll back.
     with transaction.atomic(durable=True):
-        invoice = Invoice.objects.get(id=invoice_id, final_at__isnull=False)
+        # Without final_at, which psycopg 3 can only read if DateStyle is ISO.
+        invoice = Invoice.objects.only("prefix", "dated", "number").get(id=invoice_id, final_at__isnull=False)
     if invoice.number is not None:
         return invoice.number
 
@@ -77,12 +82,28 @@ def number_invoice(invoice_id):
     return number
 
 
+@contextmanager
+def time_limit():
+    """Breaks the connection after 10 s. After a failover it may never answer, and psycopg would wait for ever."""
+    connection.ensure_connection()
+    with socket.socket(fileno=socket.dup(connection.connection.fileno())) as link:
+        alarm = threading.Timer(10, link.shutdown, [socket.SHUT_RDWR])
+        alarm.start()
+        try:
+            yield
+        finally:
+            alarm.cancel()
+
+
 def number_waiting():
     """Numbers the invoices that a crash or an outage left waiting. Several processes may run it at once."""
     waiting = Invoice.objects.filter(number=None, final_at__isnull=False).order_by("dated", "final_at")
-    for invoice_id in waiting.values_list("id", flat=True):
+    with time_limit():
+        ids = list(waiting.values_list("id", flat=True))
+    for invoice_id in ids:
         try:
-            number_invoice(invoice_id)
+            with time_limit():
+                number_invoice(invoice_id)
         except Exception as error:
             # Folio is down, so each of the others would only wait for its deadline too.
             if isinstance(error, FolioError) and error.code in ("NOT_EXECUTED", "OUTCOME_UNKNOWN"):
@@ -94,7 +115,7 @@ def run_timer():
     """Run it in a management command, or have your scheduler call `number_waiting` instead."""
     while True:
         try:
-            close_old_connections()
+            connection.close()
             number_waiting()
         except Exception:
             logger.exception("the waiting invoices couldn't be numbered")

@@ -4,6 +4,7 @@ import t from "tap";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { Books } from "../docs/afterwards/books.js";
 import { datesInSequenceZone, skipsStuckInvoices, survivesCrash, timerOf } from "../docs/afterwards/contract.js";
+import { ignoresDateStyle, outlivesSilence } from "../docs/afterwards/database-faults.js";
 import { blocksOf, exampleOf, root } from "../docs/page.js";
 import { environmentOf, pgBouncer, withoutPgBouncer, withoutPostgres } from "../support/postgres.js";
 import { outputOf } from "./language.js";
@@ -13,7 +14,7 @@ const PACKAGES = "prisma@7.10.1 @prisma/client@7.10.1 @prisma/adapter-pg@7.10.1 
 
 const skip = withoutPostgres() || withoutPgBouncer();
 
-t.test("behind PgBouncer, the example for Prisma survives a crash and skips stuck invoices", { skip }, async (t) => {
+t.test("the example for Prisma survives crashes, stuck invoices and faults of its database", { skip }, async (t) => {
   const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
   const cwd = books.folder;
   const env = {
@@ -41,6 +42,10 @@ t.test("behind PgBouncer, the example for Prisma survives a crash and skips stuc
   await survivesCrash(t, books, timer);
   await skipsStuckInvoices(t, books, timer);
   await datesInSequenceZone(t, books, timer);
+  // PgBouncer would keep its connection, which has the earlier settings.
+  const direct = { ...timer, env: { DATABASE_URL: "" } };
+  await ignoresDateStyle(t, books, direct);
+  await outlivesSilence(t, books, direct);
 
   await books.db.query("TRUNCATE invoices; ALTER DATABASE postgres SET timezone = 'America/New_York'");
   await books.db.query(String(/ALTER ROLE .*/.exec(source)).replace("your_role", books.server.user));

@@ -1,6 +1,6 @@
 // Commit first, number afterwards, with Prisma 7 and schema.prisma. docs/documents.md has the rules.
 // Your own transaction sets the invoice's `finalAt`, and never calls Folio.
-// This timer numbers one invoice at a time. For a busy application, ../number-afterwards.mts has a faster one.
+// This timer numbers one invoice at a time. On PostgreSQL, `folio number-rows` is faster: docs/number-rows.md.
 import { setTimeout as sleep } from "node:timers/promises";
 import { PrismaPg } from "@prisma/adapter-pg";
 import { FolioClient } from "folio-numbers";
@@ -8,14 +8,20 @@ import { PrismaClient } from "./generated/client.js";
 
 const addresses = ["127.0.0.1:9090", "127.0.0.1:9091", "127.0.0.1:9092"];
 export const folio = new FolioClient({ addresses, apiKey: process.env.FOLIO_API_KEY, deadlineMs: 3000 });
+// After a failover, an open connection may never answer, so each wait has a limit.
+const timeouts = { connectionTimeoutMillis: 10_000, query_timeout: 10_000 };
 // Prisma writes times without an offset, so run this once: ALTER ROLE your_role SET timezone = 'UTC'
-const adapter = new PrismaPg({ connectionString: process.env.DATABASE_URL });
+const adapter = new PrismaPg({ connectionString: process.env.DATABASE_URL, ...timeouts });
 // Never use a transaction's `tx` here: it would see an invoice that can still roll back.
 const prisma = new PrismaClient({ adapter });
 
 /** Call it after your commit. If it throws, the invoice is still saved: show "number pending", not an error. */
 export async function numberInvoice(id: string): Promise<string> {
-  const invoice = await prisma.invoice.findUniqueOrThrow({ where: { id, finalAt: { not: null } } });
+  const [, invoice] = await prisma.$transaction([
+    // Prisma can't read dates in another DateStyle.
+    prisma.$executeRaw`SET LOCAL DateStyle = ISO`,
+    prisma.invoice.findUniqueOrThrow({ where: { id, finalAt: { not: null } } }),
+  ]);
   if (invoice.number !== null) return invoice.number;
 
   // Every call for this id gets the same number and date. Folio chooses the date, unless the invoice has one.

@@ -11,7 +11,11 @@ from django.conf import settings
 from django.db import transaction
 from django.utils import timezone
 
-database = {"ENGINE": "django.db.backends.postgresql", "NAME": os.environ["PGDATABASE"]}
+database = {
+    "ENGINE": "django.db.backends.postgresql",
+    "NAME": os.environ["PGDATABASE"],
+    "OPTIONS": {"connect_timeout": 10},
+}
 settings.configure(INSTALLED_APPS=["shop"], DATABASES={"default": database}, USE_TZ=True)
 django.setup()
 

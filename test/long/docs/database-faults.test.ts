@@ -1,0 +1,28 @@
+import t from "tap";
+import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { Books } from "../../docs/afterwards/books.js";
+import { ignoresDateStyle, outlivesSilence } from "../../docs/afterwards/database-faults.js";
+import { djangoApp, goTimer, withoutDjango, withoutGo } from "../../docs/afterwards/other-timers.js";
+import { withoutPostgres } from "../../support/postgres.js";
+
+// test/clients/prisma.ts has the same checks for Prisma.
+
+t.test(
+  "the examples' timers outlive a silent connection, with any DateStyle",
+  { skip: withoutPostgres() },
+  async (t) => {
+    const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
+
+    await t.test("in Django", { skip: withoutDjango }, async (t) => {
+      const timer = djangoApp(t, books, "timer");
+      await ignoresDateStyle(t, books, timer);
+      await outlivesSilence(t, books, timer);
+    });
+
+    await t.test("in Go", { skip: withoutGo }, async (t) => {
+      const timer = await goTimer(books);
+      await ignoresDateStyle(t, books, { ...timer, env: { KEEP_DATE_STYLE: "1" } });
+      await outlivesSilence(t, books, timer);
+    });
+  },
+);
