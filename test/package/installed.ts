@@ -4,8 +4,11 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import t, { type Test } from "tap";
+import { localPorts } from "../../src/cli/launcher/ports.js";
 import { codeIn, programsIn } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
+import { waitingInvoice } from "../docs/afterwards/waiting-invoice.js";
+import { withoutPostgres } from "../support/postgres.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { bundles, compiles, lints, requires, runsInNext, TOOLS } from "./build-tools.js";
 import { type Guide, OwnProject } from "./own-project.js";
@@ -116,11 +119,15 @@ t.test("the package works in a user's project", async (t) => {
     const { components } = JSON.parse(await shipped("package/sbom.cdx.json")) as { components: { name: string }[] };
     t.has(
       Object.fromEntries(components.map(({ name }) => [name, true])),
-      { fastify: true, "swagger-ui-dist": true },
+      { fastify: true, pg: true, "swagger-ui-dist": true },
       "the SBOM lists the bundled libraries",
     );
     await hasWhatItNames(t, listed, shipped);
-    t.match((await own.firstNumber(t)).number, aNumber, "the documented commands draw a number");
+    const { number, offset } = await own.firstNumber(t);
+    t.match(number, aNumber, "the documented commands draw a number");
+    await t.test("it numbers a table without an installed pg", { skip: withoutPostgres() }, (t) =>
+      numbersTable(t, own, offset),
+    );
   });
 
   await t.test("nodes run the tested LevelDB libraries, whichever versions the project has", async (t) => {
@@ -189,6 +196,15 @@ t.test("the package works in a user's project", async (t) => {
     });
   }
 });
+
+/** @param offset of the running cluster's ports. Its INV has issued one number */
+async function numbersTable(t: Test, own: OwnProject, offset: number): Promise<void> {
+  const { socketFolder, urlAt, number } = await waitingInvoice(t);
+  t.notOk(existsSync(join(own.folder, "node_modules/pg")));
+  const variables = `DATABASE_URL='${urlAt(socketFolder)}' FOLIO_SERVER=http://127.0.0.1:${localPorts(1).rest + offset}`;
+  await own.output(`${variables} node_modules/.bin/folio number-rows invoices --once`);
+  t.match(await number(), /^INV\d{4}-0002$/);
+}
 
 /** @param listed the tarball's paths @param shipped reads a file below the installed package's dist */
 async function hasWhatItNames(t: Test, listed: readonly string[], shipped: (path: string) => Promise<string>) {

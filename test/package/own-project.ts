@@ -65,8 +65,8 @@ export class OwnProject {
     return shows.exec(await shown(child, shows))?.[0] ?? "";
   }
 
-  /** Runs the guide's cluster until the test ends, and its program. @returns the output of both */
-  async firstNumber(t: Test): Promise<{ readonly cluster: string; readonly number: string }> {
+  /** Runs the guide's cluster until the test ends, and its program. @returns the output of both, and the ports' offset */
+  async firstNumber(t: Test): Promise<{ readonly cluster: string; readonly number: string; readonly offset: number }> {
     const offset = await freeOffset();
     const cluster = await this.started(t, `${this.#guide.cluster} --port-offset ${offset}`, /^.*Try:/s);
     const program = this.#guide.program.replace(
@@ -74,7 +74,7 @@ export class OwnProject {
       (_, port) => `127.0.0.1:${Number(port) + offset}`,
     );
     await writeFile(join(this.folder, "first.mts"), program);
-    return { cluster, number: await this.output(this.#guide.run) };
+    return { cluster, number: await this.output(this.#guide.run), offset };
   }
 }
 

@@ -6,9 +6,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
+import { withoutPostgres } from "../../support/postgres.js";
 import { storesCommand } from "../container-files.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { clonedFolder, imageOf, keepContainerLogs, noteVolumes, runningOf, showingLogs, skipReason } from "./engine.js";
+import { numbersTable } from "./number-rows.js";
 import { surviveDisasters } from "./production.js";
 
 // Runs the Compose commands of docs/operations/containers.md against a real Docker engine.
@@ -261,6 +263,7 @@ t.test("the documented Compose steps work", { skip }, async (t) => {
   const routine = [start, backUp, growAndShrink, loseVolume, upgrade, previewRestore];
   await showingLogs(t, cluster.terminal, async () => {
     for (const step of [...routine, restore, chooseHistory, restoreOnNewMachine, startAfresh]) await step(cluster);
+    await t.test("the image numbers a table", { skip: withoutPostgres() }, (t) => numbersTable(t, cluster.folder));
   });
 });
 

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import t from "tap";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const FOLIO = fileURLToPath(import.meta.resolve("#folio"));
 const DIST = new URL("../../../", import.meta.url);
@@ -50,7 +51,16 @@ t.test("folio --help loads the commands that call a cluster, but no server, Leve
   );
 });
 
-t.test("an embedded node doesn't use the code cache", async (t) => {
+const isPg = (path: string) => /^node_modules\/(?:pg|postgres-)/.test(path);
+
+t.test("only folio number-rows loads pg", async (t) => {
+  for (const command of ["next", "node", "number-rows"]) {
+    const loaded = await sourcesLoadedBy(temporaryFolder(t), [FOLIO, command, "--help"]);
+    t.equal(loaded.some(isPg), command === "number-rows", command);
+  }
+});
+
+t.test("an embedded node doesn't use the code cache, or load pg", async (t) => {
   const scratch = t.testdir();
   const program = `
     const { startNode } = await import("${new URL("package/node/embedded/start-node.js", DIST)}");
@@ -58,6 +68,7 @@ t.test("an embedded node doesn't use the code cache", async (t) => {
   const loaded = await sourcesLoadedBy(scratch, ["--input-type=module", "-e", program, join(scratch, "data")]);
   t.ok(loaded.includes(SERVER));
   t.notOk(loaded.includes("src/cli/serve/code-cache.ts"));
+  t.notOk(loaded.some(isPg));
 });
 
 t.test("the package contains the server once", async (t) => {
