@@ -8,6 +8,7 @@ import { startBilling } from "./billing.js";
 import { startBucket } from "./bucket.js";
 import { canBoot, type Machine } from "./machine.js";
 import { startMonitoring } from "./monitoring.js";
+import { numberRowsUnderSystemd } from "./number-rows.js";
 import { restore } from "./restore.js";
 import { breakShare, serveWithBrokenShare } from "./share.js";
 import { block, file, IDS, openSite, type Site, SLOWLY, unused } from "./site.js";
@@ -294,6 +295,8 @@ t.test(
     await t.test("three machines form a cluster", (t) => createCluster(t, site, settings));
     if (!t.passing()) return;
     await t.test("a rehearsed restore has the first number", (t) => rehearse(t, site));
+
+    await t.test("number-rows runs under systemd, with the manual's unit", (t) => numberRowsUnderSystemd(t, site));
 
     t.equal(await draw(site, "before-the-restore"), "TEST-0002");
     const billing = await startBilling(t, site);
