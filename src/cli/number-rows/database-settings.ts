@@ -71,7 +71,7 @@ export function readDatabaseSettings(env: NodeJS.ProcessEnv): readonly ClientCon
 function parseUrl(text: string): Parameters {
   const invalid = setupFailure(
     "DATABASE_URL must look like postgres://user:password@host:5432/database, with one host. " +
-      "In a password, write / as %2F, ? as %3F, # as %23 and % as %25",
+      "In a password, write / as %2F, ? as %3F, # as %23, & as %26 and % as %25",
   );
   // URL rejects a user without a host, as in postgres://folio@/shop?host=/run/postgresql.
   const match =
@@ -83,6 +83,8 @@ function parseUrl(text: string): Parameters {
   const pairs = query.split("&").flatMap((pair) => (pair === "" ? [] : [pair.split(/=(.*)/s, 2)]));
   const unknown = pairs.find(([name = ""]) => !Object.hasOwn(VARIABLES, name));
   if (unknown !== undefined) {
+    // What follows an unencoded & in a password isn't a parameter.
+    if (query.includes("password=")) throw invalid;
     const known = Object.keys(VARIABLES).join(", ");
     throw setupFailure(`DATABASE_URL has the unknown parameter ${unknown[0]}; remove it. The valid ones are ${known}`);
   }

@@ -17,6 +17,8 @@ const SILENCE_MS = STATEMENT_MS + 5000;
 const PASSING_STATES = /^(08|25|40|53|55P03|57|58|XX)/;
 /** The SQLSTATEs of a wrong user, password or database. */
 const WRONG_LOGIN = /^(28|3D|42501)/;
+/** PgBouncer has one SQLSTATE for these and for its outages. */
+const WRONG_AT_PGBOUNCER = /authentication failed|no such (database|user)|unsupported startup parameter/;
 const WRONG_CERTIFICATE = /^(UNABLE_TO_|CERT_|DEPTH_ZERO_|SELF_SIGNED_|ERR_TLS_CERT_|ERR_OSSL_)/;
 /** pg gives this error no code. */
 const NO_TLS = "The server does not support SSL connections";
@@ -78,7 +80,8 @@ async function connect([config, ...others]: readonly pg.ClientConfig[], refusal?
     const lacksTls = errorText(error) === NO_TLS;
     // 28000: pg_hba.conf may only allow the other kind of connection.
     if ((lacksTls || code === "28000") && others.length > 0) return connect(others, lacksTls ? undefined : error);
-    const failure = lacksTls || WRONG_LOGIN.test(code) || WRONG_CERTIFICATE.test(code) ? setupFailure : outage;
+    const isWrongLogin = WRONG_LOGIN.test(code) || (code === "08P01" && WRONG_AT_PGBOUNCER.test(errorText(error)));
+    const failure = lacksTls || isWrongLogin || WRONG_CERTIFICATE.test(code) ? setupFailure : outage;
     // If a name has several addresses, Node's error has only a code.
     const reasons = new Set([...(refusal === undefined ? [] : [errorText(refusal)]), errorText(error) || code]);
     throw failure(`can't connect to the database at ${client.host}:${client.port}: ${[...reasons].join("; ")}`);

@@ -1,9 +1,9 @@
 import { type Api, isUnsupported } from "../../api-calls/calls.js";
-import { CommandFailure } from "../../api-calls/errors.js";
+import { CommandFailure, errorCode, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { RestError } from "../../client/rest/core.js";
 import { propertiesOf } from "../../lib/properties.js";
-import type { Drawn } from "./save.js";
+import { type Drawn, PageTooLong } from "./save.js";
 import type { Page, WaitingRow } from "./table.js";
 import type { Waits } from "./waits.js";
 
@@ -24,10 +24,14 @@ export class PageDraws {
   readonly #waits: Waits;
   readonly #isTimeUp: () => boolean;
 
-  /** @param isTimeUp leaves the remaining rows to the next page */
-  constructor(folio: Api, waits: Waits, isTimeUp: () => boolean) {
+  /** How many more rows may draw. */
+  #room: number;
+
+  /** Once `rowsMax` rows have drawn, or the time is up, the others are left to the next page. */
+  constructor(folio: Api, waits: Waits, rowsMax: number, isTimeUp: () => boolean) {
     this.#folio = folio;
     this.#waits = waits;
+    this.#room = rowsMax;
     this.#isTimeUp = isTimeUp;
   }
 
@@ -54,7 +58,7 @@ export class PageDraws {
   }
 
   #mayGoOn(): boolean {
-    this.isComplete &&= !this.#isTimeUp();
+    this.isComplete &&= this.#room > 0 && !this.#isTimeUp();
     return this.isComplete;
   }
 
@@ -70,7 +74,11 @@ export class PageDraws {
     }
     const lists = inDateOrder(rows);
     for (let list = lists.shift(); list !== undefined; list = lists.shift()) {
-      const left = await this.#drawList(prefix, list);
+      const taken = list.slice(0, this.#room);
+      this.#room -= taken.length;
+      const again = taken.length === 0 ? [] : await this.#drawList(prefix, taken);
+      this.#room += again.length;
+      const left = [...again, ...list.slice(taken.length)];
       if (left.length > 0) lists.unshift(left);
       if (lists.length > 0 && !this.#mayGoOn()) return;
     }
@@ -99,17 +107,28 @@ export class PageDraws {
       for (const [position, row] of rows.entries()) this.#keep(row, results[position]);
       return [];
     } catch (error) {
+      if (errorCode(error) === "OUTCOME_UNKNOWN" && rows.length > 1) throw new PageTooLong(rows.length);
       if (!isRejection(error)) throw error;
-      const rejections = rejectionsOf(error, rows);
-      // Only a single draw's error says whether the cause is the sequence, such as a suspended tenant.
-      if (rejections.size === 0 || rejections.size === rows.length) {
-        const [first, ...others] = rows as [WaitingRow];
-        if ((await this.#drawAlone(prefix, first)) || rejections.size === 0) return others;
-        rejections.delete(first);
-        return this.#setAside(others, rejections, first.dated);
-      }
-      return this.#setAside(rows, rejections, [...rejections.keys()][0]?.dated);
+      return this.#sortOut(prefix, rows, rejectionsOf(error, rows));
     }
+  }
+
+  /** Sets the rejected rows aside. @returns the others */
+  async #sortOut(prefix: string, rows: readonly WaitingRow[], rejections: ReadonlyMap<WaitingRow, string>) {
+    const [first, ...others] = rows as [WaitingRow];
+    // Only a single draw's error says whether the cause is the sequence, such as a suspended tenant.
+    const triesAlone = rejections.size === 0 || rejections.size === rows.length;
+    if (triesAlone && (await this.#drawAlone(prefix, first))) return others;
+    const date = [...rejections.keys()][0]?.dated;
+    // A chronological sequence also reports the later dates that a rejection held back. Those may be valid.
+    const mayBeHeldBack =
+      [...rejections.keys()].some(({ dated }) => dated !== date) &&
+      (await unless(["NOT_FOUND"], this.#folio.call("getSequence", { prefix })))?.chronological !== false;
+    return (triesAlone ? others : rows).filter((row) => {
+      const reason = mayBeHeldBack && row.dated !== date ? undefined : rejections.get(row);
+      if (reason !== undefined) this.#reject(row, reason);
+      return reason === undefined;
+    });
   }
 
   /** @returns whether the row drew a number. Otherwise it is set aside */
@@ -122,16 +141,6 @@ export class PageDraws {
       this.#reject(row, error.message);
       return false;
     }
-  }
-
-  /**
-   * Sets aside only the rejections of one date. In a chronological sequence, the later dates were merely held back.
-   * @returns the other rows
-   */
-  #setAside(rows: readonly WaitingRow[], rejections: ReadonlyMap<WaitingRow, string>, date: string | undefined) {
-    const faulty = new Map([...rejections].filter(([row]) => row.dated === date));
-    for (const [row, reason] of faulty) this.#reject(row, reason);
-    return rows.filter((row) => !faulty.has(row));
   }
 
   #reject({ id }: WaitingRow, reason: string): void {

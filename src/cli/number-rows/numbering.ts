@@ -5,18 +5,20 @@ import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { type Database, outage } from "./database.js";
 import { PageDraws } from "./draws.js";
-import { checkWritable, savePage } from "./save.js";
-import { countWaiting, findTable, latestWaiting, readPage, type Table, takeTurn } from "./table.js";
+import { checkWritable, PageTooLong, savePage } from "./save.js";
+import { type Backlog, countWaiting, findTable, latestWaiting, readPage, type Table, takeTurn } from "./table.js";
 import { MINUTE_MS, type Waits, waitingLine } from "./waits.js";
 
-const PAGE_LENGTH_MAX = 1000;
+const PAGE_LENGTH = 1000;
+/** After a timeout, pages only grow again while they take less than this. */
+const QUICK_PAGE_MS = 2000;
 /** After this time, a page starts no further list, and saves what it has. */
 const PAGE_MS = 5000;
 /** The pause after a page that emptied the table. It doubles while there is no work. */
 const PAUSE_MS = { busy: 50, idle: 500, outage: 2000 };
 
-/** The longest that a page waits for Folio: its last sequence may need a lookup, a list and a single draw. */
-export const pageMsMax = (deadlineMs: number) => PAGE_MS + 3 * deadlineMs + 5000;
+/** The longest that a page waits for Folio: its last sequence may need a list, and three calls around it. */
+export const pageMsMax = (deadlineMs: number) => PAGE_MS + 4 * deadlineMs;
 
 export interface NumberingOptions {
   /** The table's name, as the user typed it. */
@@ -41,7 +43,8 @@ export class Numbering {
   #announced = "";
   #hasStarted = false;
   #until = "infinity";
-  #pageLength = PAGE_LENGTH_MAX;
+  /** How many rows of a page may draw. The whole page is still read, so that it can be sorted by date. */
+  #rowsMax = PAGE_LENGTH;
   #busySince: number | undefined;
   #reportedAt = performance.now();
 
@@ -103,43 +106,47 @@ export class Numbering {
     const columns = ["id", "prefix", "number", "final_at", "dated", ...this.#table.scope].join(", ");
     if (columns !== this.#announced) waits.log(`numbering ${this.#table.name}, with the columns ${columns}`);
     this.#announced = columns;
-    if (!this.#hasStarted && (await folio.call("getCluster", {})).permissions?.role === "reader") {
-      throw new CommandFailure(
-        exitCode.forbidden,
-        "the API key has the role reader, but drawing needs the role drawer",
-      );
-    }
+    const role = this.#hasStarted ? undefined : (await folio.call("getCluster", {})).permissions?.role;
+    if (role === "reader")
+      throw new CommandFailure(exitCode.forbidden, "the API key has the role reader, and can't draw");
+    if (role === "administrator")
+      waits.log("warning: an administrator's key also numbers rows in a softly closed period");
     this.#hasStarted = true;
     return this.#table;
   }
 
-  /** The page is read during this copy's turn, so another copy can't have numbered its rows meanwhile. */
   async #numberPage(table: Table): Promise<Progress> {
-    const { database, folio, waits, stop, turnMsMax } = this.#options;
-    const length = this.#pageLength;
-    // A page that fails may have been too long for a slow machine, so only success makes the next one longer.
-    this.#pageLength = Math.ceil(length / 4);
+    const { waits, turnMsMax } = this.#options;
+    const startMs = performance.now();
+    const progress = await this.#takeTurn(table).catch((error: unknown) => {
+      if (!(error instanceof PageTooLong)) throw error;
+      if (waits.takeLine("slow")) waits.log(error.message);
+      this.#rowsMax = Math.ceil(error.length / 4);
+    });
+    if (progress === undefined) return "more";
+    if (performance.now() - startMs < QUICK_PAGE_MS) this.#rowsMax = Math.min(2 * this.#rowsMax, PAGE_LENGTH);
+    this.#busySince = progress === "busy" ? (this.#busySince ?? startMs) : undefined;
+    if (performance.now() - (this.#busySince ?? Infinity) <= turnMsMax) return progress;
+    throw outage(`another copy has had the turn for over ${Math.round(turnMsMax / 1000)} s; see its log`);
+  }
+
+  /** The page is read during this copy's turn, so another copy can't have numbered its rows meanwhile. */
+  async #takeTurn(table: Table): Promise<Progress> {
+    const { database, folio, waits, stop } = this.#options;
     const page = await database.transaction(async (query) => {
       if (!(await takeTurn(query, table))) return undefined;
-      const filter = { length, until: this.#until, exceptIds: waits.ids, exceptPrefixes: waits.prefixes };
+      const filter = { length: PAGE_LENGTH, until: this.#until, exceptIds: waits.ids, exceptPrefixes: waits.prefixes };
       const read = await readPage(query, table, filter);
       const endsAt = performance.now() + PAGE_MS;
-      const draws = new PageDraws(folio, waits, () => stop.aborted || performance.now() > endsAt);
+      const draws = new PageDraws(folio, waits, this.#rowsMax, () => stop.aborted || performance.now() > endsAt);
       await draws.run(read);
       const saved = draws.drawn.length === 0 ? 0 : await savePage(query, table, draws.drawn, waits);
-      return { saved, failure: draws.outage, isLast: draws.isComplete && read.rows.length < length };
+      return { saved, failure: draws.outage, isLast: draws.isComplete && read.rows.length < PAGE_LENGTH };
     });
-    this.numbered += page?.saved ?? 0;
-    if (page?.failure !== undefined) {
-      // Shorter pages would need more calls.
-      if (page.failure instanceof FolioError && page.failure.code === "RATE_LIMIT_EXCEEDED") this.#pageLength = length;
-      throw page.failure;
-    }
-    this.#pageLength = Math.min(2 * length, PAGE_LENGTH_MAX);
-    this.#busySince = page === undefined ? (this.#busySince ?? performance.now()) : undefined;
-    if (page !== undefined) return page.isLast ? "done" : "more";
-    if (performance.now() - (this.#busySince ?? 0) <= turnMsMax) return "busy";
-    throw outage(`another copy has had the turn for over ${Math.round(turnMsMax / 1000)} s; see its log`);
+    if (page === undefined) return "busy";
+    this.numbered += page.saved;
+    if (page.failure !== undefined) throw page.failure;
+    return page.isLast ? "done" : "more";
   }
 
   /** Logs an outage, and waits before the next attempt. */
@@ -149,11 +156,14 @@ export class Numbering {
     const code = isFolio ? exitCodeOf(error.code) : error.exitCode;
     if (!this.#hasStarted && (code === exitCode.usage || code === exitCode.forbidden)) throw error;
     const { waits } = this.#options;
+    // The lines matter more than their counts, which are only known while the database works.
+    const table = this.#table;
+    const count = async (): Promise<Backlog[]> => (table === undefined ? [] : this.#count(table).catch(() => []));
     if (waits.takeLine(isFolio ? error.code : error.message)) {
-      // The line matters more than its count, which is only known while the database works.
-      const backlogs = this.#table === undefined ? [] : await this.#count(this.#table).catch(() => []);
-      waits.log(waitingLine(backlogs, `${isFolio ? `${error.code}: ` : ""}${error.message} (retrying)`));
+      waits.log(waitingLine(await count(), `${isFolio ? `${error.code}: ` : ""}${error.message} (retrying)`));
     }
+    // Under a rate limit, every page of a long backlog can end like this.
+    if (isFolio) await waits.report(count);
     const askedMs = Math.min((isFolio && error.retryAfterMs) || 0, MINUTE_MS);
     await this.#pause(Math.max(PAUSE_MS.outage, askedMs));
     return "more";

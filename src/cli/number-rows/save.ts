@@ -23,6 +23,13 @@ const STATEMENT_TIMEOUT = "57014";
 /** An UPDATE that succeeded, but didn't store what it was given. */
 class NotStored extends Error {}
 
+/** A timeout, which may only mean that this many rows are too many for a slow machine. */
+export class PageTooLong extends Error {
+  constructor(readonly length: number) {
+    super(`a page of ${length} rows timed out, so the next ones are shorter`);
+  }
+}
+
 /** Saves the numbers, and sets aside the rows that can't take theirs. @returns how many it saved */
 export async function savePage(query: Query, table: Table, drawn: readonly Drawn[], waits: Waits): Promise<number> {
   // A deferred constraint would fail the whole commit. And the application waits while we hold its rows' locks, so we
@@ -31,7 +38,7 @@ export async function savePage(query: Query, table: Table, drawn: readonly Drawn
   return saveOrSplit(query, table, drawn, waits);
 }
 
-/** Fails if the table can't be written to. It changes nothing. */
+/** Fails if the table can't be written to. It changes no row. */
 export async function checkWritable(query: Query, table: Table): Promise<void> {
   await readCurrent(query, table, [], "FOR NO KEY UPDATE");
   await update(query, table, []);
@@ -48,15 +55,14 @@ async function saveOrSplit(query: Query, table: Table, drawn: readonly Drawn[], 
   } catch (error) {
     if (!(error instanceof pg.DatabaseError || error instanceof NotStored)) throw error;
     const { code = "", constraint = "" } = error instanceof pg.DatabaseError ? error : {};
-    // Each half would take as long. The next page is shorter instead.
-    if (code === STATEMENT_TIMEOUT && drawn.length > 1) throw error;
+    if (code === STATEMENT_TIMEOUT && drawn.length > 1) throw new PageTooLong(drawn.length);
     await query("ROLLBACK TO saving; RELEASE saving");
     // Don't blame the rows for a fault of the whole table, such as a revoked grant.
     await checkWritable(query, table);
     if (drawn.length === 1) {
       const [{ row, number }] = drawn as [Drawn];
-      if (LOCK_STATES.includes(code))
-        waits.setLockedAside(row.id, "saving it needs a lock that another transaction holds");
+      const reason = `it drew ${number}, but saving that needs a lock that another transaction holds`;
+      if (LOCK_STATES.includes(code)) waits.setLockedAside(row.id, "elsewhere", reason);
       else waits.setRowAside(row.id, `${code} ${constraint}`, `${number} can't be saved: ${error.message}`);
       return 0;
     }
@@ -116,7 +122,7 @@ function explain(drawn: Drawn, current: Current | undefined, table: Table, waits
   // The application's own call was faster.
   if (current?.number === number) return;
   if (isUnchanged(drawn, current, table)) {
-    waits.setLockedAside(row.id, "another transaction has locked it");
+    waits.setLockedAside(row.id, "row", `it drew ${number}, but is locked by another transaction`);
   } else if (current?.number === "" && current.isFinal && current.prefix === row.prefix) {
     waits.setRowAside(row.id, "changed", `it was changed after it drew ${number}, dated ${dated}`);
   } else {

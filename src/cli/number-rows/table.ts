@@ -1,5 +1,6 @@
 // What the command reads from the user's table or view. docs/number-rows.md describes the columns.
 
+import { isUuid } from "../../sequence/public/names.js";
 import type { Query } from "./database.js";
 import { setupFailure } from "./database-settings.js";
 
@@ -104,17 +105,13 @@ export async function readPage(query: Query, table: Table, filter: PageFilter): 
   const rows = await query<WaitingRow>(
     `SELECT ${rowColumns(table)}, (dated > (now() AT TIME ZONE 'UTC')::date) IS TRUE AS "isAhead"
      FROM ${table.name} t WHERE ${WAITING} AND final_at <= $1
-       AND coalesce(t.id::text, '') NOT IN (SELECT unnest($2::text[]))
-       AND coalesce(t.prefix, '') NOT IN (SELECT unnest($3::text[]))
+       AND NOT $2::jsonb ? coalesce(t.id::text, '') AND NOT $3::jsonb ? coalesce(t.prefix, '')
      ORDER BY t.final_at, t.id LIMIT (SELECT ${filter.length})`,
-    [filter.until, filter.exceptIds, filter.exceptPrefixes],
+    [filter.until, asKeys(filter.exceptIds), asKeys(filter.exceptPrefixes)],
   );
   // Nothing is drawn for an empty page, so its transaction ends at once.
   if (rows.length === 0) return { rows, repeatedIds: new Set(), witnesses: new Map() };
-  const repeated = await query<{ id: string }>(
-    `SELECT id::text FROM ${table.name} t WHERE ${hasId(table)} GROUP BY t.id HAVING count(*) > 1`,
-    [rows.map(({ id }) => id).filter((id) => id !== "")],
-  );
+  const repeatedIds = await findRepeatedIds(query, table, rows);
   // Old rows may have a number but no final_at.
   const numbered = `SELECT number FROM ${table.name} t WHERE t.prefix = wanted.prefix AND number <> ''`;
   const latest = await query<{ prefix: string; number: string | null }>(
@@ -127,9 +124,27 @@ export async function readPage(query: Query, table: Table, filter: PageFilter): 
   await query("ROLLBACK TO reading; RELEASE reading");
   return {
     rows,
-    repeatedIds: new Set(repeated.map(({ id }) => id)),
+    repeatedIds,
     witnesses: new Map(latest.flatMap(({ prefix, number }) => (number === null ? [] : [[prefix, number]]))),
   };
+}
+
+/** PostgreSQL finds a key of a JSON object quickly. It would compare each row with all of a long array. */
+function asKeys(texts: readonly string[]): string {
+  return JSON.stringify(Object.fromEntries(texts.map((text) => [text, 0])));
+}
+
+/** Folio takes a UUID for the same document in either letter case. */
+async function findRepeatedIds(query: Query, table: Table, rows: readonly Row[]): Promise<ReadonlySet<string>> {
+  const ids = rows.map(({ id }) => id).filter((id) => id !== "");
+  const uuids = table.idType === "text" ? ids.filter(isUuid) : [];
+  const repeated = await query<{ ids: string[] }>(
+    `SELECT array_agg(id::text) AS ids FROM ${table.name} t WHERE ${hasId(table)}
+     GROUP BY CASE WHEN id::text LIKE '________-____-____-____-____________' THEN lower(id::text) ELSE id::text END
+     HAVING count(*) > 1`,
+    [[...ids, ...uuids.flatMap((id) => [id.toLowerCase(), id.toUpperCase()])]],
+  );
+  return new Set(repeated.flatMap(({ ids }) => ids));
 }
 
 /** The latest `final_at` of the rows that are waiting now. */

@@ -30,8 +30,9 @@ export class Waits {
   readonly #now: () => number;
   readonly #write: (line: string) => void;
   readonly #causes = new Map<string, Cause>();
-  /** When each cause was logged, for a minute. */
-  readonly #loggedAt = new Map<string, number>();
+  /** What has been logged in the minute that ends at `#minuteEndsAt`. */
+  readonly #logged = new Set<string>();
+  #minuteEndsAt = 0;
   #unused: { count: number; readonly first: string } | undefined;
 
   /** @param now a monotonic clock, in ms */
@@ -49,8 +50,8 @@ export class Waits {
     this.#cause(`row ${kind}`, { reason, retryMs: MINUTE_MS }).ids.push(id);
   }
 
-  setLockedAside(id: string, reason: string): void {
-    this.#cause(`lock ${reason}`, { reason, retryMs: RETRY_LOCKED_MS }).ids.push(id);
+  setLockedAside(id: string, kind: string, reason: string): void {
+    this.#cause(`lock ${kind}`, { reason, retryMs: RETRY_LOCKED_MS }).ids.push(id);
   }
 
   setSequenceAside(prefix: string, reason: string): void {
@@ -59,7 +60,7 @@ export class Waits {
 
   /** It never resumes. If two tables share a series, importing this one's numbers doesn't make it safe. */
   stopSequence(prefix: string, reason: string): void {
-    this.#cause(`stopped ${prefix}`, { reason, retryMs: Number.POSITIVE_INFINITY, prefix });
+    this.#cause(`stopped ${prefix}`, { reason, retryMs: Number.MAX_SAFE_INTEGER, prefix });
   }
 
   /** Notes a number that was drawn for a row that no longer waits for it. */
@@ -87,25 +88,29 @@ export class Waits {
     }
   }
 
-  /** Whether a line about this may be logged now. If so, the next one is due in a minute. */
-  takeLine(key: string): boolean {
-    for (const [old, time] of this.#loggedAt) if (time + MINUTE_MS <= this.#now()) this.#loggedAt.delete(old);
-    if (this.#loggedAt.has(key)) return false;
-    this.#loggedAt.set(key, this.#now());
+  /** Whether this is the minute's first line about the subject. */
+  takeLine(subject: string): boolean {
+    const logged = this.#loggedThisMinute();
+    if (logged.has(subject)) return false;
+    logged.add(subject);
     return true;
   }
 
   /** Logs each cause that is due. @param count is only called if a sequence needs it */
   async report(count: () => Promise<readonly Backlog[]>): Promise<void> {
     if (this.#unused !== undefined && this.takeLine("unused")) this.reportUnused();
+    const logged = this.#loggedThisMinute();
+    if (logged.has("rest")) return;
+    const room = Math.max(0, LINES_PER_MINUTE - logged.size);
     const due = [...this.#causes].filter(([key]) => this.takeLine(key)).map(([, cause]) => cause);
+    // A stopped sequence comes first, and a lock last.
+    due.sort((one, other) => other.retryMs - one.retryMs);
     const counted = due.some(({ prefix }) => prefix !== undefined) ? await count() : [];
     const sequences = new Map(counted.map((backlog) => [backlog.prefix, backlog]));
     const lines = due.flatMap(({ prefix, ids, reason }) => {
       const backlog = prefix === undefined ? { count: ids.length, id: ids[0] ?? "" } : sequences.get(prefix);
       return backlog === undefined ? [] : [{ ...backlog, reason }];
     });
-    const room = Math.max(0, LINES_PER_MINUTE - (this.#loggedAt.size - due.length));
     for (const line of lines.slice(0, room)) this.log(waitingLine([line], line.reason));
     const rest = lines.slice(room);
     if (rest.length > 0 && this.takeLine("rest")) {
@@ -119,6 +124,14 @@ export class Waits {
     const numbers = count === 1 ? "1 number is unused," : `${count} numbers are unused, such as`;
     this.log(`${numbers} ${first}. See docs/documents.md#reconcile-your-invoices`);
     this.#unused = undefined;
+  }
+
+  #loggedThisMinute(): Set<string> {
+    if (this.#now() >= this.#minuteEndsAt) {
+      this.#logged.clear();
+      this.#minuteEndsAt = this.#now() + MINUTE_MS;
+    }
+    return this.#logged;
   }
 
   #cause(key: string, first: Omit<Cause, "ids">): Cause {

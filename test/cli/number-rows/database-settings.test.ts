@@ -62,5 +62,6 @@ t.test("any encoded password is read, and an unencoded one never shows up anywhe
     }
     return encoded?.password === password && encoded.host === "db" && !/Secret|12/.test(shown);
   });
+  t.throws(() => fromUrl("postgres://db/shop?password=ab&Secret"), { message: /^DATABASE_URL must look like/ });
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 5000 }));
 });

@@ -51,6 +51,7 @@ export async function holdOpen(t: Test, statements: string): Promise<() => Promi
 
 /** One copy of the command in this process, which numbers a page at a time, and has a clock that the test moves. */
 export class SteppedCopy {
+  /** Its log, without the lines of its start. */
   readonly lines: string[] = [];
   /** The names of its calls to Folio. */
   readonly calls: string[] = [];
@@ -72,15 +73,15 @@ export class SteppedCopy {
     };
     const waits = new Waits(
       () => this.nowMs,
-      (line) => this.lines.push(line),
+      (line) => /^(numbering|warning:) /.test(line) || this.lines.push(line),
     );
     const stop = new AbortController().signal;
     this.numbering = new Numbering({ name: "invoices", database, folio, waits, stop, turnMsMax });
   }
 
-  /** Numbers pages until no row is left. @returns the lines that this logged, except for the first line of all */
+  /** Numbers pages until no row is left. @returns the lines that this logged */
   async catchUp(): Promise<readonly string[]> {
-    const before = Math.max(1, this.lines.length);
+    const before = this.lines.length;
     while ((await this.numbering.step()) !== "done");
     return this.lines.slice(before);
   }

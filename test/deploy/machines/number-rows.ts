@@ -9,6 +9,7 @@ import { type Site, SLOWLY } from "./site.js";
 /** Runs the unit of docs/number-rows.md on the workstation, and stops and starts it as a restore does. */
 export async function numberRowsUnderSystemd(t: Test, site: Site): Promise<void> {
   const { workstation } = site;
+  await workstation.run("folio config set ROWS --template '{PREFIX}{SEQ:6}'");
   const sql = await startDatabase(t, site, "shop");
   writeFileSync(join(workstation.home, "folio-number-rows.service"), blocksOf("docs/number-rows.md", "ini").join(""));
   await workstation.run(`sudo install -D -m 644 certs/ca.crt /etc/folio/ca.crt

@@ -109,7 +109,10 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
     await books.commit("LIST", `${JUNE}-01`);
     await books.numberOnce();
     await exportList(books, books.server, "shop.csv");
-    const [, ...words] = blocksOf("docs/number-rows.md", "text").join("").trim().replaceAll("INV", "LIST").split(" ");
+    const [, ...words] = String(blocksOf("docs/number-rows.md", "text").at(-1))
+      .trim()
+      .replaceAll("INV", "LIST")
+      .split(" ");
     const list = join(books.folder, "shop.csv");
     t.has(await books.command(...words.map((word) => word.replace("shop.csv", list))), { code: 0 });
     await closesCleanly(t, books, "LIST", 2);

@@ -66,6 +66,15 @@ t.test(
     );
     await until(() => notified.length === 2);
 
+    const monthEnd = String(blocksOf(PAGE, "text")[0])
+      .replaceAll("2026-12", `${YEAR}-03`)
+      .replace(/close .*/, "$& --yes");
+    const asOwner = { ...env, ...books.env, PGUSER: books.server.user };
+    await t.resolves(
+      outputOf({ program: "sh", parameters: ["-ec", monthEnd], cwd: folder, env: asOwner }),
+      "the month closes",
+    );
+
     await t.test("the trigger makes a draft final, and then protects it", async (t) => {
       const change = (set: string) => db.query(`UPDATE sales SET ${set} WHERE id = 5`);
       await change("status = 'issued'");

@@ -54,6 +54,10 @@ test("behind PgBouncer, the command survives a crash, and Folio dates the invoic
   } as const;
   await survivesCrash(t, books, command);
   await datesInSequenceZone(t, books, command);
+  t.match(await books.numberOnce({ ...command.env, PGOPTIONS: "-c work_mem=1MB" }), {
+    code: 2,
+    stderr: "unsupported startup",
+  });
 });
 
 test(
@@ -153,6 +157,15 @@ test("if a full page always times out, shorter pages number the backlog", async 
   t.equal(await running.stop(), 0);
 });
 
+test("if saving a full page takes too long, --once goes on with shorter ones", async (t, books) => {
+  // The trigger fails as a statement timeout does, without the wait.
+  await books.db.query(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS
+      $$ BEGIN IF (SELECT count(*) FROM updated) > 30 THEN RAISE query_canceled; END IF; RETURN NULL; END $$;
+    CREATE TRIGGER slow AFTER UPDATE ON invoices REFERENCING NEW TABLE AS updated EXECUTE FUNCTION slow()`);
+  await commitMany(books, 100);
+  t.match(await books.numberOnce(), { code: 0, stdout: '"numbered": 100', stderr: "a page of 100 rows timed out" });
+});
+
 test("SIGTERM lets the page finish, but doesn't wait for a frozen Folio", async (t, books) => {
   const id = await books.commit();
   const frozen = await holdingGateway(t, books);
@@ -199,6 +212,7 @@ test("a wrong key ends the command at its start, and a restricted one only stops
   const startWith = (FOLIO_API_KEY: string) => folio("number-rows invoices", { ...books.env, FOLIO_API_KEY });
   t.match(await startWith(await create("audit", "--role", "reader")), { code: 5, stderr: "has the role reader" });
   t.match(await startWith("wrong"), { code: 5, stderr: "set FOLIO_API_KEY" });
+  t.match(await books.numberOnce(), { stderr: "warning: an administrator's key" });
   const [other] = [await books.commit("IVN"), await books.commit()];
   const FOLIO_API_KEY = await create("rows", "--role", "drawer", "--prefixes", "INV");
   t.match(await books.numberOnce({ FOLIO_API_KEY }), { code: 4, stderr: /Folio rejects IVN: .* restricted to INV/ });

@@ -91,7 +91,7 @@ test("names and ids stay text, an empty number is none, and the optional columns
     [ids],
   );
   const stderr = `numbering ${table}, with the columns id, prefix, number, final_at, dated, site, partition, document_type\n`;
-  t.has(await books.numberOnce({}, table), { code: 0, stderr });
+  t.match(await books.numberOnce({}, table), { code: 0, stderr });
   for (const { id, number } of (await books.db.query(`SELECT id, number FROM ${table}`)).rows) {
     const retry = await books.folio.next("SITE", { documentRef: id, site: "SG", documentType: "sale" });
     t.has(retry, { fullNumber: number, replayed: true }, id);

@@ -19,7 +19,7 @@ test("locked rows wait alone, share a line a minute, and are numbered soon after
   const unlock = await holdOpen(t, "SELECT FROM invoices FOR UPDATE");
   await books.commit();
   const copy = new SteppedCopy(t, books);
-  t.same(await copy.catchUp(), [`70 rows are waiting, such as ${locked[0]}: another transaction has locked it`]);
+  t.match(await copy.catchUp(), [RegExp(`^70 rows are waiting, such as ${locked[0]}: it drew INV\\S+, but is locked`)]);
   t.same(await waitingIds(books), locked);
   copy.calls.length = 0;
   const lines: string[] = [];
@@ -44,7 +44,7 @@ test("if a trigger needs a locked row of another table, only that invoice waits"
   await books.db.query("UPDATE invoices SET customer = 1 WHERE id = $1", [ids[2]]);
   const unlock = await holdOpen(t, "SELECT FROM customers WHERE id = 1 FOR UPDATE");
   const copy = new SteppedCopy(t, books);
-  t.match(await copy.catchUp(), [`1 row is waiting, ${ids[2]}: saving it needs a lock`]);
+  t.match(await copy.catchUp(), [`1 row is waiting, ${ids[2]}: it drew INV`]);
   t.same(await waitingIds(books), [ids[2]]);
   await unlock();
   await copy.after(3000);
@@ -134,8 +134,15 @@ test("many rejected sequences neither flood the log nor use up a rate limit", as
     copy.nowMs += MINUTE_MS;
   }
   t.ok(minutes < 10, `the healthy invoice has its number after ${minutes} minutes`);
-  t.equal(copy.lines.length, 22, "the first line, 20 causes, and the rest");
+  t.equal(copy.lines.length, 21, "20 causes, and the rest");
   t.match(copy.lines.at(-1), /^80 rows are waiting, .*the first of 80 further causes/);
+
+  copy.beforeCall = () => undefined;
+  await copy.after(0);
+  await books.db.query("INSERT INTO invoices (prefix, final_at, number) VALUES ('INV', now(), 'UNKNOWN')");
+  await books.commit();
+  const lines = [...(await copy.after(15_000)), ...(await copy.after(45_000))];
+  t.match(lines.join("\n"), "doesn't know the table's number UNKNOWN", "a sequence that stops still gets a line");
 });
 
 test("an id that matches several rows waits, and so does a row without an id or a prefix", async (t, books) => {
@@ -202,6 +209,36 @@ test("a chronological sequence numbers a page by date, and a rejection holds bac
   t.match(await books.numberOnce(), { code: 4, stderr: `2 rows are waiting, such as ${ids[4]}` });
   const numbers = await Promise.all(ids.map(async (id) => (await books.invoice(id))?.number));
   t.same(numbers, ["O5", "O4", "O3", "O2", null, null]);
+});
+
+test("an outage doesn't keep the next page from being sorted by date", async (t, books) => {
+  await books.folio.updateConfig("LATE", { template: "L{SEQ:1}", chronological: true });
+  const ids = [await books.commit("LATE", `${YEAR}-05-02`), await books.commit("LATE", `${YEAR}-05-01`)];
+  const copy = new SteppedCopy(t, books);
+  copy.beforeCall = (name) => {
+    if (name === "numberDocuments") throw new FolioError("OUTCOME_UNKNOWN", "no answer");
+  };
+  for (let attempt = 0; attempt < 8; attempt++) await copy.numbering.step().catch(() => undefined);
+  copy.beforeCall = () => undefined;
+  await copy.catchUp();
+  t.same(await Promise.all(ids.map(async (id) => (await books.invoice(id))?.number)), ["L2", "L1"]);
+});
+
+test("rows that are rejected for many different dates take only a few calls", async (t, books) => {
+  await books.db.query(`INSERT INTO invoices (prefix, final_at, dated)
+    SELECT 'INV', now(), date '1999-01-01' + n FROM generate_series(1, 200) n`);
+  await books.commit();
+  const copy = new SteppedCopy(t, books);
+  t.match(await copy.catchUp(), [/^200 rows are waiting/]);
+  t.same([copy.numbering.numbered, copy.calls.length], [1, 5]);
+});
+
+test("a text id that is another row's UUID in capitals waits, since Folio takes them for one", async (t, books) => {
+  await books.db.query("ALTER TABLE invoices ALTER id TYPE text; DROP INDEX invoices_numbered");
+  await books.commit();
+  await books.numberOnce();
+  await books.db.query("INSERT INTO invoices (id, prefix, final_at) SELECT upper(id), prefix, now() FROM invoices");
+  t.match(await books.numberOnce(), { code: 4, stderr: "its id matches several rows" });
 });
 
 test("--once leaves the rows that come after its start", async (t, books) => {
