@@ -1,32 +1,17 @@
-import { cpSync } from "node:fs";
-import { join } from "node:path";
 import t from "tap";
-import { outputOf, succeeds } from "../../clients/language.js";
+import { outputOf } from "../../clients/language.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { Books, FORMAT, RECIPE } from "../../docs/afterwards/books.js";
 import { datesInSequenceZone, skipsStuckInvoices, survivesCrash } from "../../docs/afterwards/contract.js";
-import { blocksOf, compiledProgram, exampleOf, root } from "../../docs/page.js";
+import { djangoApp, goTimer, withoutDjango, withoutGo } from "../../docs/afterwards/other-timers.js";
+import { blocksOf, compiledProgram } from "../../docs/page.js";
 import { yearsAgo } from "../../support/clock.js";
 import { pgBouncer, withoutPgBouncer, withoutPostgres } from "../../support/postgres.js";
-import { skipUnless } from "../../support/probes.js";
 
 // test/clients/prisma.ts has the example for Prisma, and test/clients/examples.ts those for REST.
 
-const PYTHON = "/usr/bin/python3";
-const DEBIAN_GO = "/usr/share/gocode";
-const withoutDjango = skipUnless(
-  succeeds(`${PYTHON} -c 'import django, psycopg2, grpc'`),
-  "needs Django (Debian: python3-django python3-psycopg2 python3-grpcio)",
-);
-const withoutGo = skipUnless(
-  succeeds(`go version && cd ${DEBIAN_GO}/src && ls github.com/lib/pq google.golang.org/grpc`),
-  "needs Go (Debian: golang-go golang-google-grpc-dev golang-github-lib-pq-dev)",
-);
-
 t.test("the examples number committed invoices", { skip: withoutPostgres() }, async (t) => {
   const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: { AUTO_CREATE: "false" } }));
-  const address = books.cluster.grpc(1);
-
   const program = await compiledProgram(t, RECIPE, books.addresses);
 
   await t.test("the pg example works behind PgBouncer in transaction mode", { skip: withoutPgBouncer() }, async (t) => {
@@ -38,25 +23,17 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
   });
 
   await t.test("the Django example waits for the commit and survives a crash", { skip: withoutDjango }, async (t) => {
-    const models = exampleOf("number_afterwards.py").replace(/127\.0\.0\.1:909\d/g, address);
-    const env = { PYTHONPATH: `${t.testdir({ shop: { "models.py": models } })}:${join(root, "clients/python/src")}` };
     await books.folio.updateConfig("EDITED", FORMAT);
-    const parameters = ["-B", join(root, "test/docs/afterwards/django_app.py")];
-    t.match(await outputOf({ program: PYTHON, parameters, env }), /^Ran 5 tests .*\n\nOK$/m);
-    const timer = { program: PYTHON, parameters: [...parameters, "timer"], env };
+    const app = djangoApp(t, books);
+    t.match(await outputOf(app), /^Ran 5 tests .*\n\nOK$/m);
+    const timer = { ...app, parameters: [...app.parameters, "timer"] };
     await survivesCrash(t, books, timer);
     await skipsStuckInvoices(t, books, timer);
     await datesInSequenceZone(t, books, timer);
   });
 
   await t.test("the Go example survives a crash and skips stuck invoices", { skip: withoutGo }, async (t) => {
-    const cwd = books.folder;
-    cpSync(join(root, "clients/go"), join(cwd, "src/folio-numbers/folio"), { recursive: true });
-    cpSync(join(root, "docs/examples/number_afterwards.go"), join(cwd, "src/invoices/invoices.go"));
-    cpSync(join(root, "test/docs/afterwards/timer.go"), join(cwd, "timer.go"));
-    const env = { GO111MODULE: "off", GOFLAGS: "", GOPATH: `${cwd}:${DEBIAN_GO}` };
-    await outputOf({ program: "go", parameters: ["build", "timer.go"], cwd, env });
-    const timer = { program: join(cwd, "timer"), parameters: [address] };
+    const timer = await goTimer(books);
     await survivesCrash(t, books, timer);
     await skipsStuckInvoices(t, books, timer);
     await datesInSequenceZone(t, books, timer);
