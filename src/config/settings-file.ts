@@ -31,7 +31,7 @@ export function readSettingsFile(path: string): SettingsFile {
 }
 
 export function parseSettings(bytes: Buffer): SettingsFile {
-  const text = decodeFile(bytes);
+  const text = decodeFile(bytes).replace(/(?<!\0)\0+$/, "");
   if (text.includes("\0")) throw new Error("it contains null bytes; expected text in UTF-8 or UTF-16");
   const lines = splitLines(text);
   const variables = new Map<string, string>();
@@ -39,6 +39,7 @@ export function parseSettings(bytes: Buffer): SettingsFile {
   // Node.js may be upgraded together with Folio, so the running version can't show everything that was lost.
   const readByAnyNode = new Map<string, string>();
   let isAtRisk = unicodeEncoding(bytes) !== undefined;
+  let hasEnded = false;
   for (let index = 0; index < lines.length; index++) {
     const line = lines[index] ?? "";
     const { name, written = "" } = ASSIGNMENT.exec(line)?.groups ?? {};
@@ -46,6 +47,8 @@ export function parseSettings(bytes: Buffer): SettingsFile {
       if (!BLANK_OR_COMMENT.test(line)) warnings.push(`line ${index + 1} is ignored; expected NAME=value or a comment`);
       // Node.js 20 takes any other line for the start of the next name.
       isAtRisk ||= line !== "" && !line.startsWith("#");
+      // It reads nothing after a line that starts with =.
+      hasEnded ||= line.trimStart().startsWith("=");
       continue;
     }
     const { value, rest, lastIndex } = readValue(written, lines, index);
@@ -53,7 +56,7 @@ export function parseSettings(bytes: Buffer): SettingsFile {
     if (!BLANK_OR_COMMENT.test(rest))
       warnings.push(`line ${lastIndex + 1} has text after a closing quote, which is ignored`);
     variables.set(name, value);
-    if (!isAtRisk && !UNTRIMMED_NAME.test(line)) readByAnyNode.set(name, value);
+    if (!hasEnded && !isAtRisk && !UNTRIMMED_NAME.test(line)) readByAnyNode.set(name, value);
     // Node.js 24 takes the next line for a value that is only spaces.
     isAtRisk = written === "" && !line.endsWith("=");
     index = lastIndex;
@@ -89,7 +92,10 @@ function readValue(written: string, lines: readonly string[], index: number) {
 /** Comments and other programs' variables may be in any encoding. */
 function requireDecoded(name: string, value: string, index: number): void {
   if (!value.includes("\ufffd") || ![...variableNames, ...secretFileVariables].includes(name)) return;
-  throw new Error(`${name} in line ${index + 1} is not valid UTF-8: save the file with UTF-8 encoding`);
+  // Once the file is saved again, nothing leads to that folder, and an empty one would start the numbers again.
+  const folder =
+    name === "DATA_DIR" ? `. An earlier version used the folder ${value}: if it exists, rename it first` : "";
+  throw new Error(`${name} in line ${index + 1} is not valid UTF-8: save the file with UTF-8 encoding${folder}`);
 }
 
 /** Adds the file's variables to the environment. One that is set already stays, even if it is empty. */

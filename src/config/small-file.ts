@@ -20,7 +20,8 @@ export function readSmallFile(path: string, bytesMax: number): Buffer {
 
 /** Decodes UTF-8 or UTF-16, and drops the byte-order mark. Invalid bytes become U+FFFD. */
 export function decodeFile(bytes: Buffer): string {
-  return new TextDecoder(unicodeEncoding(bytes) ?? "utf-8").decode(bytes);
+  // Only the start counts, because Windows PowerShell appends lines in UTF-16 to a file in UTF-8.
+  return new TextDecoder(unicodeEncoding(bytes.subarray(0, 3)) ?? "utf-8").decode(bytes);
 }
 
 /** Splits at the line endings of Unix, Windows and old Macs. A file that was converted twice has two carriage returns. */

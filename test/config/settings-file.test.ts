@@ -100,6 +100,7 @@ t.test("another encoding is only an error in the value of one of Folio's setting
   const latin1 = (text: string) => parseSettings(Buffer.from(text, "latin1"));
   t.match(latin1("# Schlüssel\nCOMPANY=Müller\nPORT=1 # für alle\n").variables, { PORT: "1" });
   t.throws(() => latin1("\nDATA_DIR=données\n"), /DATA_DIR in line 2 is not valid UTF-8/);
+  t.throws(() => latin1("DATA_DIR=données\n"), /An earlier version used the folder donn\ufffdes/);
   t.throws(() => latin1("API_KEYS_FILE=clés\n"), /API_KEYS_FILE in line 1 is not valid UTF-8/);
 });
 
@@ -108,6 +109,10 @@ t.test("a file that isn't text, or is too large, is rejected", async (t) => {
   t.throws(() => readSettingsFile(join(folder, "large")), /larger than 1048576 bytes/);
   t.same(readSettingsFile(join(folder, "largest")).variables, {});
   t.throws(() => parse("P\0\0\0O\0\0\0"), /null bytes; expected text in UTF-8 or UTF-16/);
+  // Windows PowerShell's >> appends in UTF-16. Reading all of that as UTF-16 would lose the keys.
+  const appended = Buffer.concat([Buffer.from("API_KEYS=a\r\n"), Buffer.from("BACKUP_TO=archive\r\n", "utf16le")]);
+  t.throws(() => parseSettings(appended), /null bytes/);
+  t.same(parse("PORT=1\n\0").variables, { PORT: "1" }, "null bytes at the end are only padding");
 });
 
 t.test("the environment takes precedence, even where it is empty", async (t) => {
@@ -128,6 +133,7 @@ t.test("the folder that an earlier version used is known, whichever version of N
     "[folio]\n",
     "HOST= \n",
     "A=1\r",
+    "=======\nA=1\n",
   ];
   for (const before of losses) {
     t.ok(folders(`${before}DATA_DIR=d\n`).includes("./data/node-1"), JSON.stringify(before));
