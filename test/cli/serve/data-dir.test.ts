@@ -26,8 +26,9 @@ t.test("a node keeps its existing data folder after a malformed DATA_DIR value i
 
 t.test("a node keeps its data folder after a settings file in Windows-1252 is saved as UTF-8", { skip }, (t) => {
   const misread = Buffer.from("données", "latin1").toString();
-  const at = withData(t, misread);
-  t.equal(findDataDir(at("données")), at(misread));
+  // The path is relative, because the checkout's own path may have accents, which such a file would garble too.
+  t.chdir(withData(t, misread)(""));
+  t.equal(findDataDir("données"), misread);
   t.end();
 });
 
