@@ -214,7 +214,9 @@ export type Plant = (typeof PLANTS)[number];
  */
 export function plant(calls: readonly Call[], kind: Plant): Call[] {
   const successful = calls.filter(isSuccessful);
-  const fits = ({ op }: Call) => op === (kind === "duplicate" ? "draw" : "read");
+  // Batches and reservations have their own sequences, whose reads aren't falsified.
+  const drawn = successful.find(({ op }) => op === "draw")?.sequence;
+  const fits = ({ op, sequence }: Call) => sequence === drawn && op === (kind === "duplicate" ? "draw" : "read");
   // In a short run, the final resends of old documents can fill the second half, which then has no read.
   const victim = successful.slice(successful.length >> 1).find(fits) ?? successful.findLast(fits);
   const earlier = issuing(successful.filter(({ sequence }) => sequence === victim?.sequence)).findLast(
