@@ -140,8 +140,7 @@ function unreachedMax({ size, hasReachedNode }: LoadBalancer<unknown>, limits: R
 }
 
 type Outcome<Result> =
-  | { readonly ok: true; readonly result: Result }
-  | { readonly ok: false; readonly error: FolioError };
+  { readonly ok: true; readonly result: Result } | { readonly ok: false; readonly error: FolioError };
 
 async function attemptOnce<Node, Result>(
   balancer: LoadBalancer<Node>,

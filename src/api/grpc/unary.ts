@@ -48,9 +48,7 @@ export function createServerContext(options: GrpcHandlerOptions): ServerContext 
 const NO_CALLER: Omit<Caller, "requestId"> = { principal: "" };
 
 type AnyCall =
-  | ServerUnaryCall<unknown, unknown>
-  | ServerWritableStream<unknown, unknown>
-  | ServerDuplexStream<unknown, unknown>;
+  ServerUnaryCall<unknown, unknown> | ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>;
 
 /**
  * Wraps an RPC as a grpc-js handler, which calls back exactly once.

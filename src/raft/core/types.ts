@@ -211,14 +211,7 @@ export interface ReadReply extends Addressed {
 
 /** A message that the core receives. */
 export type RaftMessage =
-  | VoteRequest
-  | VoteReply
-  | AppendRequest
-  | AppendReply
-  | InstallSnapshot
-  | TimeoutNow
-  | ReadRequest
-  | ReadReply;
+  VoteRequest | VoteReply | AppendRequest | AppendReply | InstallSnapshot | TimeoutNow | ReadRequest | ReadReply;
 
 /**
  * An AppendRequest as it leaves the core: the range of entries to send instead of the entries.

@@ -89,7 +89,6 @@ t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, as
       proven_to_record: 7,
     });
     await page.emulateMedia({ media: "print" });
-    // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered gets printed
     t.match(await page.locator("body").innerText(), /^RE, October 2026.*<b>wrong<\/b> address.*Date, signature$/s);
     await page.emulateMedia({ media: "screen" });
   });

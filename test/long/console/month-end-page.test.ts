@@ -154,7 +154,6 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     await page.evaluate("window.print = () => undefined");
     await press("Print 3 reports");
     await page.emulateMedia({ media: "print" });
-    // biome-ignore lint/performance/useDomNodeTextContent: only what is rendered gets printed
     const printed = await page.locator("body").innerText();
     await shoot("printed-reports");
     await page.emulateMedia({ media: "screen" });

@@ -35,14 +35,7 @@ export type NodeStatus = "running" | "down" | "out" | "off";
  * that no checksum detects, so it may compute different results than the others.
  */
 export type Integrity =
-  | "sound"
-  | "faulty"
-  | "logTorn"
-  | "endDropped"
-  | "logDamaged"
-  | "stateDamaged"
-  | "logRolledBack"
-  | "wiped";
+  "sound" | "faulty" | "logTorn" | "endDropped" | "logDamaged" | "stateDamaged" | "logRolledBack" | "wiped";
 
 /** The steps of installing a snapshot, at which a node may crash. */
 export type InstallStep = "building" | "filling" | "finishing" | "built" | "switching" | "switched" | "adopted";

@@ -25,9 +25,7 @@ export interface Login {
 }
 
 export type LoginOutcome =
-  | Login
-  | { readonly refusal: "unknown" }
-  | { readonly refusal: "role"; readonly role: string };
+  Login | { readonly refusal: "unknown" } | { readonly refusal: "role"; readonly role: string };
 
 export type TokenBearer =
   | { readonly subject: string; readonly roles: readonly string[] }
