@@ -27,8 +27,9 @@ export async function restoreFrom(
   file: string,
   place: { readonly dataDir: string; readonly peerPort: number; readonly safetyDistance: number },
 ): Promise<void> {
+  // biome-ignore format: several to a line
   await folio(
-    ...["restore", file, "--data-dir", place.dataDir, "--node-id", "1"],
-    ...["--address", `127.0.0.1:${place.peerPort}`, "--safety-distance", String(place.safetyDistance)],
+    "restore", file, "--data-dir", place.dataDir, "--node-id", "1",
+    "--address", `127.0.0.1:${place.peerPort}`, "--safety-distance", String(place.safetyDistance),
   );
 }

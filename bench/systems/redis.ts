@@ -70,7 +70,12 @@ export const redis: OtherSystem = {
     const port = (await freePorts(1, HOST))(1).rest;
     const durable = ["--appendonly", "yes", "--appendfsync", "always", "--save", ""];
     const server = new ServerProcess("redis-server", [
-      ...["--bind", HOST, "--port", String(port), "--dir", folder],
+      "--bind",
+      HOST,
+      "--port",
+      String(port),
+      "--dir",
+      folder,
       ...durable,
     ]);
     await server.waitUntil(async () => {

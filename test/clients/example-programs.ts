@@ -14,8 +14,9 @@ import { CLIENT_KEY } from "./run.js";
 // Builds and starts the Java, C# and PHP programs of docs/examples.
 
 /** Debian's libraries. */
+// biome-ignore format: several to a line
 const JARS = [
-  ...["gson", "guava", "protobuf", "perfmark-api", "geronimo-annotation-1.3-spec"],
+  "gson", "guava", "protobuf", "perfmark-api", "geronimo-annotation-1.3-spec",
   ...["api", "context", "core", "netty", "protobuf", "protobuf-lite", "stub"].map((name) => `grpc-${name}`),
   ...[
     "buffer",

@@ -20,7 +20,9 @@ const SEEDED_KINDS = [
   ...["confirm", "release"].map((name) => `POST /api/v1/reservations/.*/${name} `),
   ...["sequences", "import", "reset", "dates", "periods"].map((name) => `POST /api/v1/${name}/`),
   ...["sequences", "status", "preview", "summary", "gaps", "unconfirmed"].map((name) => `GET /api/v1/${name}/`),
-  ...["DELETE /api/v1/sequences/", "GET /api/v1/periods/.*/report", "GET /api/v1/numbers"],
+  "DELETE /api/v1/sequences/",
+  "GET /api/v1/periods/.*/report",
+  "GET /api/v1/numbers",
 ];
 
 /** Lists the kinds of call that never succeeded or never failed, which means that the scenario covers too little. */

@@ -102,7 +102,8 @@ export async function localEtcd(
     // etcd wants five heartbeats in an election timeout, so a shorter one also needs Folio's heartbeat.
     ...(electionTimeoutMs === undefined ? [] : ["--heartbeat-interval", "50", "--election-timeout", electionTimeoutMs]),
     // Folio has pre-vote too. The strict check would refuse a membership change for 5 s after any fault.
-    ...["--pre-vote", "--strict-reconfig-check=false"],
+    "--pre-vote",
+    "--strict-reconfig-check=false",
     ...flags,
   ]);
   const version = /\d+\.\d+\.\d+/.exec(await runProgram("etcd", ["--version"], 60_000))?.[0];

@@ -88,7 +88,9 @@ t.test("a period report is complete and consistent", async (t) => {
       const found = await report("I");
       t.has(found, { mode: "hard", closed: { description: "2020-11 closed", reason: "audited" } });
       t.same(descriptionsOf(found.after_close), [
-        ...["I-13 drawn for late", "I-3 voided", "2020-11 reopened"],
+        "I-13 drawn for late",
+        "I-3 voided",
+        "2020-11 reopened",
         "counter moved from 13 to 0 by force: numbers can be issued twice",
         "2020-11 closed permanently",
       ]);

@@ -25,8 +25,9 @@ t.test("a node with a damaged file refuses to start, and repair --rejoin brings 
 
   // Runs the repair with a wrong folder or node id, expects a refusal, and returns its message.
   const refusalFor = async (folder: string, id: number) => {
+    // biome-ignore format: several to a line
     const { code, stderr } = await folio([
-      ...["repair", "--rejoin", "--data-dir", folder, "--node-id", String(id), "--join", addresses],
+      "repair", "--rejoin", "--data-dir", folder, "--node-id", String(id), "--join", addresses,
     ]);
     t.equal(code, 4, stderr);
     return stderr;

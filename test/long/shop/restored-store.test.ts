@@ -60,7 +60,13 @@ async function centreAndStore(t: Test) {
     return stdout;
   };
   return {
-    ...{ folder, peer, url, call, run, stock, atStore },
+    folder,
+    peer,
+    url,
+    call,
+    run,
+    stock,
+    atStore,
     startCentre: (name: string) =>
       start(1, name, { PEERS: `1=${peer}`, ORDERS_ENABLED: "true", INVENTORY_PORT: `${inventoryPort}` }),
     startStore: (name: string) =>

@@ -47,7 +47,11 @@ const configure = (weight: number, changes: readonly DefinitionChange[]) => ({
 const documentStep: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(
     {
-      ...{ retry, reserve, settleReservation, release, explain },
+      retry,
+      reserve,
+      settleReservation,
+      release,
+      explain,
       draw: { ...draw, weight: 20 },
       void: { ...SEQUENCE_STEPS.void, weight: 8 },
       correctDate: { ...correctDate, weight: 8 },
@@ -62,7 +66,8 @@ const documentStep: fc.Arbitrary<Step> = fc.oneof(
 const listStep: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(
     {
-      ...{ giveUpImport, limit },
+      giveUpImport,
+      limit,
       draw: { ...draw, weight: 8 },
       importForDrawn: { ...importForDrawn, weight: 5 },
       import: { ...SEQUENCE_STEPS.import, weight: 3 },

@@ -49,7 +49,13 @@ const { draw, reserve, settleReservation, release, reset, close, correctDate } =
 const step: fc.Arbitrary<Step> = fc.oneof(
   ...commandSteps(
     {
-      ...{ draw, reserve, settleReservation, release, reset, close, correctDate },
+      draw,
+      reserve,
+      settleReservation,
+      release,
+      reset,
+      close,
+      correctDate,
       reformat: change(16, FORMATS),
       configure: change(7, CHANGES),
       import: SEQUENCE_STEPS.import,

@@ -57,9 +57,10 @@ export const FORMATS: readonly DefinitionChange[] = [
 
 /** Formats that write the same texts, or nearly, whichever sequence has them. */
 export const RIVAL_FORMATS: readonly DefinitionChange[] = [
+  // biome-ignore format: several to a line
   ...[
-    ...["RE-{SEQ:4}", "RE-{SEQ:4}", "RE-{SEQ:3}", "RE-0{SEQ:3}", "RE-{SEQ:1}", "RE-1{SEQ:1}", "RE-{YY}{SEQ:2}"],
-    ...["OLD-{SEQ:4}", "NEW-{SEQ:4}", "{PREFIX}{SEQ:2}", "{PREFIX}{SEQ:3}", "{PREFIX}-{SEQ}", "RE{YYYY}-{SEQ:4}"],
+    "RE-{SEQ:4}", "RE-{SEQ:4}", "RE-{SEQ:3}", "RE-0{SEQ:3}", "RE-{SEQ:1}", "RE-1{SEQ:1}", "RE-{YY}{SEQ:2}",
+    "OLD-{SEQ:4}", "NEW-{SEQ:4}", "{PREFIX}{SEQ:2}", "{PREFIX}{SEQ:3}", "{PREFIX}-{SEQ}", "RE{YYYY}-{SEQ:4}",
   ].map((template) => ({ template, resetRule: "never", scope: "global" })),
   { template: "RE{YYYY}-{SEQ:4}", resetRule: "yearly", scope: "global" },
   { template: "RE-{YY}{SEQ:2}", resetRule: "yearly", scope: "global" },

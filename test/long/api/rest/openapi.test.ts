@@ -152,9 +152,10 @@ t.test("integers have 64 bits, and nullable values have plain types", async (t) 
 t.test("requests and responses have the names that orval gives to unnamed schemas", async (t) => {
   const { paths, components } = await documentAt(t, "folio.internal:8080");
   t.notOk(JSON.stringify(paths).includes('"properties"'), "no object is unnamed");
+  // biome-ignore format: several to a line
   t.hasProps(Object(components).schemas, [
-    ...["DrawNumberBody", "DrawNumber200", "Reserve201", "_VoidBody", "ListGaps200GapsItem"],
-    ...["DefineSequenceBodyResetRule", "ListEvents200One", "FindNumbers200"],
+    "DrawNumberBody", "DrawNumber200", "Reserve201", "_VoidBody", "ListGaps200GapsItem",
+    "DefineSequenceBodyResetRule", "ListEvents200One", "FindNumbers200",
   ]);
 });
 

@@ -86,8 +86,13 @@ t.test("mariadb's exports import with all their ids, and reconcile", { skip: wit
   // Without accounts, the server runs in an empty folder. Only this user can reach its socket.
   const server = new ServerProcess(MARIADB_SERVER, [
     ...connection,
-    ...[`--datadir=${folder}`, `--user=${userInfo().username}`, "--skip-networking", "--skip-grant-tables"],
-    ...["--skip-innodb", "--default-storage-engine=Aria", "--character-set-server=utf8mb4"],
+    `--datadir=${folder}`,
+    `--user=${userInfo().username}`,
+    "--skip-networking",
+    "--skip-grant-tables",
+    "--skip-innodb",
+    "--default-storage-engine=Aria",
+    "--character-set-server=utf8mb4",
   ]);
   t.teardown(() => server.stop("SIGKILL"));
   await server.waitForOutput("ready for connections");

@@ -262,8 +262,11 @@ t.test(
     const other = list("tenant,number", "X,INV2026-0001");
     t.match(await script(["import", "x:INV", other, "--only", "tenant=x"]), { code: 2, stderr: /no rows match/ });
     t.same(await nextNumbers(), [
-      ...["K1:INV INV2026-0003", "b:INV INV2026-0004", "k1:INV INV2026-0002"],
-      ...["renamed:INV INV2026-0004", "solo:INV INV2026-0002"],
+      "K1:INV INV2026-0003",
+      "b:INV INV2026-0004",
+      "k1:INV INV2026-0002",
+      "renamed:INV INV2026-0004",
+      "solo:INV INV2026-0002",
     ]);
   },
 );

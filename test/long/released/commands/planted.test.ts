@@ -110,7 +110,9 @@ t.test("a new value or token is reported if it needs no new level", async (t) =>
   const years = ["YY~YY", "YY~YYYY", "YYYY~YY", "YYYY~YYYY"].map((pair) => `FY:${pair}`);
   const settings = [
     ...["PLANTED", "NEW(SYNTAX)", "CHECK:planted-10", ...years].map((token) => `template = "{SEQ}{${token}}"`),
-    ...["fiscal_year_start = 120", 'gap_policy = "planted"', 'profile = "planted"'],
+    "fiscal_year_start = 120",
+    'gap_policy = "planted"',
+    'profile = "planted"',
   ];
   t.same(
     reported(notToday(contents)).sort(),

@@ -29,8 +29,14 @@ export async function relayedHosts(t: Test, options: Partial<HostOptions> = {}) 
   const running = new Map<number, { readonly host: ReplicaHost; readonly replica: Replica }>();
   const start = async (nodeId: number) => {
     const host = await ReplicaHost.open({
-      ...{ nodeId, peers, address: peers[nodeId - 1]?.address ?? "", dataDir: join(folder, `${nodeId}`) },
-      ...{ heartbeatMs: 50, electionTimeoutMs: 300, maxClockSkewMs: 5000, requestDeadlineMs: DEADLINE_MS },
+      nodeId,
+      peers,
+      address: peers[nodeId - 1]?.address ?? "",
+      dataDir: join(folder, `${nodeId}`),
+      heartbeatMs: 50,
+      electionTimeoutMs: 300,
+      maxClockSkewMs: 5000,
+      requestDeadlineMs: DEADLINE_MS,
       listen: { host: HOST, port: ports(nodeId).peer },
       logger: pino({ level: "silent" }),
       fatal: (failure) => void t.error(failure),

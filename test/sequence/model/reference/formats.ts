@@ -117,8 +117,18 @@ export function showsSeries(settings: Settings): boolean {
 export type Pattern = readonly (string | { readonly of: "digit" | "any"; readonly times: "1" | "0 or 1" | "any" })[];
 
 const TOKEN_DIGITS: Readonly<Record<string, number>> = {
-  ...{ YYYY: 4, YY: 2, MM: 2, DD: 2, Q: 1, FY: 4, IYYY: 4, WW: 2 },
-  ...{ "CHECK:gs1": 1, "CHECK:qr": 1, "CHECK:ogm": 2, "CHECK:rf": 2 },
+  YYYY: 4,
+  YY: 2,
+  MM: 2,
+  DD: 2,
+  Q: 1,
+  FY: 4,
+  IYYY: 4,
+  WW: 2,
+  "CHECK:gs1": 1,
+  "CHECK:qr": 1,
+  "CHECK:ogm": 2,
+  "CHECK:rf": 2,
 };
 
 /** The pattern of a template. It is approximate: date and check tokens match any digits. */
