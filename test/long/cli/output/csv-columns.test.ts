@@ -2,7 +2,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import t from "tap";
+import t, { type Test } from "tap";
+import { GET_STATUS } from "../../../../src/api/numbers/status.js";
 import { openSheets } from "../../../../src/imports/spreadsheet/open-sheets.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { DEFINITION, DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "../../../cli/harness/csv-headers.js";
@@ -141,17 +142,31 @@ t.test("every CSV and workbook keeps its columns in place", async (t) => {
   }
 });
 
-t.test("a response's order of fields doesn't move a column, and unknown fields come last", async (t) => {
-  const body = { newer: 1, reset_id: "r", new_value: 5, old_value: 2, message: "done", success: true };
+/** Starts a server that answers every request with `body`, and returns the environment for calling it. */
+async function serve(t: Test, body: object) {
   const server = createServer((_, response) =>
     response.setHeader("content-type", "application/json").end(JSON.stringify(body)),
   ).listen(0, "127.0.0.1");
   t.teardown(() => void server.close().closeAllConnections());
   await once(server, "listening");
-  const env = { FOLIO_SERVER: `127.0.0.1:${(server.address() as AddressInfo).port}` };
-  const { stdout } = await folio("reset CSV 5 --reason skip -o csv", env);
+  return { FOLIO_SERVER: `127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+t.test("a response's order of fields doesn't move a column, and unknown fields come last", async (t) => {
+  const body = { newer: 1, reset_id: "r", new_value: 5, old_value: 2, message: "done", success: true };
+  const { stdout } = await folio("reset CSV 5 --reason skip -o csv", await serve(t, body));
   t.equal(
     stdout,
     "\ufeffsuccess,message,old_value,new_value,reset_id,next_full_number,newer\r\ntrue,done,2,5,r,,1\r\n",
   );
+});
+
+t.test("every field of a sequence's status has a place in its CSV", async (t) => {
+  // Unlisted fields keep the response's order, so they end up after `unknown`.
+  const fields = ["unknown", ...Object.keys(GET_STATUS.response.properties)];
+  const body = Object.fromEntries(fields.map((name) => [name, 1]));
+  const { stdout } = await folio("status CSV -o csv", await serve(t, body));
+  const columns = firstLine(stdout)?.split(",") ?? [];
+  t.equal(columns.length, fields.length, "every field is written");
+  t.strictSame(columns.slice(columns.indexOf("unknown") + 1), [], "no field is missing from STATUS_CSV");
 });
