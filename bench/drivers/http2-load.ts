@@ -44,7 +44,10 @@ export async function sessionsTo(host: string, port: number, count: number): Pro
   return sessions;
 }
 
-function grpcStatus(stream: ClientHttp2Stream): Promise<string | undefined> {
+export const GRPC_OK = "0";
+
+/** Waits until the call has ended. @returns undefined if it broke off without a status */
+export function grpcStatus(stream: ClientHttp2Stream): Promise<string | undefined> {
   return new Promise((resolve) => {
     let status: string | undefined;
     const read = (headers: { readonly [name: string]: unknown }): void => {
@@ -74,7 +77,8 @@ class Http2Load {
     while (!this.#over && !session.destroyed) {
       const started = performance.now();
       const status = await callOn(session, this.#nextCall());
-      if (status === "0") this.#histogramUs.recordValue(Math.max(1, Math.round((performance.now() - started) * 1000)));
+      if (status === GRPC_OK)
+        this.#histogramUs.recordValue(Math.max(1, Math.round((performance.now() - started) * 1000)));
       else this.#failed += 1;
     }
   }

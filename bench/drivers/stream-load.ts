@@ -3,7 +3,7 @@ import { constants } from "node:http2";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { StreamNextRequest } from "../../src/generated/sequentialid/sequential_id.js";
 import { drawRequest, frameOf, withNewDocument } from "./grpc-frame.js";
-import { sessionsTo } from "./http2-load.js";
+import { GRPC_OK, grpcStatus, sessionsTo } from "./http2-load.js";
 import { type LoadGenerator, type LoadOutcome, type LoadPlan, latencyHistogram, toPercentiles } from "./load.js";
 
 const FRAME_HEADER_BYTES = 5;
@@ -13,9 +13,9 @@ const ANSWERS = 1;
 const REQUEST_ID = 1;
 const NUMBER = 2;
 
-/** Draws on one StreamNext call. Each of `inFlight` callers sends its next draw as soon as it gets a response. */
+/** Draws on one StreamNext call at a time. Each of `inFlight` callers sends its next draw as soon as it gets a response. */
 class DrawStreamLoad {
-  readonly #stream: ClientHttp2Stream;
+  readonly #plan: LoadPlan;
   /** Each caller's encoded draw, with the caller's index as its request id. */
   readonly #draws: readonly Buffer[];
   readonly #startedAt: number[];
@@ -25,28 +25,28 @@ class DrawStreamLoad {
   #underWay = 0;
   #isOver = false;
 
-  constructor(stream: ClientHttp2Stream, { prefix, inFlight, guard }: LoadPlan) {
-    this.#stream = stream;
-    this.#startedAt = Array.from({ length: inFlight }, () => 0);
+  constructor(plan: LoadPlan) {
+    this.#plan = plan;
+    this.#startedAt = Array.from({ length: plan.inFlight }, () => 0);
     this.#draws = this.#startedAt.map((_, place) => {
-      const draws = [{ requestId: String(place), request: drawRequest(prefix, guard) }];
+      const draws = [{ requestId: String(place), request: drawRequest(plan.prefix, plan.guard) }];
       return Buffer.from(StreamNextRequest.encode(StreamNextRequest.fromPartial({ draws })).finish());
     });
   }
 
-  async run(seconds: number): Promise<LoadOutcome> {
+  async run(): Promise<LoadOutcome> {
     const started = performance.now();
-    const ended = new Promise<void>((resolve) => {
-      this.#stream.on("data", (bytes: Buffer) => this.#read(bytes));
-      this.#stream.on("end", () => this.#stream.close());
-      this.#stream.on("error", () => resolve()).on("close", () => resolve());
-    });
-    this.#send(this.#draws.map((_, place) => place));
     const timer = setTimeout(() => {
       this.#isOver = true;
-    }, seconds * 1000);
-    await ended;
-    clearTimeout(timer);
+    }, this.#plan.seconds * 1000);
+    try {
+      // A node ends each stream after 45 s, so a longer run takes several.
+      let isHealthy: boolean;
+      do isHealthy = await this.#drawOnNewStream();
+      while (isHealthy && !this.#isOver);
+    } finally {
+      clearTimeout(timer);
+    }
     const failed = this.#failed + this.#underWay;
     return {
       acknowledged: this.#histogramUs.totalCount,
@@ -57,7 +57,28 @@ class DrawStreamLoad {
     };
   }
 
-  #send(places: readonly number[]): void {
+  /** @returns whether the stream drew numbers and ended with OK, which says that its unanswered draws didn't happen */
+  async #drawOnNewStream(): Promise<boolean> {
+    const [session] = await sessionsTo(this.#plan.host, this.#plan.port, 1);
+    if (session === undefined) throw new Error("no connection was made");
+    const stream = session.request({
+      [constants.HTTP2_HEADER_METHOD]: "POST",
+      [constants.HTTP2_HEADER_PATH]: "/sequentialid.SequentialIDService/StreamNext",
+      [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc",
+      [constants.HTTP2_HEADER_TE]: "trailers",
+    });
+    stream.on("data", (bytes: Buffer) => this.#read(stream, bytes)).on("end", () => stream.close());
+    const acknowledgedBefore = this.#histogramUs.totalCount;
+    const everyCaller = this.#draws.map((_, place) => place);
+    this.#send(stream, everyCaller);
+    const status = await grpcStatus(stream);
+    session.close();
+    const isHealthy = status === GRPC_OK && this.#histogramUs.totalCount > acknowledgedBefore;
+    if (isHealthy) this.#underWay = 0;
+    return isHealthy;
+  }
+
+  #send(stream: ClientHttp2Stream, places: readonly number[]): void {
     const now = performance.now();
     for (const place of places) this.#startedAt[place] = now;
     this.#underWay += places.length;
@@ -65,11 +86,12 @@ class DrawStreamLoad {
       const draws = places
         .slice(sent, sent + DRAWS_PER_MESSAGE)
         .map((place) => withNewDocument(this.#draws[place] as Buffer));
-      this.#stream.write(frameOf(Buffer.concat(draws)));
+      // The last responses may be read after the node has closed the stream.
+      if (stream.writable) stream.write(frameOf(Buffer.concat(draws)));
     }
   }
 
-  #read(bytes: Buffer): void {
+  #read(stream: ClientHttp2Stream, bytes: Buffer): void {
     this.#unread = this.#unread.length === 0 ? bytes : Buffer.concat([this.#unread, bytes]);
     const answered: number[] = [];
     while (this.#unread.length >= FRAME_HEADER_BYTES) {
@@ -79,8 +101,8 @@ class DrawStreamLoad {
       this.#unread = this.#unread.subarray(end);
     }
     this.#underWay -= answered.length;
-    if (!this.#isOver && answered.length > 0) this.#send(answered);
-    else if (this.#isOver && this.#underWay === 0) this.#stream.end();
+    if (!this.#isOver && answered.length > 0) this.#send(stream, answered);
+    else if (this.#isOver && this.#underWay === 0) stream.end();
   }
 
   /** Reads only the fields needed, because decoding a whole response costs about as much as producing it. */
@@ -110,17 +132,5 @@ class DrawStreamLoad {
 export const streamLoad: LoadGenerator = {
   name: "node:http2",
   protocol: "stream",
-  async run(plan) {
-    const [session] = await sessionsTo(plan.host, plan.port, 1);
-    if (session === undefined) throw new Error("no connection was made");
-    const stream = session.request({
-      [constants.HTTP2_HEADER_METHOD]: "POST",
-      [constants.HTTP2_HEADER_PATH]: "/sequentialid.SequentialIDService/StreamNext",
-      [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc",
-      [constants.HTTP2_HEADER_TE]: "trailers",
-    });
-    const outcome = await new DrawStreamLoad(stream, plan).run(plan.seconds);
-    session.close();
-    return outcome;
-  },
+  run: (plan) => new DrawStreamLoad(plan).run(),
 };
