@@ -4,8 +4,11 @@ import { FILTER_BYTES, type FilterLimits } from "../state/key-filter.js";
 const MEMORY_SHARE = 1 / 4;
 /** Enough for a billion keys, and within what a 32-bit hash and a typed array can address. */
 const BYTES_MAX = 2 ** 31;
-/** Enough rows to span many of LevelDB's blocks, which are the unit of its estimates. */
-const SAMPLE_ROWS = 4096;
+/**
+ * If a table ends within the sample, LevelDB counts its index and its own filter too, which take as much space as 3 000
+ * rows. That must be small beside the sample: an estimate that is over a quarter too low may cost a second load.
+ */
+const SAMPLE_ROWS = 32_768;
 /**
  * A view of this many rows lasts a few seconds. Views shouldn't be much shorter: the binding only frees an iterator's
  * buffer of 256 KiB in a full garbage collection, and one iterator for each page took 2 GB for 100 million keys.
