@@ -14,7 +14,7 @@ const IN_FLIGHT = 4;
 type Call = ServerDuplexStream<StreamNextRequest, StreamNextResponse>;
 
 /** Runs the load on a server that answers `messages` messages on its first stream, and then ends it with `end`. */
-async function runLoad(t: Test, messages: number, end: (call: Call) => void) {
+async function runLoad(t: Test, messages: number, end: (call: Call) => void, seconds = 60) {
   const seen = { streams: 0, answers: 0 };
   const streamNext = (call: Call) => {
     seen.streams += 1;
@@ -33,12 +33,12 @@ async function runLoad(t: Test, messages: number, end: (call: Call) => void) {
   server.addService({ streamNext: SequentialIDServiceService.streamNext }, { streamNext });
   const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", ServerCredentials.createInsecure());
   t.teardown(() => server.forceShutdown());
-  const outcome = await streamLoad.run({ host: "127.0.0.1", port, prefix: "SG", inFlight: IN_FLIGHT, seconds: 0.3 });
+  const outcome = await streamLoad.run({ host: "127.0.0.1", port, prefix: "SG", inFlight: IN_FLIGHT, seconds });
   return { ...outcome, ...seen };
 }
 
 t.test("the load lasts its full time, although a node ends a stream that has reached its age", async (t) => {
-  const { failed, seconds, acknowledged, answers } = await runLoad(t, 1, (call) => call.end());
+  const { failed, seconds, acknowledged, answers } = await runLoad(t, 1, (call) => call.end(), 0.3);
   t.equal(failed, 0, "OK says that the unanswered draws didn't happen");
   t.ok(seconds >= 0.29, `it ran for ${seconds} s`);
   t.equal(acknowledged, answers);
