@@ -37,18 +37,18 @@ async function runLoad(t: Test, messages: number, end: (call: Call) => void, sec
   return { ...outcome, ...seen };
 }
 
-t.test("the load lasts its full time, although a node ends a stream that has reached its age", async (t) => {
+t.test("the gRPC stream benchmark keeps running after the server ends a stream with OK", async (t) => {
   const { failed, seconds, acknowledged, answers } = await runLoad(t, 1, (call) => call.end(), 0.3);
   t.equal(failed, 0, "OK says that the unanswered draws didn't happen");
   t.ok(seconds >= 0.29, `it ran for ${seconds} s`);
   t.equal(acknowledged, answers);
 });
 
-t.test("the draws in flight have failed if their stream ends with an error", async (t) => {
+t.test("the gRPC stream benchmark counts unanswered requests as failed after a stream error", async (t) => {
   const outcome = await runLoad(t, 1, (call) => call.emit("error", { code: status.UNAVAILABLE }));
   t.has(outcome, { acknowledged: IN_FLIGHT, failed: IN_FLIGHT, streams: 1 });
 });
 
-t.test("the load fails if a node ends a stream without any response, as it does while it leaves", async (t) => {
+t.test("the gRPC stream benchmark stops and reports failures if a stream ends with no response", async (t) => {
   t.has(await runLoad(t, 0, (call) => call.end()), { acknowledged: 0, failed: IN_FLIGHT, streams: 1 });
 });

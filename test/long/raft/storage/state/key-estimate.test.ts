@@ -11,7 +11,7 @@ const TABLE_ROWS = 110_000;
 
 const keysIn = (prefix: string) => Array.from({ length: TABLE_ROWS }, () => `${prefix}${randomUUID()}`).sort();
 
-t.test("a table that ends among the first keys doesn't make the estimate too low for a filter", async (t) => {
+t.test("the estimated key count is within 25% even if a LevelDB file ends inside the sample", async (t) => {
   const options = { directory: t.testdir(), writeBufferBytes: 2 ** 26, cacheBytes: 2 ** 20 };
   const documents = keysIn("m1/r/INV/");
   // Each opening moves the rows that were written before it into a table.
