@@ -58,6 +58,7 @@ const OUTDATED: readonly string[] = [
 const STATELESS_FIND = "a4c1f07f";
 
 const RELEASES = [
+  "25897f9c",
   "153d27b8",
   "cf310378",
   "b99b6ff6",

@@ -36,6 +36,7 @@ const RELEASES = [
   { commit: "b99b6ff6", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
   { commit: "cf310378", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
   { commit: "153d27b8", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
+  { commit: "25897f9c", replicas: [5], env: { FOLIO_CONTAINER: "true" } },
 ];
 const HOST = "127.0.0.1";
 /** The learner's index for ports and folders. The voters have 1 to 5. */

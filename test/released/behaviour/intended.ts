@@ -5,5 +5,5 @@ import type { Intended } from "./differences.js";
  * last release's list, so a new release starts with an empty one. Delete the older lists when you add to a new one.
  */
 export const INTENDED: Readonly<Record<string, readonly Intended[]>> = {
-  "153d27b8": [],
+  "25897f9c": [],
 };

@@ -24,6 +24,7 @@ POST cluster/end-skipping {"reason":"imported"}
 
 export const CLUSTER = `
 folio members -o *
+folio members --voters 1 -o json
 ! folio members promote 9
 ! folio doctor
 folio backup folio.backup -o json

@@ -1,4 +1,4 @@
-import { runClientTestsOf } from "../../released/client-tests.js";
+import { runClientTestsOf } from "../../../released/client-tests.js";
 
 // Runs the client tests of the release at this commit against the current code. The first list names its files that
 // the first release did not have, and the second those in test/long/client.
