@@ -227,7 +227,7 @@ export const GET_CLUSTER = defineEndpoint({
           applied_index: 31,
           match_index: 31,
           lag: 0,
-          version: "0.22.0",
+          version: "0.23.0",
           newest_level: 10,
         },
       ],
