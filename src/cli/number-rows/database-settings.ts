@@ -2,6 +2,7 @@
 // never tries TLS by default, and ignores PGSSLROOTCERT.
 
 import { existsSync, readFileSync } from "node:fs";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import type { ConnectionOptions } from "node:tls";
 import type { ClientConfig } from "pg";
@@ -68,7 +69,7 @@ export function readDatabaseSettings(env: NodeJS.ProcessEnv): DatabaseSettings {
   const askForPassword = () =>
     Promise.reject(setupFailure("the database asks for a password: put it in DATABASE_URL or PGPASSWORD"));
   const config = {
-    user: given["user"],
+    user: given["user"] ?? (env["USER"] || processUser()),
     database: given["dbname"],
     password: password ?? askForPassword,
     options: given["options"],
@@ -89,6 +90,15 @@ export function readDatabaseSettings(env: NodeJS.ProcessEnv): DatabaseSettings {
       return { ...config, host, port, ssl, enableChannelBinding: ssl !== false && channel_binding !== "disable" };
     });
   });
+}
+
+/** Containers and cron often don't set USER. */
+function processUser(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    throw setupFailure("this process's user has no name, so put the database's user in DATABASE_URL or PGUSER");
+  }
 }
 
 function checkChoice(name: string, value: string, choices: readonly string[]): void {

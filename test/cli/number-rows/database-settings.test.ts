@@ -1,3 +1,4 @@
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
@@ -15,6 +16,11 @@ t.test("DATABASE_URL wins, and the PG variables supply what it leaves out", asyn
   t.has(fromUrl("postgres://%2Frun%2Fpostgresql/shop"), { host: "/run/postgresql" });
   t.has(fromUrl("postgres://[::1]:5433"), { host: "::1", port: 5433 });
   t.has(fromUrl("postgres://erp@azure:p@ss@db/shop\r\n"), { user: "erp@azure", password: "p@ss", database: "shop" });
+});
+
+t.test("without a user in the URL or PGUSER, it connects as the process's user", async (t) => {
+  t.has(fromUrl("postgres://db/shop", { USER: "maria" }), { user: "maria" });
+  for (const env of [{}, { USER: "" }]) t.has(fromUrl("postgres://db/shop", env), { user: userInfo().username });
 });
 
 t.test("each sslmode tries TLS and checks certificates as psql does", async (t) => {
