@@ -102,6 +102,10 @@ export interface ClusterView {
   readonly archive?: ArchiveView | undefined;
   /** Present while new series skip the safety distance of a restore. */
   readonly skipping?: { readonly time: number; readonly distance: number } | undefined;
+  /** Whether this node has PAUSE_AFTER_RESTORE=true. */
+  readonly pausesAfterRestore?: boolean;
+  /** Whether this node rejects draws because of that setting. It is still ready and healthy. */
+  readonly areDrawsPaused?: boolean;
   readonly isRestoredFromArchive?: boolean;
   readonly ignoredSettings?: readonly IgnoredSetting[] | undefined;
 }

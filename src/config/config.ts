@@ -199,6 +199,8 @@ export interface Config extends ShopConfig {
   /** undefined: no continuous backup. */
   readonly archive: ArchiveLocation | undefined;
   readonly archiveKeepDays: number;
+  /** After a restore or recovery, the node draws no numbers until the skipping has ended. */
+  readonly pauseAfterRestore: boolean;
   readonly autoCreate: boolean;
   /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;
@@ -294,6 +296,7 @@ const environmentSchema = Type.Object({
   SCRUB_INTERVAL_HOURS: integer(0, 500, 24),
   BACKUP_TO: optional("\\S", "a folder, or s3://bucket/path"),
   BACKUP_KEEP_DAYS: integer(1, 36_600, 7),
+  PAUSE_AFTER_RESTORE: flag(false),
   // Other programs read these too, so they are only checked if BACKUP_TO needs them.
   AWS_ACCESS_KEY_ID: optional("", "an access key's id"),
   AWS_SECRET_ACCESS_KEY: optional("", "an access key"),
@@ -538,6 +541,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     scrubIntervalHours: variables.SCRUB_INTERVAL_HOURS,
     archive: variables.BACKUP_TO === undefined ? undefined : parseArchive("BACKUP_TO", variables.BACKUP_TO, env),
     archiveKeepDays: variables.BACKUP_KEEP_DAYS,
+    pauseAfterRestore: variables.PAUSE_AFTER_RESTORE,
     autoCreate: variables.AUTO_CREATE,
     timeZone: variables.TIME_ZONE,
     idempotencyRetentionHours: variables.IDEMPOTENCY_RETENTION_HOURS,

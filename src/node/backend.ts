@@ -9,6 +9,7 @@ import { caughtUp, type MemberReport, propose, type Replica, STOPPING } from "..
 import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceQueries } from "../sequence/public/host.js";
 import { isOneSequence } from "../sequence/public/names.js";
 import type { Command, CommandResult, Query, QueryKind, SeedSettings } from "../sequence/public/requests.js";
+import type { DrawPause } from "./draw-pause.js";
 import { ReadTurns } from "./read-turns.js";
 import { commandAtLevel } from "./replica-calls.js";
 
@@ -77,6 +78,7 @@ export class NodeBackend implements Backend {
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #seedIsAwaited: boolean;
   readonly #clusterFacts: ClusterFacts;
+  readonly #drawPause: DrawPause | undefined;
   readonly #archive: (() => ClusterView["archive"]) | undefined;
   readonly #isJoining: (() => boolean) | undefined;
   readonly #isDiskFull: (() => boolean) | undefined;
@@ -104,6 +106,8 @@ export class NodeBackend implements Backend {
      */
     readonly seedIsAwaited?: boolean;
     readonly clusterFacts?: ClusterFacts;
+    /** Undefined without PAUSE_AFTER_RESTORE. */
+    readonly drawPause?: DrawPause | undefined;
     readonly archive?: () => ClusterView["archive"];
     readonly isJoining?: () => boolean;
     readonly isDiskFull?: () => boolean;
@@ -117,6 +121,7 @@ export class NodeBackend implements Backend {
     this.#seed = options.seed;
     this.#seedIsAwaited = options.seedIsAwaited ?? false;
     this.#clusterFacts = options.clusterFacts ?? { timeZone: "", lastBackup: undefined };
+    this.#drawPause = options.drawPause;
     this.#archive = options.archive;
     this.#isJoining = options.isJoining;
     this.#isDiskFull = options.isDiskFull;
@@ -134,10 +139,21 @@ export class NodeBackend implements Backend {
     this.proposeInternal(this.#seed.command).catch(() => undefined);
   }
 
-  /** Seeds the settings before a draw that is part of a plugin's transaction. @throws OperatingFailure */
-  prepareDraws(): void {
-    if (this.#isSeeding) throw this.#unseededFailure();
-    this.#seedFirst();
+  /**
+   * Runs `propose` if a caller's command may go to the log, and after the seed. A plugin calls this for a transaction
+   * that contains a draw.
+   * @param propose gets what is left of the deadline
+   * @throws OperatingFailure
+   */
+  admit<Result>(command: Command, deadlineMs: number, propose: (restMs: number) => Promise<Result>): Promise<Result> {
+    if (this.#isSeeding) return Promise.reject(this.#unseededFailure());
+    const proposeSeeded = (restMs: number) => {
+      this.#seedFirst();
+      return propose(restMs);
+    };
+    const pause = this.#drawPause;
+    if (pause === undefined || pause.letsPass(command)) return proposeSeeded(deadlineMs);
+    return pause.proposeUnlessPaused(command, deadlineMs, proposeSeeded);
   }
 
   /** Proposes an internal command, without waiting for seeding. */
@@ -177,14 +193,12 @@ export class NodeBackend implements Backend {
   }
 
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
-    if (this.#isSeeding) return Promise.reject(this.#unseededFailure());
-    this.#seedFirst();
     // Only a draw may be dropped when its caller disconnects. If a confirmation were dropped, its number could be
     // released and reused, although a document carries it.
     const isAborted = command.kind === "draw" ? options?.isAborted : undefined;
     const deadlineMs = Math.min(options?.deadlineMs ?? Number.POSITIVE_INFINITY, this.#requestDeadlineMs);
     const graceMs = Math.min(options?.graceMs ?? 0, this.#requestDeadlineMs - deadlineMs);
-    const proposed = this.#submit(command, deadlineMs, { isAborted, graceMs });
+    const proposed = this.admit(command, deadlineMs, (restMs) => this.#submit(command, restMs, { isAborted, graceMs }));
     return proposed.then((result) => this.#futureDates.addTo(command, result));
   }
 
@@ -296,6 +310,8 @@ export class NodeBackend implements Backend {
       lastBackup: this.#clusterFacts.lastBackup,
       archive: this.#archive?.(),
       skipping: this.#clusterFacts.skipping,
+      pausesAfterRestore: this.#drawPause !== undefined,
+      areDrawsPaused: this.#drawPause?.isPaused === true,
       isRestoredFromArchive: this.#clusterFacts.isRestoredFromArchive === true,
       // Report these only when ready. A node that hasn't caught up may compare its variables with outdated settings.
       ignoredSettings: view.ready ? this.#ignoredSettings?.() : undefined,

@@ -20,6 +20,7 @@ import { ignoredSettings, logSettings } from "./bootstrap/ignored-settings.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { Seeder, seedCommand } from "./bootstrap/seeder.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
+import { DrawPause } from "./draw-pause.js";
 import { reportFailedCommands } from "./failed-commands.js";
 import { openSecurity } from "./join/tls.js";
 import { noteMemberChange } from "./member-changes.js";
@@ -128,6 +129,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     // joining node always waits, because it can't know whether the initial members have a SEQUENCES_FILE.
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
     clusterFacts: sequence,
+    drawPause: config.pauseAfterRestore ? new DrawPause(replica, sequence) : undefined,
     archive: () => archiver && config.archive && { ...archiver.status(), location: nameOf(config.archive) },
     isJoining: () => host.isJoining,
     isDiskFull: fullDiskCheck(config.dataDir),

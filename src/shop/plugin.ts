@@ -30,7 +30,7 @@ async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>)
   const log = {
     replica,
     requestDeadlineMs: config.requestDeadlineMs,
-    prepareDraws: () => numbers.prepareDraws(),
+    admitDraw: numbers.admit.bind(numbers),
     onProposed: measureCommands(host, machines.inventory),
   };
   const products = new InventoryQueries(state, machines.inventory, pauseRead);

@@ -13,7 +13,7 @@ import { StockAccess } from "../../src/shop/api/inventory/access.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
 import { proposeParts, sequencePart } from "../../src/shop/backend/parts.js";
 import { GrpcCaller, protocolOf } from "../released/behaviour/grpc-caller.js";
-import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { admitDraw, startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { stopClock } from "../support/clock.js";
 import { startTestServer as startGrpcServer } from "./harness/grpc.js";
@@ -28,7 +28,7 @@ async function failingNode(t: Test) {
   const { replica, numbers, backend: orders } = await startServices(t);
   const settings = { autoCreate: true, idempotencyRetentionMs: 60_000, idempotencyKeysMax: 5000 };
   await proposeParts(
-    { replica },
+    { replica, admitDraw },
     [sequencePart({ kind: "seedSettings", provenance: NO_PROVENANCE, ...settings })],
     1000,
   );
@@ -45,7 +45,7 @@ async function failingNode(t: Test) {
   numbers.run = untilCommit(numbers.run.bind(numbers));
   const reading = { servedBy: 1, leaderId: 1, appliedIndex: 0, lag: 0, clusterHealthy: true };
   const backend: Backend = {
-    propose: (command) => proposeParts({ replica }, [sequencePart(command)], 1000) as Promise<CommandResult>,
+    propose: (command) => proposeParts({ replica, admitDraw }, [sequencePart(command)], 1000) as Promise<CommandResult>,
     query: async (query) => ({ ...reading, answer: await numbers.run(query, replica.time) }),
     cluster: () => ({ ...new ScriptedBackend().cluster(), level: replica.level }),
   };

@@ -194,7 +194,10 @@ t.test("a node without its initial sequences rejects draws with the reason that 
     const backend = backendOf(node, undefined, false);
     const failure = { code: "NOT_EXECUTED", message: backend.cluster().reason };
     t.match(failure.message, expected);
-    t.throws(() => backend.prepareDraws(), failure);
+    await t.rejects(
+      backend.admit({ kind: "draw" } as Command, 1000, async () => "proposed"),
+      failure,
+    );
     await t.rejects(backend.propose({ kind: "draw" } as Command), failure);
   }
 });

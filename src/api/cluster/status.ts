@@ -130,6 +130,16 @@ const response = Type.Object({
       },
     ),
   ),
+  pause_after_restore: Type.Optional(
+    Type.Boolean({ description: "Whether this node has PAUSE_AFTER_RESTORE=true; absent before 0.23.0" }),
+  ),
+  draws_paused: Type.Optional(
+    Type.Boolean({
+      description:
+        "Whether this node rejects draws until the skipping has ended, because of PAUSE_AFTER_RESTORE. This doesn't " +
+        "affect healthy, ready or refusal. Absent before 0.23.0",
+    }),
+  ),
   restored_from_archive: Type.Optional(
     Type.Boolean({ description: "Present if the last restore or recovery read an archive" }),
   ),
@@ -264,6 +274,8 @@ export const GET_CLUSTER = defineEndpoint({
       ...(view.skipping && {
         skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
       }),
+      pause_after_restore: view.pausesAfterRestore === true,
+      draws_paused: view.areDrawsPaused === true,
       ...(isOwner && view.isRestoredFromArchive === true && { restored_from_archive: true }),
       ...(isOwner && ignoredSettings.length > 0 && { ignored_settings: [...ignoredSettings] }),
       ...(view.recentElections !== undefined && { recent_elections: view.recentElections }),

@@ -49,8 +49,8 @@ export interface PluginHost {
   readonly logger: Logger;
   readonly stores: Pick<ReplicaHost, "state" | "directories" | "pauseRead">;
   readonly replica: Replica;
-  /** Reads sequences. Call `prepareDraws` before proposing a transaction that draws a number. */
-  readonly numbers: Pick<NodeBackend, "query" | "prepareDraws">;
+  /** Reads sequences. A transaction that draws a number must be proposed through `admit`. */
+  readonly numbers: Pick<NodeBackend, "query" | "admit">;
   readonly access: ApiKeys;
   readonly configuredKeys: Pick<ConfiguredKeys, "current" | "onChange">;
   /** A plugin registers its metrics here. */

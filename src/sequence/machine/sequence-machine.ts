@@ -96,6 +96,20 @@ export class SequenceMachine implements Machine {
     return this.tables.settings()?.timeZone ?? "";
   }
 
+  get isSkipping(): boolean {
+    return isSkipping(this.tables.restore());
+  }
+
+  /**
+   * Whether the command asks for new numbers. A confirmation only does so for a late-binding reservation that is still
+   * open, since that holds no numbers until it is confirmed.
+   */
+  takesNumbers(command: Command): boolean {
+    if (command.kind !== "confirm") return command.kind === "draw" || command.kind === "reserve";
+    const reservation = command.reservation === "" ? undefined : this.tables.reservation(command.reservation);
+    return reservation?.late === true && reservation.settled === undefined;
+  }
+
   /** The last restore, while new series skip its safety distance. */
   get skipping(): { readonly time: number; readonly distance: number } | undefined {
     const restore = this.tables.restore();

@@ -31,8 +31,6 @@ export interface OrderPartsOptions {
   readonly numbers: Pick<Backend, "query">;
   /** The prefix that invoices are numbered from. */
   readonly invoicePrefix: string;
-  /** Proposes the cluster's initial settings if they are missing, since a draw needs them. @throws OperatingFailure */
-  readonly prepareDraws: () => void;
 }
 
 /**
@@ -106,7 +104,6 @@ export class OrderParts {
 
   /** Builds the draw of an invoice number. @param purpose links the number to its order, once that has an id */
   draw(documentRef: string, author: Author, purpose = ""): NumberPart {
-    this.#options.prepareDraws();
     const draw: Draw = {
       kind: "draw",
       provenance: provenanceOf(author, purpose),

@@ -33,7 +33,7 @@ import { acts, type Outcome, readable, refuses } from "../domain/orders/outcome.
 import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
 import type { CreditedLine, CreditNote, Order, User } from "../domain/orders/state.js";
 import { creditReference, type NumberPart, OrderParts, type OrderPartsOptions } from "./order-parts.js";
-import { type OnProposed, orderPart, type Part, proposeParts } from "./parts.js";
+import { type AdmitDraw, type OnProposed, orderPart, type Part, proposeParts } from "./parts.js";
 
 interface OrdersBackendOptions extends OrderPartsOptions {
   readonly replica: Pick<Replica, "propose" | "read" | "level">;
@@ -41,6 +41,7 @@ interface OrdersBackendOptions extends OrderPartsOptions {
   readonly trail: AuditTrail;
   readonly requestDeadlineMs: number;
   readonly onProposed?: OnProposed;
+  readonly admitDraw: AdmitDraw;
   /** The seller printed on invoices. */
   readonly seller?: string | undefined;
   /** The currency of the prices in stock; "" if they apply in any currency. */

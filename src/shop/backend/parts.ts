@@ -1,4 +1,5 @@
 import { invariant } from "../../lib/assert.js";
+import type { NodeBackend } from "../../node/backend.js";
 import { proposeAtLevel } from "../../node/replica-calls.js";
 import type { CommandPart, Replica } from "../../raft/host.js";
 import { encodeCommand as encodeSequenceCommand, SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
@@ -22,6 +23,15 @@ export interface Part extends CommandPart {
 /** Called as soon as a command is proposed. */
 export type OnProposed = (parts: readonly Part[], result: Promise<unknown>) => void;
 
+/** Lets the node prepare or reject a command that draws a number. */
+export type AdmitDraw = NodeBackend["admit"];
+
+interface Log {
+  readonly replica: Pick<Replica, "propose" | "level">;
+  readonly admitDraw: AdmitDraw;
+  readonly onProposed?: OnProposed;
+}
+
 export function sequencePart(command: Command): Part {
   return {
     machine: SEQUENCE_MACHINE_ID,
@@ -42,14 +52,17 @@ export function orderPart(body: OrdersCommand["body"], author: OrdersCommand["au
 
 /** Proposes the parts as one command, if the cluster's level supports all of them. */
 export function proposeParts(
-  { replica, onProposed }: { readonly replica: Pick<Replica, "propose" | "level">; readonly onProposed?: OnProposed },
+  { replica, admitDraw, onProposed }: Log,
   parts: readonly Part[],
   deadlineMs: number,
 ): Promise<unknown> {
   const [first, ...joined] = parts.map(({ machine, payload }) => ({ machine, payload }));
   invariant(first !== undefined, "a command has a part");
   const level = Math.max(...parts.map((part) => part.level));
-  const result = proposeAtLevel(replica, joined.length === 0 ? first : { ...first, joined }, { level, deadlineMs });
+  const command = joined.length === 0 ? first : { ...first, joined };
+  const propose = (restMs: number) => proposeAtLevel(replica, command, { level, deadlineMs: restMs });
+  const draw = parts.find(({ numbering }) => numbering?.kind === "draw")?.numbering;
+  const result = draw === undefined ? propose(deadlineMs) : admitDraw(draw, deadlineMs, propose);
   onProposed?.(parts, result);
   return result;
 }

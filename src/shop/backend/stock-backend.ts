@@ -12,7 +12,7 @@ import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import type { EventPage, Product, ProductPage, Share } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
-import { type OnProposed, type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
+import { type AdmitDraw, type OnProposed, type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
 
 /** Long lists are split into parts of this many items, so that applying one entry doesn't delay Raft's heartbeats. */
 const ITEMS_PER_ENTRY = 100;
@@ -34,8 +34,7 @@ interface StockBackendOptions {
   readonly orders: Pick<OrdersQueries, "unshipped">;
   readonly requestDeadlineMs: number;
   readonly onProposed?: OnProposed;
-  /** Proposes the cluster's initial settings if they are missing, since a draw needs them. @throws OperatingFailure */
-  readonly prepareDraws: () => void;
+  readonly admitDraw: AdmitDraw;
 }
 
 /** Reads and changes stock for the API. */
@@ -76,7 +75,6 @@ export class StockBackend implements StockPort {
       return outcomes.map((outcome, place) => problems[place] ?? outcome);
     }
     const part = stockPart(withSequence(command, numberFrom));
-    this.#options.prepareDraws();
     const draw = sequencePart(drawFor(command, numberFrom, rights));
     const results = await this.#propose([draw, part], deadlineMs ?? requestDeadlineMs);
     return (results as TransactionResults).get(INVENTORY_MACHINE_ID) as readonly Outcome[];

@@ -5,7 +5,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import { type Part, proposeParts, sequencePart, stockPart } from "../../../src/shop/backend/parts.js";
 import { measureCommands } from "../../../src/shop/node/metrics.js";
 import { draw } from "../../sequence/world.js";
-import { LoneReplica } from "../api/inventory/stock-edge.js";
+import { admitDraw, LoneReplica } from "../api/inventory/stock-edge.js";
 
 function measuredShop() {
   const replica = new LoneReplica(NEWEST_LEVEL);
@@ -18,7 +18,11 @@ function measuredShop() {
     await new Promise(setImmediate);
     return metrics.metrics();
   };
-  return { replica, scrape, propose: (...parts: Part[]) => proposeParts({ replica, onProposed }, parts, 1000) };
+  return {
+    replica,
+    scrape,
+    propose: (...parts: Part[]) => proposeParts({ replica, admitDraw, onProposed }, parts, 1000),
+  };
 }
 
 const sales = [{ number: 1, productId: "unknown", quantity: 3, idempotencyKey: "sale", version: 0, time: 0 }];

@@ -1,7 +1,7 @@
 import t from "tap";
 import { orderPart, proposeParts, sequencePart, stockPart } from "../../../src/shop/backend/parts.js";
 import { draw } from "../../sequence/world.js";
-import { LoneReplica } from "../api/inventory/stock-edge.js";
+import { admitDraw, LoneReplica } from "../api/inventory/stock-edge.js";
 
 const change = { productId: "nut", delta: -1, version: 1, idempotencyKey: "key" };
 const body = { $case: "update" as const, value: { changes: [change], keyRetentionMs: 1000 } };
@@ -19,7 +19,7 @@ t.test("a command with several parts is rejected until the cluster's level suppo
       const replica = new LoneReplica(level);
       // The fake replica fails every proposal with this code, which shows that the command got past the level check.
       replica.failure = ["OUTCOME_UNKNOWN", "proposed"];
-      return proposeParts({ replica }, parts, 1000);
+      return proposeParts({ replica, admitDraw }, parts, 1000);
     };
     await t.rejects(proposedAt(level - 1), { code: "NOT_EXECUTED" }, `${name} is rejected at level ${level - 1}`);
     await t.rejects(proposedAt(level), { code: "OUTCOME_UNKNOWN" }, `it reaches the replica at level ${level}`);

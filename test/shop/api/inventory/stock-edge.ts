@@ -9,6 +9,7 @@ import { mountMachines } from "../../../../src/recovery/state-machines.js";
 import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
 import { buildStockApp, type StockServerOptions } from "../../../../src/shop/api/inventory/app.js";
+import type { AdmitDraw } from "../../../../src/shop/backend/parts.js";
 import { StockBackend } from "../../../../src/shop/backend/stock-backend.js";
 import type { InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
@@ -76,7 +77,7 @@ export function stockOf(node: LoneReplica, replica: Pick<Replica, "propose" | "r
     queries,
     orders,
     requestDeadlineMs: 1000,
-    prepareDraws: () => undefined,
+    admitDraw,
   });
 }
 
@@ -139,3 +140,6 @@ export async function create(edge: StockServer, ...products: readonly (readonly 
   };
   await edge.call("POST", "/v1/admin/products/create", body);
 }
+
+/** Stands in for a node that is seeded and not paused. */
+export const admitDraw: AdmitDraw = (_draw, deadlineMs, propose) => propose(deadlineMs);

@@ -7,7 +7,7 @@ import { SHOP_DOCUMENTS } from "../../../../src/shop/backend/order-parts.js";
 import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";
 import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";
 import { recordResponses } from "../../../api/harness/documented-responses.js";
-import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
+import { admitDraw, LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
 interface Answer {
   readonly status: number;
@@ -81,7 +81,7 @@ export async function startServices(
     requestDeadlineMs: 1000,
     seller: "Lamps & More\n1 Main St, Springfield",
     steadyNow: () => replica.time,
-    prepareDraws: () => undefined,
+    admitDraw,
   });
   const start = async (service: ServiceName): Promise<RestApp> => {
     const app = await buildServiceApp({
