@@ -1,7 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { root } from "./paths.mjs";
 import { PrepareError, run, say } from "./step.mjs";
+
+/** npm's codes for a registry that it can't reach, can't trust, or that fails or turns it away. */
+const NETWORK_FAILURE =
+  /\bcode (ENOTFOUND|EAI_\w+|ECONN\w+|E(NET|HOST)\w+|\w*TIMED?OUT|EPROTO|ENOTCACHED|FETCH_ERROR|E[45]\d\d|\w*(CERT|SIGNATURE)\w*)\b/;
 
 function readPackages(path) {
   try {
@@ -42,20 +47,25 @@ export async function install(wanted) {
   const scope = workspaces.map((folder) => `--workspace=${folder}`);
   if (scope.length > 0) scope.push("--workspaces", "--include-workspace-root");
   // npm passes on the options of the command that runs this script, and `npm pack --dry-run` still has to install.
-  const settings = "--include=dev --no-save --no-dry-run --no-global";
+  // Some packages list only the versions of Node that existed when they were published, and run on later ones too.
+  const settings = "--include=dev --no-save --no-dry-run --no-global --no-engine-strict";
+  let errors = "";
   const npmInstall = (options) =>
     run(`npm install ${scope.join(" ")} ${settings} ${options}`, [], {
       env: { ...process.env, FOLIO_PREPARING: "1" },
       // On Windows, npm is a .cmd file, which needs a shell.
       shell: true,
+      onErrorOutput: (text) => {
+        errors += text;
+      },
     });
   // Try npm's cache first: versions are locked, so there is no need to ask the registry about each package. That fails
   // if the cache predates a locked version, and we then retry online.
   if ((await npmInstall("--prefer-offline --fetch-retries=0 --loglevel=silent")) === 0) return;
   const outcome = await npmInstall("--loglevel=error");
   if (outcome === 0) return;
-  throw new PrepareError(
-    `npm could not install the packages (${outcome}); its message is above. ` +
-      "The first run needs network access, or a registry mirror configured in npm.",
-  );
+  const advice = NETWORK_FAILURE.test(stripVTControlCharacters(errors))
+    ? " The first run needs network access, or a registry mirror configured in npm."
+    : "";
+  throw new PrepareError(`npm could not install the packages (${outcome}); its message is above.${advice}`);
 }

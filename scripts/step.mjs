@@ -9,14 +9,16 @@ export function say(text) {
 }
 
 /**
- * Runs a program with its output on stderr, since stdout belongs to the user's command. @returns its exit code or
- * signal
+ * Runs a program with its output on stderr, since stdout belongs to the user's command.
+ * @param options those of `spawn`, and `onErrorOutput`, which also gets what the program writes to stderr
+ * @returns its exit code or signal
  */
-export function run(program, args, options = {}) {
-  const child = spawn(program, args, { cwd: root, stdio: ["ignore", 2, 2], ...options });
+export function run(program, args, { onErrorOutput, ...options } = {}) {
+  const child = spawn(program, args, { cwd: root, stdio: ["ignore", 2, onErrorOutput ? "pipe" : 2], ...options });
+  child.stderr?.on("data", onErrorOutput).pipe(process.stderr);
   return new Promise((resolve, reject) => {
     child.once("error", (error) => reject(new PrepareError(`${program} could not be run: ${error.message}`)));
-    child.once("exit", (code, signal) => resolve(code ?? signal));
+    child.once("close", (code, signal) => resolve(code ?? signal));
   });
 }
 

@@ -22,7 +22,7 @@ jobs:
         stages:
           - checks commands seeds simulated
           - clients generators earlier-images
-          - package
+          - first-start package
           - tests
     runs-on: ubuntu-latest
     container: node:24-bookworm

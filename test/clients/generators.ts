@@ -69,8 +69,7 @@ t.test("clients generated from a node without API keys work against a node that 
     join(folder, "package.json"),
     '{ "type": "module", "allowScripts": { "node": true, "esbuild": true } }',
   );
-  // `npm run` passes on our own engine-strict, but the tools will run with the Node that is installed beside them.
-  await shell(`npm install --prefer-offline --no-audit --no-engine-strict ${TOOLS}`);
+  await shell(`npm install --prefer-offline --no-audit ${TOOLS}`);
   const open = await inProcessCluster(t, { nodes: 1, env: SHOP });
   const guarded = await inProcessCluster(t, { nodes: 1, env: { ...SHOP, API_KEYS: KEY } });
   await saveDocument(open.rest(1), folder);

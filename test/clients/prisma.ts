@@ -29,7 +29,7 @@ t.test("the example for Prisma survives crashes, stuck invoices and faults of it
   writeFileSync(join(cwd, "schema.prisma"), exampleOf("prisma/schema.prisma"));
   writeFileSync(join(cwd, "package.json"), '{ "type": "module" }');
   writeFileSync(join(cwd, "tsconfig.json"), exampleOf("prisma/tsconfig.json"));
-  await shell(`npm install --prefer-offline --no-audit --no-engine-strict --ignore-scripts ${PACKAGES}`);
+  await shell(`npm install --prefer-offline --no-audit --ignore-scripts ${PACKAGES}`);
   symlinkSync(root, join(cwd, "node_modules/folio-numbers"));
   await shell('node_modules/.bin/prisma generate && node "$TSC"');
 

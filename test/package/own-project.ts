@@ -18,7 +18,7 @@ export interface Guide {
  * The environment variables that npm and tap set for Folio's checkout. npm would apply them to the test project too.
  */
 const aboutCheckout =
-  /^(npm_(lifecycle|package|command|config_(local_prefix|engine_strict|omit_|loglevel))|INIT_CWD|NODE_OPTIONS|TAP)/i;
+  /^(npm_(lifecycle|package|command|config_(local_prefix|omit_|loglevel))|INIT_CWD|NODE_OPTIONS|TAP)/i;
 
 function cleanEnvironment(): NodeJS.ProcessEnv {
   const all = Object.entries(process.env);

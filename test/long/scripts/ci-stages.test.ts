@@ -43,6 +43,8 @@ t.test(
     t.strictSame(further, [
       "mutants",
       "other-nodes",
+      "oldest-start",
+      "first-test",
       "other-postgres",
       "other-images",
       "other-releases",
