@@ -37,7 +37,8 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
     return refused(`This needs three running nodes, and there ${present === 1 ? "is" : "are"} ${present}.`);
   const steps: string[] = [];
   const self = backend.cluster().nodeId;
-  if (backend.cluster().leaderId === self) {
+  const handsOver = backend.cluster().leaderId === self;
+  if (handsOver) {
     await administration.changeMembers({ kind: "transfer", id: undefined });
     steps.push(`Node ${self} is running this demo and can't be killed, so it transfers leadership first.`);
   }
@@ -75,6 +76,7 @@ export async function failoverDemo({ backend, administration, numbers, run, kill
     elected_ms: Math.round(killedMs - startedMs) + Math.round(electionMs),
     old_leader_id: leader.id,
     new_leader_id: next.id,
+    ...(handsOver && { handed_over_by: self }),
   };
   return { name, steps, sequences: drawn, success, summary, ...(timeline && { timeline }) };
 }

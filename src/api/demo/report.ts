@@ -8,6 +8,11 @@ export const timelineSchema = Type.Object(
     elected_ms: Type.Integer({ description: "When the new leader was known, counted from the first draw" }),
     old_leader_id: Type.Integer(),
     new_leader_id: Type.Integer(),
+    handed_over_by: Type.Optional(
+      Type.Integer({
+        description: "The node that ran the demo, if it was the leader and first handed over to `old_leader_id`",
+      }),
+    ),
   },
   { description: "The course of a failover. Only present if a leader was killed and another took over" },
 );
