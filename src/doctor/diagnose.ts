@@ -1,12 +1,12 @@
 import type { Cluster, Member } from "../api-calls/responses.js";
 import { isLoopback } from "../lib/net/loopback.js";
-import { RESTORE_RULE, RESTORE_STEPS } from "../lib/restore-rule.js";
 import { accessFindings } from "./access.js";
 import type { Finding } from "./finding.js";
 import { LinkSurvey } from "./links.js";
 import { describeNode, type FullReport, hasCluster, type NodeReport } from "./node-report.js";
 import { explainOutage, isArchiveExplained, issuesNumbers, mergeNodes, SEE_REASONS, WHY_IT_STOPPED } from "./outage.js";
 import { checkOwnClock } from "./own-clock.js";
+import { checkRestore } from "./restore.js";
 import { checkScaleDown } from "./scale-down.js";
 
 export type { Finding };
@@ -68,6 +68,7 @@ function diagnoseCluster(reports: readonly NodeReport[], now: number): readonly 
   if (!isServing) return [...first, ...diagnoseOutage(responding, best, silent, reports), ...pairs];
   const findings = [
     ...first,
+    ...checkRestore(cluster, responding),
     ...pairs,
     ...mergeNodes(responding.flatMap(checkReadiness)),
     ...responding.flatMap(checkWarning),
@@ -78,7 +79,6 @@ function diagnoseCluster(reports: readonly NodeReport[], now: number): readonly 
     ...checkVersions(cluster),
     ...checkIdempotencyKeys(best),
     ...checkArchive(responding),
-    ...checkSkipping(cluster),
     ...checkBackup(cluster, now),
     ...checkFailedCommands(best, now),
     ...certificates.filter(({ hasExpired }) => !hasExpired).map(({ finding }) => finding),
@@ -371,15 +371,6 @@ export function archiveNotes(reports: readonly NodeReport[]): readonly string[] 
   return [
     "this cluster was restored from an archive, but has no BACKUP_TO. Unless it is a drill, set that on every node, or the next restore repeats its numbers",
   ];
-}
-
-/** After a restore, counters skip a safety distance until an operator ends that. This reminds them to. */
-function checkSkipping({ skipping }: Cluster): readonly Finding[] {
-  if (skipping === undefined) return [];
-  const count = skipping.distance > 0 ? skipping.distance : "the lost";
-  const problem = `since the restore on ${skipping.restored_at.slice(0, 10)}, new sequences, sites and periods skip ${count} numbers, so next year would start with a gap`;
-  const remedy = `${RESTORE_RULE}. Then run folio end-skipping --reason TEXT (${RESTORE_STEPS})`;
-  return [{ about: CLUSTER, problem, remedy }];
 }
 
 function checkBackup(cluster: Cluster, now: number): readonly Finding[] {

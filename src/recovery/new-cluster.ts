@@ -101,17 +101,19 @@ function describeSeries({ prefix, period, scopeKey, isKnown, outcome }: SkippedS
  */
 function reminder(safetyDistance: number, firstUseDistance: number | undefined): string {
   const rule =
-    `So that no number repeats, ${RESTORE_RULE}. The steps are in ${RESTORE_STEPS}, ` +
+    `So that no number repeats, let no client draw until ${RESTORE_RULE}. The steps are in ${RESTORE_STEPS}, ` +
     "or for a program that embeds Folio in docs/embedding.md#restore-an-embedded-node.";
   if (firstUseDistance !== undefined) {
     const count = firstUseDistance > 0 ? firstUseDistance : "the lost";
     return (
       `${rule} New sequences, sites and periods skip ${count} numbers at their first draw, because the lost data may have used them. ` +
-      "After the import, run `folio end-skipping --reason <text>`, or next year starts with a gap."
+      "Run `folio finish-restore <file>...` with each application's list: it imports the lost numbers and ends the skipping. " +
+      "Until then, a node with PAUSE_AFTER_RESTORE=true draws nothing, and any other node does draw."
     );
   }
-  if (safetyDistance > 0) return rule;
-  return `${rule} That import needs a safety distance of at least 1: if any numbers were lost, run this command again with --safety-distance (and --replace, for a restore) before you start the node.`;
+  const unpaused = `${rule} No skipping was started, so nothing will pause, even with PAUSE_AFTER_RESTORE=true.`;
+  if (safetyDistance > 0) return unpaused;
+  return `${unpaused} The pause, like the import, needs a safety distance of at least 1: if any numbers were lost, run this command again with --safety-distance (and --replace, for a restore) before you start the node.`;
 }
 
 /** The cluster's time never goes back by itself, so a fast clock here would date every later number. */

@@ -22,9 +22,7 @@ const SKIPPING_ENDED_CSV = ["message", "was_skipping"];
 
 export function endSkippingCommand() {
   const command = defineCommand("end-skipping", { effect: REPEATABLE_WRITE, exitCodes: WRITE_CODES })
-    .description(
-      "stop skipping a restore's safety distance; first redo lost changes and import lost numbers (administrators)",
-    )
+    .description("end a restore's skipping and pause without the checks of finish-restore (administrators)")
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
     .option("-y, --yes", "don't ask about counters that could repeat numbers; scripts are never asked")
     .option("--client-id <text>", "the client id to record in the audit trail");
@@ -53,7 +51,7 @@ async function confirm(client: Api): Promise<string> {
   process.stderr.write(risk);
   await requireYes(
     "End the skipping anyway?",
-    "nothing was changed: first redo any lost changes to your sequences, and then import their lists with folio import",
+    "nothing was changed: first redo any lost changes to your sequences, and then import their lists with folio finish-restore",
   );
   return risk;
 }

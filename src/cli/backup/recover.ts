@@ -67,6 +67,8 @@ the one with the highest "log ends at entry". If the command fails or is interru
 It then resumes with the larger of both safety distances. If BACKUP_TO is set, it says whether a restore would lose less. It also
 skips the numbers in that archive, which it replays in TMPDIR.
 
+Afterwards, run folio finish-restore, which needs a safety distance of at least 1. docs/operations/disasters.md has all the steps.
+
 Examples:
   $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1
   $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1 --safety-distance 1000 --yes`;

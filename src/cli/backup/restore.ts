@@ -108,6 +108,8 @@ before-restore-*. Every restore also skips the numbers in BACKUP_TO, if that is 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
 ADMIN_API_KEYS, and create new ones once the lost numbers are imported. If no key has been revoked since, you can use --keep-keys.
 
+Afterwards, run folio finish-restore. docs/operations/disasters.md has all the steps.
+
 Examples:
   $ folio restore s3://backups/folio --dry-run
   $ folio restore s3://backups/folio --data-dir ./data/node-1 --node-id 1 --address 10.0.0.1:7070 --safety-distance auto
@@ -131,7 +133,7 @@ function untilTime(text: string): number {
 async function confirmNoDistance({ safetyDistance, drill, yes }: RestoreOptions): Promise<void> {
   if (safetyDistance !== undefined || drill || yes || !isInteractive()) return;
   await requireYes(
-    "Warning: without --safety-distance, the numbers drawn since this backup can be issued again, and importing them needs a distance of at least 1.\nRestore it anyway?",
+    "Warning: without --safety-distance, the numbers drawn since this backup can be issued again, and nothing will pause. Importing them needs a distance of at least 1.\nRestore it anyway?",
     "nothing was changed: add --safety-distance with more than any sequence has drawn since the backup",
   );
 }

@@ -13,6 +13,7 @@ import type { NodeReport } from "../../doctor/node-report.js";
 import { outageVerdict, readyAddresses } from "../../doctor/outage.js";
 import { THIS_MACHINE } from "../../doctor/own-clock.js";
 import { portalNotes } from "../../doctor/portals.js";
+import { pauseNotes } from "../../doctor/restore.js";
 import { runtimeNotes } from "../../doctor/runtime.js";
 import { recheckOutage } from "../../doctor/second-look.js";
 import { formatSecurityReport, securityReport } from "../../doctor/security-report.js";
@@ -84,6 +85,7 @@ export function doctorCommand() {
       ...(hasResumed ? [RESUMED] : []),
       ...archiveNotes(reports),
       ...settingNotes(reports),
+      ...pauseNotes(reports),
       ...signingKeyNotes(reports),
       ...accessNotes(reports).map(formatFinding),
       ...callerNotes(reports),

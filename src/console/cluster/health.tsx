@@ -13,12 +13,13 @@ export function Health({ error }: { readonly error: Error | undefined }) {
     const needsKey = error instanceof CallFailure && error.needsKey;
     return <p class="health">{needsKey ? "A valid key is needed" : "The cluster's state is unknown"}</p>;
   }
-  const kind = isOutage(condition) ? "bad" : condition === "healthy" || isTenantKey ? "good" : "fair";
+  const isStopped = isOutage(condition) || cluster?.draws_paused === true;
+  const kind = isStopped ? "bad" : condition === "healthy" || isTenantKey ? "good" : "fair";
   const dot = <span class={`dot ${kind}`} aria-hidden="true" />;
   return isTenantKey ? (
     <p class="health">
       {dot}
-      {isOutage(condition) ? "Unavailable" : "Available"}
+      {isStopped ? "Unavailable" : "Available"}
     </p>
   ) : (
     <a class="health" href={linkTo(["cluster"])}>
@@ -33,6 +34,7 @@ function describe(condition: Condition, cluster: Cluster | undefined): string {
   const { nodes, leader_id: leader } = cluster;
   if (condition === "noMajority") return `No majority: ${nodesText(nodes)}`;
   if (condition === "stopped") return `Draws have stopped: ${nodesText(nodes)}`;
+  if (cluster.draws_paused === true) return `Draws are paused: ${nodesText(nodes)}`;
   const down = nodes.filter(({ reachable }) => !reachable).length;
   return `${down === 0 ? "Healthy" : `${down} down`}: ${nodesText(nodes)}, node ${leader} leads`;
 }
@@ -48,7 +50,7 @@ function nodesText(nodes: Cluster["nodes"]): string {
 /** Says on every page that the cluster doesn't serve, and why. @param heardAt when a node last gave its status */
 export function OutageNotice({ heardAt }: { readonly heardAt: Date | undefined }) {
   const { cluster, condition, isTenantKey } = useShared();
-  if (!isOutage(condition)) return null;
+  if (!isOutage(condition)) return cluster?.draws_paused === true ? <PauseNotice /> : null;
   const [title, cause] =
     cluster === undefined || condition === "unreachable"
       ? ["No node responds.", silence(heardAt)]
@@ -60,6 +62,17 @@ export function OutageNotice({ heardAt }: { readonly heardAt: Date | undefined }
     <div class="outage no-print" role="alert">
       <p class="outage-text">
         <strong>{title}</strong> {cause} Grey figures aren't being updated. The page reconnects by itself.
+      </p>
+    </div>
+  );
+}
+
+function PauseNotice() {
+  return (
+    <div class="outage no-print" role="alert">
+      <p class="outage-text">
+        <strong>Draws are paused.</strong> The cluster was restored or recovered, and issues no new numbers until an
+        administrator runs <code>folio finish-restore</code>. Everything else works.
       </p>
     </div>
   );

@@ -35,7 +35,7 @@ t.test(
     });
     await old.stop();
     const restore = await world.restore(world.archive, "new", "--safety-distance", "1000", "-o", "table");
-    t.match(restore.stdout, /skip 1000 numbers at their first draw.*`folio end-skipping/);
+    t.match(restore.stdout, /skip 1000 numbers at their first draw.*`folio finish-restore/);
 
     const node = await world.start("new", env);
     t.equal(await node.draw("INV"), 1002, "a series from the backup skips only once");

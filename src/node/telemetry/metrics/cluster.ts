@@ -31,6 +31,7 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
   const healthy = gauge("raft_cluster_healthy", "1 if a leader is known and a quorum responded recently.");
   const ready = gauge("raft_node_ready", "1 if this node is ready to serve requests.");
   const draws = gauge("draws_possible", "1 if this node and its leader would execute a draw now.");
+  const paused = gauge("draws_paused", "1 if this node rejects draws until a restore is finished.");
   const timeAhead = gauge("cluster_time_ahead_seconds", "How far the cluster's time is ahead of this node's clock.");
   const skew = gauge(
     "clock_skew_seconds",
@@ -62,7 +63,8 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
     voters.set(cluster.nodes.filter(({ kind }) => kind === "voter").length);
     healthy.set(cluster.hasQuorum ? 1 : 0);
     ready.set(cluster.ready ? 1 : 0);
-    draws.set(Number(cluster.refusal === ""));
+    draws.set(Number(executesDraws(cluster)));
+    paused.set(Number(cluster.areDrawsPaused === true));
     timeAhead.set(cluster.timeAheadMs / 1000);
     skew.set((cluster.clockSkewMs ?? 0) / 1000);
     backup.set((cluster.lastBackup?.time ?? 0) / 1000);
@@ -79,6 +81,10 @@ export function registerClusterGauges(registry: Registry, view: () => ClusterVie
       if (node.lag !== undefined) lag.set({ member: String(node.id) }, node.lag);
     }
   }
+}
+
+function executesDraws({ refusal, areDrawsPaused }: ClusterView): boolean {
+  return refusal === "" && areDrawsPaused !== true;
 }
 
 /** @returns the function that sets them */

@@ -110,7 +110,7 @@ t.test(
     const restore = ["restore", archive, ...node, "--drill", "--safety-distance", "0", "-o", "table"];
     t.match(await folio([...restore, "--replace"], env), { code: 2, stderr: /--drill.*--replace/ });
     const { stdout } = await folio(restore, env);
-    t.notMatch(stdout, /stop all nodes|end-skipping/i);
+    t.notMatch(stdout, /stop all nodes|finish-restore/i);
     t.equal(startCommands(stdout).join, "", "there is only one command");
     const drill = paste(startCommands(stdout).start, 1, env);
     t.equal(await drill.draw(), 6);

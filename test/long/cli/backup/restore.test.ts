@@ -99,6 +99,7 @@ t.test("without a safety distance, a restore or recovery says what the import ne
     const words = [...command, "--node-id", "1", "-o", "table"];
     const { stdout } = await folio(words);
     t.match(stdout, RESTORE_RULE);
+    t.match(stdout, /nothing will pause, even with PAUSE_AFTER_RESTORE=true/);
     t.match(stdout, /needs a safety distance of at least 1: .* run this command again with --safety-distance/);
     t.match(await folio([...words, "--safety-distance", "1"]), { code: 0 });
     const { node, restPort } = await soloNode(command.at(-1) ?? "", 1, "admin-key");
