@@ -142,7 +142,10 @@ export interface DayCount {
   readonly day: number;
   /** The numbers in use. Before the rule `reuseInOrder`, numbers still counted after a release or a void. */
   readonly count: number;
-  /** The void numbers, which may be cancelled invoices; undefined: none. */
+  /**
+   * How many void numbers block earlier dates, because they may be cancelled invoices; undefined: none. It doesn't say
+   * which ones. So if two void numbers have this day and only one blocks, correcting the other's date may lift the block.
+   */
   readonly voids?: number | undefined;
   /** No number above this counter is dated before the day; undefined if that is unknown. */
   readonly highestBefore?: number | undefined;
