@@ -19,7 +19,8 @@ import { mayStemFromSkip } from "./dormant-counters.js";
 import { issuedExtent } from "./restored-counters.js";
 import { isSkipping } from "./since-restore.js";
 
-// What a change of the format, reset rule, scope or fiscal year does to the bounds in position.ts:
+// What a change of the format, reset rule, scope or fiscal year does to the bounds in position.ts. README.md shows each
+// of these rules in an example.
 //
 // 1. A carried counter holds in every format until Folio has issued numbers beyond it, since a new format may just be a
 //    correction that matches the previous system's. From then on it is *tied* to the formats that were used until then,
