@@ -1,9 +1,9 @@
 -- Exports your numbered invoices, for a first import, the month's end and a restore:
 --
---   psql "$DATABASE_URL" --csv -f export.sql -v prefix=INV -v month=2026-12 > shop.csv
+--   psql -X "$DATABASE_URL" --csv -f export.sql -v prefix=INV -v month=2026-12 > shop.csv
 --
 -- Without month, it exports every month, and without prefix, every sequence. '*:INV' means all tenants' INV.
--- Run it as a user that no row-level policy applies to.
+-- Run it as a user that no row-level policy applies to. -X keeps your .psqlrc from changing the output.
 
 -- Without these, psql exits with 0 after an error, and holds the whole list in memory.
 \set ON_ERROR_STOP on
@@ -12,9 +12,9 @@
 \if :{?prefix} \else \set prefix '' \endif
 \if :{?month} \else \set month '' \endif
 
-SELECT number AS full_number, to_char(dated, 'YYYY-MM-DD') AS document_date, id AS document_ref,
+SELECT number AS full_number, coalesce(to_char(dated, 'YYYY-MM-DD'), '') AS document_date, id AS document_ref,
   CASE WHEN is_void THEN 'void' ELSE 'valid' END AS status,
-  substring(prefix FROM '[^:]*$') AS sequence, substring(prefix FROM '(.*):') AS tenant
+  substring(prefix FROM '[^:]*$') AS sequence, coalesce(substring(prefix FROM '(.*):'), '') AS tenant
 FROM (
   -- For another table, change only the next line. Read the table itself, so that a mistake in a view shows up as a
   -- difference. Use false as the last column if you never cancel an invoice by voiding its number.

@@ -23,7 +23,8 @@ More commands:
   Closing    report, close, periods, summary, correct-date
   Auditing   audit, events, validate, export, checkpoints, verify
   Nodes      node, keys, certs, clock, change-settings, repair, debug
-  Recovery   backup, archive, restore, recover, end-skipping, start-afresh
+  Backups    backup, archive, start-afresh
+  Recovery   restore, recover, finish-restore, end-skipping
   Other      stock, demo, completion
 
 Run folio COMMAND --help for details, and folio --version for the version.

@@ -52,6 +52,10 @@ const lazyCommands: readonly LazyCommand[] = [
     load: async () => (await import("./backup/restore.js")).restoreCommand(),
   },
   {
+    name: "finish-restore",
+    load: async () => (await import("./import/finish-restore.js")).finishRestoreCommand(),
+  },
+  {
     name: "archive",
     load: async () => (await import("./backup/archive.js")).archiveCommand(),
   },

@@ -51,7 +51,7 @@ export function creationLines({ prefix, version }: Target["config"]): readonly s
  * The list probably belongs to tenants, whose own counters wouldn't move, so they would repeat its numbers.
  * @throws CommandFailure if the definition can only be used with a tenant
  */
-async function checkShared(client: Api, config: Target["config"]): Promise<readonly string[]> {
+export async function checkShared(client: Api, config: Target["config"]): Promise<readonly string[]> {
   const { prefix, per_tenant: isShared, tenant_required: isRequired } = config;
   if (!isShared || (await client.call("getStatus", { prefix })).total_generated > 0) return [];
   const remedy = `run folio import '*:${prefix}' FILE --tenant-column COLUMN, or import one tenant's list into TENANT:${prefix}`;

@@ -47,15 +47,13 @@ import {
   addListOptions,
   columnsJson,
   connectForList,
+  IMPORT_DEADLINE_MS,
   monthExport,
   readList,
   warn,
   withFileName,
 } from "./list-options.js";
 import { isForTenants, missingSequenceLines, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
-
-/** Generous, because one call can take seconds over a slow link, and the client divides this time among its retries. */
-const IMPORT_DEADLINE_MS = 60_000;
 
 function declareImport() {
   const command = defineCommand("import", {

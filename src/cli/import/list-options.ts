@@ -71,24 +71,32 @@ export const addReadOptions = optionGroup((command: Command, { takesPattern }: {
     command.addOption(role === "number" ? option.argParser(collect) : option);
   }
   // The compiler can't follow the loop.
-  return (command as Command<[], Pick<ReadOptions, `${ColumnRole}Column`>>)
+  const withRows = (command as Command<[], Pick<ReadOptions, `${ColumnRole}Column`>>)
     .option("--no-tenant-column", "all rows are this tenant's, even if a column seems to name others")
     .option("--no-word-check", "every word that fits a counter with letters is a number, even one such as TOTAL")
     .option("--only <column=value>", "only read rows that match a filter, such as Serie=A; repeatable", collect)
-    .option("--skip <column=value>", "skip rows that match a filter, such as Type=quote; repeatable", collect)
+    .option("--skip <column=value>", "skip rows that match a filter, such as Type=quote; repeatable", collect);
+  return addTextOptions(withRows).option(
+    "--sheet <name>",
+    "the sheet, or the array of a JSON object, to read; repeatable; default: all sheets that contain the list",
+    collect,
+  );
+});
+
+/** Adds the options that say how a file's text is written. */
+export const addTextOptions = optionGroup((command: Command) =>
+  command
     .addOption(
       new Option("--date-order <order>", "the order of day, month and year in dates such as 01/02/2025").choices(
         DATE_ORDERS,
       ),
     )
     .option("--encoding <name>", "the encoding of a text file, such as windows-1252")
-    .option("--separator <character>", "the column separator of a text file; pass `tab` for tab-separated files")
-    .option(
-      "--sheet <name>",
-      "the sheet, or the array of a JSON object, to read; repeatable; default: all sheets that contain the list",
-      collect,
-    );
-});
+    .option("--separator <character>", "the column separator of a text file; pass `tab` for tab-separated files"),
+);
+
+/** Generous, because one call can take seconds over a slow link, and the client divides this time among its retries. */
+export const IMPORT_DEADLINE_MS = 60_000;
 
 /** Connects for a job that may make a call for each number of a list, and so has to wait for a rate limit. */
 export function connectForList(options: ConnectionOptions, presetMs?: number): Api {
@@ -152,7 +160,7 @@ async function askUser({ text, choices }: Question): Promise<Answer | undefined>
   return answer;
 }
 
-function displayName(path: string): string {
+export function displayName(path: string): string {
   return path === "-" ? "standard input" : path;
 }
 

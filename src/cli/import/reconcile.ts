@@ -96,7 +96,7 @@ async function reconcile(
   // Without a finding, only the verdict says why the list fails.
   const cause = agrees || findings.length > 0 ? [] : [verdict];
   const results = {
-    findings: findings.map(toJson),
+    findings: findings.map(findingJson),
     not_compared: omissions.map(omissionJson),
     ...tally.toJson(),
     near_misses: nearMisses,
@@ -188,7 +188,7 @@ function printTenants(
     ...columnsJson(source),
     notes: [...list.notes, ...nothingCompared],
     sequences,
-    findings: all(({ findings }) => findings.map(toJson)),
+    findings: all(({ findings }) => findings.map(findingJson)),
     not_compared: omissions.map(omissionJson),
     tenants_not_compared: unlisted,
     documents_not_compared: unmatched,
@@ -288,7 +288,7 @@ function omissionJson({ prefix, period, scopeKey, reason, count }: Omission): ob
   return { prefix, period, scope_key: scopeKey, reason, count };
 }
 
-function toJson(finding: Finding): object {
+export function findingJson(finding: Finding): object {
   return {
     kind: finding.kind,
     first_full_number: finding.firstFullNumber,

@@ -2,7 +2,8 @@ import { type Api, isUnsupported } from "../../api-calls/calls.js";
 import { errorCode, FORBIDDEN } from "../../api-calls/errors.js";
 import { daysOfPeriod } from "../../sequence/public/definitions.js";
 import type { PlacedNumber } from "../match-numbers.js";
-import type { JoinedList, ListedSequence } from "../read-files.js";
+import type { ListRows } from "../number-lists/number-list.js";
+import type { ListedSequence } from "../read-files.js";
 import type { Finding } from "../reconciling/findings.js";
 import { issuedNumbers } from "../reconciling/issued-numbers.js";
 import type { IssuedNumbers } from "../reconciling/match-issues.js";
@@ -23,7 +24,7 @@ interface Reader {
 export async function findCorrections(
   reader: Reader,
   sequence: ListedSequence,
-  numbers: JoinedList,
+  numbers: ListRows,
   candidates: readonly PlacedNumber[],
 ): Promise<readonly Finding[]> {
   const dated = candidates.filter(({ documentDate, isVoid }) => documentDate !== "" && !isVoid);

@@ -4,7 +4,7 @@ import { exitCode } from "../../api-calls/exit-code.js";
 import type { Body, Request } from "../../api-calls/responses.js";
 import { errorText } from "../../lib/thrown.js";
 import type { PlacedNumber } from "../match-numbers.js";
-import type { JoinedList } from "../read-files.js";
+import type { ListRows } from "../number-lists/number-list.js";
 import type { Finding } from "../reconciling/findings.js";
 import type { MonthExport } from "../reconciling/period-numbers.js";
 import type { Target } from "../target.js";
@@ -52,7 +52,7 @@ const READ = { repeatability: "read" } as const;
  * Rejects a list that would fail halfway, before anything is written.
  * @returns what the import would do, and which earlier imports it leaves unfinished; `counts` is undefined without an operator's key
  */
-export async function dryRunImport(target: Target, list: JoinedList, plan: ImportPlan, checker: Sender) {
+export async function dryRunImport(target: Target, list: ListRows, plan: ImportPlan, checker: Sender) {
   const { prefix } = target.config;
   const { counts, runs, lostIds } = await checkRuns(target, plan, checker);
   // `write` must not capture `plan`. Its numbers take far more memory than its runs, and an import for thousands of
@@ -68,11 +68,8 @@ export async function dryRunImport(target: Target, list: JoinedList, plan: Impor
     ? await findCorrections(checker, target, list, numbersOfCalls(plan, counts.repeatingCalls))
     : [];
   const write = async (sender: Sender): Promise<Counts> => {
-    const { client, author, watch } = sender;
     const written = await sendRuns(prefix, runs, { isDryRun: false, ends }, sender);
-    await inGroups(voids, (fullNumber) =>
-      watch(client.call("void", { prefix, full_number: fullNumber, ...author }, REPEATABLE), { kind: "void" }),
-    );
+    await sendVoids(prefix, voids, sender);
     await sendCorrections(prefix, corrections, sender);
     // If a response was lost, the retry reports the numbers that it just imported as `repeated`. The dry run has the
     // true count.
@@ -167,11 +164,23 @@ function toJson({
   };
 }
 
+export function sendVoids(prefix: string, fullNumbers: readonly string[], { client, author, watch }: Sender) {
+  return inGroups(fullNumbers, (fullNumber) =>
+    watch(client.call("void", { prefix, full_number: fullNumber, ...author }, REPEATABLE), { kind: "void" }),
+  );
+}
+
+export type DateChange = Pick<Finding, "firstFullNumber" | "listedDates">;
+
 /**
  * Gives each number the list's date. A rejected correction, as in a closed period, doesn't stop the others.
  * @throws CommandFailure if any was rejected
  */
-async function sendCorrections(prefix: string, corrections: readonly Finding[], sender: Sender): Promise<void> {
+export async function sendCorrections(
+  prefix: string,
+  corrections: readonly DateChange[],
+  sender: Sender,
+): Promise<void> {
   const rejected: string[] = [];
   await inGroups(corrections, async ({ firstFullNumber, listedDates: [date = ""] }) => {
     try {

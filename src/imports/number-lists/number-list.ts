@@ -145,6 +145,9 @@ export interface NumberList extends TableSource, Pick<OtherTexts, "isOtherText">
   readonly pages?: PagesRead | undefined;
 }
 
+/** What a comparison or an import needs of a list. */
+export type ListRows = Pick<NumberList, "each" | "hasCounters">;
+
 /** A table with all its columns found. */
 interface MappedTable extends NumberTable, RowFilter, Details {
   readonly scope: ScopeColumns;

@@ -10,13 +10,29 @@ interface Absent {
   count: number;
 }
 
+/** How many issued numbers of one series a list lacks. */
+export interface AbsentSeries extends Pick<Issue, "period" | "scopeKey"> {
+  readonly count: number;
+}
+
 /** The issued numbers that the list lacks. Consecutive numbers of one document make one finding. */
 export class AbsentNumbers {
   readonly #absent: Absent[] = [];
+  readonly #series = new Map<string, AbsentSeries>();
 
-  constructor(readonly step: number) {}
+  constructor(
+    readonly step: number,
+    readonly findingsMax = Number.POSITIVE_INFINITY,
+  ) {}
+
+  get series(): readonly AbsentSeries[] {
+    return [...this.#series.values()];
+  }
 
   add(issue: Issue, counter: number, fullNumber: string): void {
+    const { period, scopeKey } = issue;
+    const key = `${period}/${scopeKey}`;
+    this.#series.set(key, { period, scopeKey, count: (this.#series.get(key)?.count ?? 0) + 1 });
     const last = this.#absent.at(-1);
     const isNext =
       last !== undefined &&
@@ -26,6 +42,7 @@ export class AbsentNumbers {
       last.issue.epoch === issue.epoch &&
       last.issue.documentRef === issue.documentRef;
     if (!isNext) {
+      if (this.#absent.length === this.findingsMax) return;
       this.#absent.push({
         issue,
         firstFullNumber: fullNumber,

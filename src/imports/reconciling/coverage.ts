@@ -8,9 +8,9 @@ type Series = Pick<NumberPlace, "period" | "scopeKey">;
 /**
  * Why an issued number may be absent from a list without being a finding: it is from a later period, from a site that
  * the list doesn't cover, from an earlier period, or has no date. They are reported in this order, because an invoice
- * that is really missing is most likely among the first two.
+ * that is really missing is most likely among the first two. Only `folio finish-restore` has excused numbers.
  */
-const REASONS = ["later", "other_scope", "earlier", "undated"] as const;
+const REASONS = ["later", "other_scope", "earlier", "undated", "excused"] as const;
 type Reason = (typeof REASONS)[number];
 
 /** The issued numbers of one series that a comparison left out for one reason. */
@@ -21,16 +21,37 @@ export interface Omission extends Series {
   readonly prefix?: string;
 }
 
-/** Decides which issued numbers a list should have, and counts the others. A list of one year or site need not have them all. */
+interface Dated {
+  readonly date?: string;
+  readonly isUndated?: boolean;
+}
+
+/** What the user says that a list covers. */
+export interface Extent {
+  /** The list should have the numbers of these days, and needs no others. */
+  readonly days?: Days | undefined;
+  /** The list should also have the numbers of the sites and periods for which it has no rows. */
+  readonly isComplete?: boolean;
+  /** The numbers that even a complete list may lack. */
+  readonly isExcused?: (series: Series & Pick<Dated, "date">, issue: Dated) => boolean;
+}
+
+/**
+ * Decides which issued numbers a list should have, and counts the others. A list of one year or site need not have them
+ * all, unless the user says that it is complete.
+ */
 export class Coverage {
+  readonly #extent: Extent;
   readonly #days: { readonly first: string; readonly last: string } | undefined;
   /** The list's first and last period. "\uffff" sorts after any period, so the first one added replaces it. */
   readonly #periods = { first: "\uffff", last: "" };
   readonly #scopeKeys = new Set<string>();
   readonly #omissions = new Map<string, Omission & { count: number }>();
 
-  /** @param days the period that the user named. Without one, the list covers its first to its last period */
-  constructor(days: Days | undefined) {
+  /** Without `days` or `isComplete`, the list covers its first to its last period. */
+  constructor(extent: Extent) {
+    const { days } = extent;
+    this.#extent = extent;
     this.#days = days && { first: dayText(days.first), last: dayText(days.last) };
     // With --period, a sequence without sites (scope key "") is always covered, even if the list has none of its
     // numbers.
@@ -53,13 +74,16 @@ export class Coverage {
   }
 
   /** Why the list doesn't need to have a number of this series and date; undefined if it does. */
-  exemption(series: Series, issue: { readonly date?: string; readonly isUndated?: boolean }): Reason | undefined {
+  exemption(series: Series, issue: Dated): Reason | undefined {
+    const { isComplete, isExcused } = this.#extent;
+    if (isExcused?.(series, issue)) return "excused";
+    if (isComplete && this.#days === undefined) return undefined;
     if (this.#days !== undefined && issue.isUndated) return "undated";
     const { first, last } = this.#days ?? this.#periods;
     const at = this.#days === undefined ? series.period : (issue.date ?? "");
     if (at > last) return "later";
     if (at < first) return "earlier";
-    return this.#scopeKeys.has(series.scopeKey) ? undefined : "other_scope";
+    return isComplete || this.#scopeKeys.has(series.scopeKey) ? undefined : "other_scope";
   }
 
   omit({ period, scopeKey }: Series, reason: Reason): void {

@@ -39,6 +39,8 @@ export interface Ended {
   readonly first: number;
   readonly last: number;
   readonly reason: string;
+  /** Unlike released and reserved numbers, void ones never get a document. Only the whole trail's reader sets this. */
+  readonly isVoid?: boolean;
   /** RFC 3339. */
   readonly time: string;
 }

@@ -162,6 +162,7 @@ function replayRecord(unused: Map<string, Unused>, record: AuditEntry): void {
   const id = (counter: number) => slotId({ period, scopeKey, epoch }, counter);
   const state = UNUSED_STATES[kind];
   const reason = (kind !== "reserved" && record.reason) || state || "";
+  const change = { period, scopeKey, epoch, reason, time, isVoid: kind === "voided" };
   const isIssue = kind === "drawn" || kind === "reserved" || record.drawn === true;
   for (const { first, last } of ranges) {
     // Only a record that issues numbers has their step. A record that settles a reservation uses the step that we saved
@@ -169,7 +170,7 @@ function replayRecord(unused: Map<string, Unused>, record: AuditEntry): void {
     const step = (isIssue ? record.step : unused.get(id(first))?.step) ?? 1;
     for (let counter = first; counter <= last; counter += step) {
       if (state === undefined) unused.delete(id(counter));
-      else unused.set(id(counter), { period, scopeKey, epoch, first: counter, last: counter, reason, time, step });
+      else unused.set(id(counter), { ...change, first: counter, last: counter, step });
     }
   }
 }
@@ -277,5 +278,15 @@ export function parseIssue(record: AuditEntry): Issue {
 
 function parseEnded(gap: Gap): Ended {
   const { period, scope_key: scopeKey, epoch, first_counter: first, last_counter: last } = gap;
-  return { period, scopeKey, epoch, first, last, reason: gap.reason || gap.state, time: gap.since ?? "" };
+  const { state, since } = gap;
+  return {
+    period,
+    scopeKey,
+    epoch,
+    first,
+    last,
+    reason: gap.reason || state,
+    time: since ?? "",
+    isVoid: state === "void",
+  };
 }

@@ -42,7 +42,7 @@ export interface Listed extends Documented {
   /** Whether all of the number's rows are void. */
   isVoid: boolean;
   /** The number's latest use that was released or voided, and why. */
-  ended: (Use & Pick<Ended, "reason" | "time">) | undefined;
+  ended: (Use & Pick<Ended, "reason" | "time" | "isVoid">) | undefined;
   /** The number's latest use that is still valid. A bare counter, such as 7, can match one number in each format. */
   inUse?: Use;
   /**

@@ -36,7 +36,7 @@ interface Matching extends MatchedList {
 
 /** Looks up each issued number in the list. The numbers are streamed in, and kept only if the list lacks them. */
 export async function matchIssues(list: PreparedList, { events, issues }: IssuedNumbers): Promise<MatchedList> {
-  const absent = new AbsentNumbers(list.formats[0]?.step ?? 1);
+  const absent = new AbsentNumbers(list.formats[0]?.step ?? 1, list.options.absentMax);
   const reader = new IssueReader(list.formats);
   const found = { numbersIssued: 0, isImportable: true, hasIssueInPeriod: false };
   const matching: Matching = { ...list, ...found, absent, reader, events };
@@ -60,7 +60,9 @@ function matchIssue(matching: Matching, issue: Issue): void {
       else if (listed !== undefined) {
         listed.isIssued = true;
         const { reason = "released, and its counter was drawn again", time = reuse?.time ?? "" } = ended ?? {};
-        if (isLater(issue, listed.ended)) listed.ended = { fullNumber, messageId: issue.messageId, reason, time };
+        const isVoid = ended?.isVoid === true;
+        if (isLater(issue, listed.ended))
+          listed.ended = { fullNumber, messageId: issue.messageId, reason, time, isVoid };
       }
     }
   }

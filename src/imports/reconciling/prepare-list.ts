@@ -1,13 +1,13 @@
-import type { Days, Definition } from "../../sequence/public/definitions.js";
+import type { Definition } from "../../sequence/public/definitions.js";
 import type { NumberList } from "../number-lists/number-list.js";
-import { Coverage } from "./coverage.js";
+import { Coverage, type Extent } from "./coverage.js";
 import { type IndexOptions, ListIndex } from "./list-index.js";
 
-export interface ReconciliationOptions extends IndexOptions {
+export interface ReconciliationOptions extends IndexOptions, Extent {
   /** Always compare the documents. Otherwise they are only compared if their column seems to hold Folio's. */
   readonly hasDocumentIds?: boolean;
-  /** The list should have all numbers of these days, and needs no others. */
-  readonly days?: Days | undefined;
+  /** At most this many findings name numbers that the list lacks. The others are only counted. */
+  readonly absentMax?: number;
 }
 
 /** A list that was read into memory. It serves one reconciliation, which notes its results in the index. */
@@ -27,6 +27,6 @@ export function prepareList(
   list: Pick<NumberList, "each" | "hasCounters">,
   options: ReconciliationOptions = {},
 ): PreparedList {
-  const coverage = new Coverage(options.days);
+  const coverage = new Coverage(options);
   return { formats, options, coverage, index: new ListIndex(formats, list, coverage, options) };
 }

@@ -1,6 +1,6 @@
 import type { SpareColumn, TableSource } from "../number-lists/number-list.js";
 import type { Tally } from "../tally.js";
-import { listedFindings, toFinding } from "./collect-findings.js";
+import { type AbsentSeries, listedFindings, toFinding } from "./collect-findings.js";
 import {
   type ComparedList,
   compareDocuments,
@@ -19,6 +19,7 @@ export interface Reconciliation extends Readonly<Pick<MatchedList, "numbersIssue
   readonly findings: readonly Finding[];
   readonly tally: Tally;
   readonly numbersListed: number;
+  readonly absentSeries: readonly AbsentSeries[];
   /** The issued numbers that the list neither has nor should have. */
   readonly omissions: readonly Omission[];
   /** The month that all dates of the list are in; undefined if they are in several, or if there are none. */
@@ -66,6 +67,7 @@ function summarize(list: ComparedList): Reconciliation {
     numbersListed: index.numbers.length,
     numbersIssued: list.numbersIssued,
     isImportable: list.isImportable,
+    absentSeries: absent.series,
     omissions: list.coverage.omissions,
     month: index.month,
     hasAmbiguousDates: index.hasAmbiguousDates,

@@ -3,7 +3,7 @@ import { parse } from "csv-parse/sync";
 import { formulaText } from "../../lib/spreadsheet-formula.js";
 import { ListError } from "./errors.js";
 import { checkLimits } from "./row-limits.js";
-import { ROWS_MAX, type Rows } from "./rows.js";
+import { ROWS_MAX, type Rows, type VisitRow } from "./rows.js";
 
 export const SEPARATORS = [";", ",", "\t", "|"] as const;
 const SAMPLE_BYTES = 65_536;
@@ -15,45 +15,57 @@ const NAMED_SEPARATOR = /^"?sep=(.)"?\r?\n/;
 
 /** Reads CSV. @param text in UTF-8 @param given the separator; detected if omitted */
 export function csvRows(text: Buffer, given?: string): Rows {
-  const sample = text.subarray(0, SAMPLE_BYTES).toString("utf8");
-  const declared = NAMED_SEPARATOR.exec(sample)?.[1];
-  const delimiter = given ?? declared ?? detectSeparator(sample);
+  const dialect = csvDialect(text, given);
   return {
     isCsv: true,
     each: (visit, limit = ROWS_MAX) => {
       let rows = 0;
       const options = {
-        delimiter,
-        from_line: declared === undefined ? 1 : 2,
-        record_delimiter: ["\r\n", "\n", "\r"],
-        relax_column_count: true,
-        relax_quotes: true,
-        skip_empty_lines: true,
-        max_record_size: RECORD_BYTES_MAX,
+        ...dialect,
         ...(limit < ROWS_MAX ? { to: limit } : {}),
         on_record: (record: readonly string[], { lines }: { readonly lines: number }) => {
           rows += 1;
           checkLimits({ cells: record, line: lines }, rows);
-          const cells = record.map((cell) => formulaText(cell.trim()));
-          if (cells.some((cell) => cell !== "")) visit(cells, lines);
-          // Returning null keeps the parser from collecting the records.
-          return null;
+          return visitRecord(record, lines, visit);
         },
       };
-      withListErrors(() => parse(text, options));
+      try {
+        parse(text, options);
+      } catch (error) {
+        throw toListError(error);
+      }
     },
   };
 }
 
-function withListErrors(read: () => void): void {
-  try {
-    read();
-  } catch (error) {
-    if (!(error instanceof CsvError)) throw error;
-    const line = typeof error["lines"] === "number" ? error["lines"] : undefined;
-    const isQuote = error.code === "CSV_QUOTE_NOT_CLOSED" || error.code === "CSV_MAX_RECORD_SIZE";
-    throw new ListError(isQuote ? "unclosed quote on or before this line" : error.message, line);
-  }
+/** The parser's options for a text that starts like this. */
+export function csvDialect(start: Buffer, separator?: string) {
+  const sample = start.subarray(0, SAMPLE_BYTES).toString("utf8");
+  const declared = NAMED_SEPARATOR.exec(sample)?.[1];
+  return {
+    delimiter: separator ?? declared ?? detectSeparator(sample),
+    from_line: declared === undefined ? 1 : 2,
+    record_delimiter: ["\r\n", "\n", "\r"],
+    relax_column_count: true,
+    relax_quotes: true,
+    skip_empty_lines: true,
+    max_record_size: RECORD_BYTES_MAX,
+  };
+}
+
+/** @returns null, which keeps the parser from collecting the records */
+export function visitRecord(record: readonly string[], line: number, visit: VisitRow): null {
+  const cells = record.map((cell) => formulaText(cell.trim()));
+  if (cells.some((cell) => cell !== "")) visit(cells, line);
+  return null;
+}
+
+/** Rewords an error of the parser, and returns any other unchanged. */
+export function toListError(error: unknown): unknown {
+  if (!(error instanceof CsvError)) return error;
+  const line = typeof error["lines"] === "number" ? error["lines"] : undefined;
+  const isQuote = error.code === "CSV_QUOTE_NOT_CLOSED" || error.code === "CSV_MAX_RECORD_SIZE";
+  return new ListError(isQuote ? "unclosed quote on or before this line" : error.message, line);
 }
 
 /** Picks the separator that occurs equally often in the most lines. On a tie, the one that gives more columns wins. */

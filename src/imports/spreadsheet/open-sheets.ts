@@ -46,7 +46,7 @@ export async function openSheets(
   };
 }
 
-function parseSeparator(name: string): string {
+export function parseSeparator(name: string): string {
   const separator = name === "tab" ? "\t" : name;
   if (separator.length === 1 && separator !== '"') return separator;
   throw new ListError(`${name} is not a valid separator; expected tab or a single character, such as ${SEPARATORS[0]}`);

@@ -25,7 +25,7 @@ export async function readListFile(path: string): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-function describeError({ code, message }: NodeJS.ErrnoException): string {
+export function describeError({ code, message }: NodeJS.ErrnoException): string {
   if (code === "ENOENT") return "file not found";
   if (code === "EISDIR") return "expected a file, but found a folder";
   return `cannot read the file: ${message}`;

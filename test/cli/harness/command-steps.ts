@@ -95,6 +95,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   "keys list": {},
   "clock set-back": { given: WHY },
   "change-settings": { given: "--idempotency-keys-max 5000 --reason fewer", shows: ["audit --kind cluster", /fewer/] },
+  "finish-restore": { given: "billing.csv --yes", code: 4, isIdle: true },
   "end-skipping": { given: WHY },
   demo: { given: "basic", shows: ["audit --client-id demo", /demo/] },
   doctor: { code: 1 },
@@ -117,6 +118,7 @@ export const FILES = {
   "sequences.yaml": "sequences:\n  OLD: { any_date: true }\n  T: { per_tenant: true }\n",
   "old.csv": "Number,Date\nOLD000001,2020-03-01\nOLD000002,2020-03-02\n",
   "other.csv": "Number\nOLD000007\n",
+  "billing.csv": "full_number,document_date,document_ref,status,sequence,tenant\n",
   "products.csv": "SKU,Name,Stock,Price\nP1,Lamp,10,9.50\n",
   archive: {},
 };

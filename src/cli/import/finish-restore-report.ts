@@ -1,0 +1,244 @@
+// What `folio finish-restore` prints.
+
+import type { Body } from "../../api-calls/responses.js";
+import { seriesName } from "../../imports/importing/plan.js";
+import { describeDates } from "../../imports/importing/preview.js";
+import { FINDING_TEXTS, type Finding } from "../../imports/reconciling/findings.js";
+import { REPAIR_KINDS, type Repair, type RepairKind } from "../../imports/restoring/repairs.js";
+import type { Review } from "../../imports/restoring/review.js";
+import { abridge } from "../../imports/spreadsheet/rows.js";
+import { type Listing, type OutputFormat, writeLine, writeListing } from "../output/output.js";
+import { formatCell } from "../output/tables.js";
+import { warn } from "./list-options.js";
+import { findingJson } from "./reconcile.js";
+
+/** Of each kind of difference, the text shows this many. JSON has more. */
+const SHOWN_MAX = 10;
+
+type Pending = Pick<Body<"getSkipping">, "counters" | "more">;
+
+const SEQUENCES: Listing = {
+  list: "sequences",
+  columns: [],
+  names: ["prefix", "rows", "to_import", "to_void", "to_redate", "differences", "agrees"],
+};
+
+/** Prints text as the command goes on, or JSON or CSV at its end. */
+export class RestoreReport {
+  readonly #lines: string[] = [];
+  readonly #notes: string[] = [];
+  #planned: readonly Review[] = [];
+  #checked: ReadonlyMap<string, Review> | undefined;
+  #pending: Pending | undefined;
+
+  constructor(readonly output: OutputFormat) {}
+
+  note(line: string): void {
+    this.#notes.push(line);
+    this.#print([line]);
+  }
+
+  /** @param pending the counters that still rely on the skipping; undefined if that is unknown or doesn't apply */
+  preview(reviews: readonly Review[], pending: Pending | undefined): void {
+    [this.#planned, this.#pending] = [reviews, pending];
+    const quiet = reviews.filter((review) => isQuiet(review) && review.rows > 0);
+    // Thousands of tenants that agree would hide the few that don't.
+    const isBrief = quiet.length > SHOWN_MAX;
+    this.#print([
+      ...reviews.filter((review) => !isQuiet(review) || (review.rows > 0 && !isBrief)).flatMap(reviewLines),
+      ...(isBrief
+        ? [`${quiet.length} sequences have no differences: ${abridge(quiet.map(({ prefix }) => prefix))}`]
+        : []),
+      ...(pending === undefined ? [] : skippingWarnings(pending, reviews)),
+    ]);
+  }
+
+  /** The user must see the preview before the question, whatever the format. */
+  beforeQuestion(): void {
+    warn(this.#lines.splice(0));
+  }
+
+  /** @param checked the sequences that were repaired, as they are now */
+  result(checked: readonly Review[]): void {
+    this.#checked = new Map(checked.map((review) => [review.prefix, review]));
+    const made = this.#planned.flatMap((review) => this.#made(review) ?? []);
+    const [imported, voided, redated] = REPAIR_KINDS.map((kind) => made.reduce((sum, one) => sum + one[kind], 0));
+    this.#print([
+      `Imported: ${imported}. Voided: ${voided}. Redated: ${redated}.`,
+      ...checked.filter((review) => !isQuiet(review)).flatMap(reviewLines),
+    ]);
+  }
+
+  end({ hasEnded = false, verdict }: { readonly hasEnded?: boolean; readonly verdict?: string }): void {
+    if (verdict !== undefined) this.note(verdict);
+    if (this.output === "table") return;
+    const sequences = this.#planned.map((review) => this.#toJson(review));
+    const { counters = [], more = false } = this.#pending ?? {};
+    const agrees = sequences.every((one) => one.agrees);
+    const body = { agrees, written: this.#checked !== undefined, skipping_ended: hasEnded, sequences };
+    writeListing(
+      this.output,
+      { ...body, pending_counters: counters, more_pending: more, notes: this.#notes },
+      SEQUENCES,
+    );
+    if (this.output === "csv") warn(this.#lines);
+  }
+
+  #print(lines: readonly string[]): void {
+    for (const line of lines.map(formatCell)) {
+      if (this.output === "table") writeLine(line);
+      else this.#lines.push(line);
+    }
+  }
+
+  /** The repairs that the second comparison no longer finds necessary; undefined if there was none. */
+  #made({ prefix, repairs }: Review): Record<RepairKind, number> | undefined {
+    const after = this.#checked?.get(prefix);
+    if (after?.sequence === undefined) return undefined;
+    const count = (kind: RepairKind) => Math.max(0, repairs.counts[kind] - after.repairs.counts[kind]);
+    return { import: count("import"), void: count("void"), redate: count("redate") };
+  }
+
+  #toJson(planned: Review) {
+    const { prefix, rows, closedRows, excused, repairs } = planned;
+    const now = this.#checked?.get(prefix) ?? planned;
+    const { differences } = now;
+    const made = this.#made(planned);
+    return {
+      prefix,
+      rows,
+      rows_in_closed_periods: closedRows,
+      not_required: excused,
+      to_import: repairs.counts.import,
+      to_void: repairs.counts.void,
+      to_redate: repairs.counts.redate,
+      imported: made?.import ?? 0,
+      voided: made?.void ?? 0,
+      redated: made?.redate ?? 0,
+      examples: REPAIR_KINDS.flatMap((kind) => repairs.examples(kind).map((one) => repairJson(kind, one))),
+      differences: differences.count,
+      findings: differences.kinds.flatMap(({ examples }) => examples.map(findingJson)),
+      unlisted: differences.absentSeries.map(({ period, scopeKey, count }) => ({ period, scope_key: scopeKey, count })),
+      problems: differences.problems,
+      warnings: [...new Set([...planned.warnings, ...now.warnings])],
+      agrees: differences.isEmpty && now.repairs.isEmpty,
+    };
+  }
+}
+
+function repairJson(kind: RepairKind, { row: [fullNumber, date, documentRef, isVoid, line], oldDate }: Repair): object {
+  const row = { full_number: fullNumber, document_date: date || null, document_ref: documentRef };
+  return { kind, ...row, status: isVoid ? "void" : "valid", old_document_date: oldDate ?? null, line };
+}
+
+function isQuiet({ repairs, differences, warnings }: Review): boolean {
+  return repairs.isEmpty && differences.isEmpty && warnings.length === 0;
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+function reviewLines({ prefix, rows, closedRows, repairs, differences, warnings }: Review): readonly string[] {
+  const kinds = REPAIR_KINDS.filter((kind) => repairs.counts[kind] > 0);
+  const phrases = kinds.map((kind) => `${repairs.counts[kind]} to ${kind}`);
+  if (differences.count > 0) phrases.push(`${counted(differences.count, "difference")} that no import repairs`);
+  if (differences.problems.length > 0) phrases.push(counted(differences.problems.length, "problem"));
+  const closed =
+    closedRows === 0 ? "" : ` (${closedRows} are in periods that are closed for good, and weren't compared)`;
+  const lines = [
+    ...kinds.flatMap((kind) => repairLines(kind, repairs.examples(kind), repairs.counts[kind])),
+    ...differences.kinds.flatMap(({ kind, count, examples }) => {
+      const series = differences.absentSeries.filter(({ period, scopeKey }) => period + scopeKey !== "");
+      const where = kind === "absent" ? abridge(series.map((one) => `${one.count} of ${seriesName(one, " ")}`)) : "";
+      const shown = examples.slice(0, SHOWN_MAX);
+      const rest = count - shown.reduce((sum, one) => sum + one.count, 0);
+      return [
+        `${count} ${kind === "absent" ? "in use, but in no list" : FINDING_TEXTS[kind]}${where && ` (${where})`}:`,
+        ...shown.map((finding) => `  ${describeDifference(finding)}`),
+        ...(rest > 0 ? [`  … and ${rest} more`] : []),
+      ];
+    }),
+    ...differences.problems.map((problem) => `Problem: ${problem}`),
+    ...new Set(warnings),
+  ];
+  const heading = `${prefix}: ${counted(rows, "row")}${closed}: ${phrases.join(", ") || "no differences"}`;
+  return [heading, ...lines.map((line) => `  ${line}`)];
+}
+
+function repairLines(kind: RepairKind, examples: readonly Repair[], count: number): readonly string[] {
+  const lines = examples.map(({ row: [fullNumber, date, documentRef, isVoid, line], oldDate }) => {
+    const details = [
+      oldDate === undefined ? date || "no date" : `${oldDate} becomes ${date}`,
+      documentRef === "" ? "no document" : `document ${documentRef}`,
+      ...(kind === "import" && isVoid ? ["as void"] : []),
+    ];
+    return `${kind} ${fullNumber}: ${details.join(", ")} (${line})`;
+  });
+  if (count > lines.length) lines.splice(lines.length / 2, 0, `… ${count - lines.length} more to ${kind} …`);
+  return lines;
+}
+
+function describeDifference(finding: Finding): string {
+  const { kind, firstFullNumber: first, lastFullNumber: last, lines, listedDocuments, documentRef, time } = finding;
+  const details = [
+    ["document", "twice", "ended"].includes(kind) &&
+      listedDocuments.length > 0 &&
+      `${abridge(listedDocuments)} in the list`,
+    documentRef !== "" && (kind === "absent" ? `document ${documentRef}` : `${documentRef} in Folio`),
+    kind === "absent" && `issued ${time}`,
+    finding.reason || describeDates(finding),
+  ].filter(Boolean);
+  const place = lines.length === 0 ? "" : ` (${abridge(lines)})`;
+  return `${first === last ? first : `${first} to ${last}`}${details.length === 0 ? "" : ": "}${details.join(", ")}${place}`;
+}
+
+/** The risks of ending the skipping, which `folio end-skipping` names too. */
+function skippingWarnings({ counters, more }: Pending, reviews: readonly Review[]): readonly string[] {
+  const names = counters.map(({ prefix, period, scope_key: key }) => [prefix, period, key].filter(Boolean).join(" "));
+  const hasImports = reviews.some(({ repairs }) => repairs.counts.import > 0);
+  return [
+    ...(names.length === 0 && !more
+      ? []
+      : [
+          `Warning: these counters haven't skipped yet. Once the skipping ends, they repeat any lost number that ${hasImports ? "isn't imported now" : "the lists lack"}:`,
+          ...names.map((name) => `  ${name}`),
+          ...(more ? ["  (there may be more: the search reached its limit)"] : []),
+        ]),
+    "Warning: Folio can't know the sequences, tenants, sites and periods that existed only in the lost data, so make sure that every application's list is here. If a change of a format, reset rule, scope or range was lost, redo it before the skipping ends.",
+  ];
+}
+
+/** "import 100 numbers and void 2"; "" if there are no repairs. */
+export function describeRepairs(reviews: readonly Review[]): string {
+  const totals = REPAIR_KINDS.map((kind) => ({
+    kind,
+    count: reviews.reduce((sum, { repairs }) => sum + repairs.counts[kind], 0),
+  })).filter(({ count }) => count > 0);
+  const phrases = totals.map(({ kind, count }, index) => `${kind} ${index === 0 ? counted(count, "number") : count}`);
+  return new Intl.ListFormat("en-GB").format(phrases);
+}
+
+/** The error for lists that differ: which sequences do, and what can be done. */
+export function whyUnfinished(reviews: readonly Review[], { isSkipping }: { readonly isSkipping: boolean }): string {
+  const differing = reviews.filter(({ differences }) => !differences.isEmpty);
+  const names = (differing.length > 0 ? differing : reviews.filter(({ repairs }) => !repairs.isEmpty)).map(
+    (one) => one.prefix,
+  );
+  const has = (kind: Finding["kind"]) =>
+    differing.some(({ differences }) => differences.kinds.some((one) => one.kind === kind));
+  return [
+    `the lists differ from Folio in ${abridge(names)}${isSkipping ? ", so the skipping goes on, and paused draws stay paused" : ""}.`,
+    has("absent") &&
+      "A number that is in no list is harmless if it was drawn but never saved, or is older than your lists. But if a whole sequence, tenant, site or year is missing, so are its lost numbers: add its list, or pass --except if it has none.",
+    has("ended") &&
+      "If a listed number is only reserved in Folio, confirm it with folio confirm. If it is released, void it, so that no other document gets it.",
+    has("date") && "A different date is harmless: it can't make a number repeat.",
+    has("unknown") &&
+      "A number that was never issued can repeat: redo the lost change of its format or range, or correct its row.",
+    isSkipping &&
+      "Correct what differs, and run this again. If you have checked that every difference is harmless, override this with folio end-skipping --reason TEXT",
+  ]
+    .filter(Boolean)
+    .join("\n");
+}

@@ -1,0 +1,243 @@
+import { InvalidArgumentError } from "@commander-js/extra-typings";
+import type { Api } from "../../api-calls/calls.js";
+import { CommandFailure, FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { exitCode } from "../../api-calls/exit-code.js";
+import { collect, items } from "../../api-calls/pages.js";
+import { ApplicationLists } from "../../imports/restoring/application-lists.js";
+import { type Repair, repair } from "../../imports/restoring/repairs.js";
+import { PART_ROWS, type Review, reviewSequence } from "../../imports/restoring/review.js";
+import { Spool } from "../../imports/restoring/spool.js";
+import { encodingHint } from "../../imports/spreadsheet/encoding.js";
+import { ANY, isPrefix, selects, sortKey } from "../../sequence/public/names.js";
+import { addServerOptions } from "../base/connection.js";
+import { dayOrTime, noteZone, withDates } from "../base/dates.js";
+import { defineCommand, type OptionsOf } from "../base/define-command.js";
+import { isInteractive, requireYes } from "../base/prompt.js";
+import { REPEATABLE_WRITE } from "../effects.js";
+import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
+import { Progress } from "../output/progress.js";
+import { describeRepairs, RestoreReport, whyUnfinished } from "./finish-restore-report.js";
+import { addTextOptions, connectForList, displayName, IMPORT_DEADLINE_MS, withFileName } from "./list-options.js";
+import { TENANTS_AT_ONCE } from "./tenant-lists.js";
+
+function declareFinishRestore() {
+  const command = defineCommand("finish-restore", {
+    effect: REPEATABLE_WRITE,
+    exitCodes: {
+      ...WRITE_CODES,
+      0: "the lists agree with Folio; in a dry run after a restore, they would after the import",
+      2: "invalid command, value or list, or not confirmed",
+      4: "the lists differ from Folio, so the skipping goes on; or the cluster isn't skipping",
+      6: PARTLY_DONE,
+    },
+  })
+    .description(
+      "after a restore or recovery, compare your applications' lists with Folio, import what was lost, and end the skipping (administrators)",
+    )
+    .argument("<files...>", "each application's complete list, with the columns of docs/examples/export.sql")
+    .option("-y, --yes", "don't ask for confirmation; required in scripts")
+    .option(
+      "--except <sequences>",
+      "sequences whose numbers need not all be in a list, such as TEST,'acme:*'; their rows are still imported",
+      addPatterns,
+    )
+    .option("--keep-paused", "don't end the skipping, because a close or a format must still be redone")
+    .option("--dry-run", "only compare; changes nothing, and also runs on a cluster that wasn't restored")
+    .option(
+      "--as-of <time>",
+      "with --dry-run, when the export began, such as 2026-12-01T08:00:00Z; later numbers need not be in the lists",
+      dayOrTime,
+    )
+    .option("--client-id <text>", "the client id to record in the audit trail");
+  return addServerOptions(addTextOptions(command), [
+    "folio finish-restore billing.csv shop.csv",
+    "folio finish-restore billing.csv --except TEST,'acme:*' --yes",
+    "folio finish-restore billing.csv --dry-run --as-of 2026-12-01T08:00:00Z",
+  ]);
+}
+
+type FinishOptions = OptionsOf<typeof declareFinishRestore>;
+
+export function finishRestoreCommand() {
+  return declareFinishRestore().action(finishRestore);
+}
+
+function addPatterns(text: string, before: readonly string[] = []): readonly string[] {
+  const patterns = text.split(",").map((pattern) => pattern.trim());
+  const standsAlone = (pattern: string) => pattern.split(":").map((half) => (half === ANY ? "A" : half));
+  if (patterns.every((pattern) => isPrefix(standsAlone(pattern).join(":")))) return [...before, ...patterns];
+  throw new InvalidArgumentError("expected sequences or patterns, separated by commas, such as TEST,'acme:*'");
+}
+
+const NOT_SKIPPING =
+  "there is nothing to finish, because this cluster isn't skipping: it wasn't restored with a safety distance, or its skipping has ended. Nothing was changed. Check --server, or pass --dry-run to only compare the lists";
+
+async function finishRestore(paths: readonly string[], options: FinishOptions): Promise<void> {
+  const { dryRun, asOf } = options;
+  if (asOf !== undefined && !dryRun)
+    throw new CommandFailure(exitCode.usage, "--as-of needs --dry-run: a restore must be finished with current lists");
+  noteZone(asOf);
+  const client = connectForList(options, IMPORT_DEADLINE_MS);
+  // Only administrators may read this, so a weaker key fails before any work is done. A dry run takes any key.
+  const pending = await unless(dryRun ? FORBIDDEN : [], client.call("getSkipping", {}));
+  const isSkipping = pending?.skipping ?? (await client.call("getCluster", {})).skipping !== undefined;
+  if (!isSkipping && !dryRun) throw new CommandFailure(exitCode.conflict, NOT_SKIPPING);
+  const lists = new ApplicationLists(options);
+  const job = { client, options, isSkipping, lists, spools: [], report: new RestoreReport(options.output) };
+  try {
+    for (const path of paths) {
+      const name = displayName(path);
+      const { count, assumedEncoding } = await withFileName(path, () => lists.add(path, name));
+      job.report.note(`${name}: ${count} ${count === 1 ? "row" : "rows"}`);
+      if (assumedEncoding !== undefined) job.report.note(`${name}: ${encodingHint(assumedEncoding)}`);
+    }
+    const reviews = await reviewAll(job, await choosePrefixes(job));
+    job.report.preview(reviews, isSkipping ? pending : undefined);
+    await (dryRun ? endDryRun(job, reviews) : finish(job, reviews));
+  } finally {
+    for (const spool of [lists, ...job.spools]) spool.close();
+  }
+}
+
+interface Job {
+  readonly client: Api;
+  readonly options: FinishOptions;
+  readonly isSkipping: boolean;
+  readonly lists: ApplicationLists;
+  readonly spools: Spool<Repair>[];
+  readonly report: RestoreReport;
+}
+
+function isExcepted({ except = [] }: FinishOptions, prefix: string): boolean {
+  return except.some((pattern) => selects(pattern, prefix));
+}
+
+/** Every sequence that has rows, or whose numbers must be in a list. */
+async function choosePrefixes({ client, options, lists, report }: Job): Promise<readonly string[]> {
+  const known = (await collect(items(client, "listSequences", {}))).entries.map(({ prefix }) => prefix);
+  const all = [...new Set([...known, ...lists.prefixes])].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
+  for (const pattern of options.except ?? []) {
+    if (!all.some((prefix) => selects(pattern, prefix)))
+      report.note(`Warning: --except ${pattern} matches no sequence.`);
+  }
+  return all.filter((prefix) => lists.countOf(prefix) > 0 || !isExcepted(options, prefix));
+}
+
+async function reviewAll(
+  { client, options, isSkipping, lists, spools }: Job,
+  prefixes: readonly string[],
+): Promise<Review[]> {
+  const spool = new Spool<Repair>();
+  spools.push(spool);
+  const progress = new Progress({
+    title: "comparing",
+    numbersTotal: prefixes.reduce((sum, one) => sum + lists.countOf(one), 0),
+  });
+  const reviews = new Map<string, Review>();
+  const review = async (prefix: string) => {
+    const { to: asOf } = await withDates(prefix, { ...options, ...(options.asOf && { to: options.asOf }) });
+    const onRead = (count: number) => progress.numbers(count);
+    const settings = {
+      lists,
+      spool,
+      isSkipping,
+      asOf,
+      onRead,
+      isExcepted: isExcepted(options, prefix),
+      partRows: PART_ROWS,
+    };
+    reviews.set(prefix, await reviewSequence(client, prefix, settings));
+    if (lists.countOf(prefix) <= PART_ROWS) onRead(lists.countOf(prefix));
+  };
+  await eachSequence(prefixes, (prefix) => lists.countOf(prefix), review);
+  progress.done({ isResult: false });
+  return prefixes.flatMap((prefix) => reviews.get(prefix) ?? []);
+}
+
+/** Works on several small sequences at once, and on large ones alone, so that the memory stays bounded. */
+async function eachSequence<Item>(
+  all: readonly Item[],
+  rowsOf: (item: Item) => number,
+  work: (item: Item) => Promise<void>,
+) {
+  const isSmall = (item: Item) => rowsOf(item) <= PART_ROWS / TENANTS_AT_ONCE;
+  const waiting = all.filter(isSmall).reverse();
+  const workOff = async () => {
+    for (let item = waiting.pop(); item !== undefined; item = waiting.pop()) {
+      await work(item).catch((error: unknown) => {
+        waiting.length = 0;
+        throw error;
+      });
+    }
+  };
+  const results = await Promise.allSettled(Array.from({ length: TENANTS_AT_ONCE }, workOff));
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+  for (const item of all) if (!isSmall(item)) await work(item);
+}
+
+function endDryRun({ report, isSkipping }: Job, reviews: readonly Review[]): void {
+  const repairs = describeRepairs(reviews);
+  const differs = reviews.some(({ differences }) => !differences.isEmpty);
+  // A cluster that wasn't restored has lost nothing, so whatever a restore would write is a fault of the lists.
+  const isWrong = !isSkipping && repairs !== "";
+  const agreed = repairs === "" ? "All lists agree with Folio." : `Without --dry-run, this would ${repairs}.`;
+  report.end({
+    verdict: `Nothing was changed.${differs || isWrong ? "" : ` ${agreed}`}`,
+  });
+  if (isWrong) {
+    const problem = `the lists differ from Folio. After a restore, they would ${repairs}`;
+    throw new CommandFailure(exitCode.conflict, `${problem}. Check the query, and pass --as-of if clients are drawing`);
+  }
+  if (differs) throw new CommandFailure(exitCode.conflict, whyUnfinished(reviews, { isSkipping }));
+}
+
+async function finish(job: Job, planned: readonly Review[]): Promise<void> {
+  const { client, options, report } = job;
+  const repairs = describeRepairs(planned);
+  const mayEnd = !options.keepPaused && planned.every(({ differences }) => differences.isEmpty);
+  if (!options.yes && (repairs !== "" || mayEnd)) {
+    const steps = [repairs, mayEnd && "end the skipping"].filter(Boolean).join(", and then ");
+    report.beforeQuestion();
+    if (!isInteractive()) throw new CommandFailure(exitCode.usage, `nothing was changed: pass --yes to ${steps}`);
+    await requireYes(`${steps[0]?.toUpperCase()}${steps.slice(1)}?`, "nothing was changed");
+  }
+  const reviews = repairs === "" ? planned : await repairAll(job, planned);
+  if (reviews.some(({ differences, repairs }) => !differences.isEmpty || !repairs.isEmpty)) {
+    report.end({});
+    throw new CommandFailure(exitCode.conflict, whyUnfinished(reviews, { isSkipping: true }));
+  }
+  if (options.keepPaused) {
+    const next = "The skipping goes on: run this again without --keep-paused to end it.";
+    return report.end({ verdict: `All lists agree with Folio. ${next}` });
+  }
+  const request = { reason: "all lists agree", client_id: options.clientId };
+  await client.call("endSkipping", request, { repeatability: "idempotent" });
+  report.end({ hasEnded: true, verdict: "All lists agree with Folio. The skipping has ended." });
+}
+
+/** Makes the repairs, and then compares their sequences again. @returns the state of all sequences afterwards */
+async function repairAll(job: Job, planned: readonly Review[]): Promise<readonly Review[]> {
+  const { client, options, report } = job;
+  const author = { reason: "lost in the restore", client_id: options.clientId };
+  const changed = planned.filter(({ repairs }) => !repairs.isEmpty);
+  const remarks = new Map<string, Awaited<ReturnType<typeof repair>>>();
+  await eachSequence(
+    changed,
+    ({ rows }) => rows,
+    async ({ prefix, sequence }) => {
+      if (sequence !== undefined) remarks.set(prefix, await repair(client, sequence, author));
+    },
+  );
+  const checked = await reviewAll(
+    job,
+    changed.map(({ prefix }) => prefix),
+  );
+  for (const { prefix, differences, warnings } of checked) {
+    const { problems = [], warnings: more = [] } = remarks.get(prefix) ?? {};
+    differences.problems.push(...problems.filter((problem) => !differences.problems.includes(problem)));
+    warnings.push(...more);
+  }
+  report.result(checked);
+  const byPrefix = new Map(checked.map((review) => [review.prefix, review]));
+  return planned.map((review) => byPrefix.get(review.prefix) ?? review);
+}
