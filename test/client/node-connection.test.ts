@@ -19,10 +19,14 @@ async function connected(t: Test): Promise<NodeConnection> {
     connection.close();
     node.stop();
   });
-  await new Promise<void>((resolve, reject) => {
-    connection.channel.waitForReady(Date.now() + 20_000, (error) => (error ? reject(error) : resolve()));
-  });
+  await untilReady(connection);
   return connection;
+}
+
+function untilReady({ channel }: NodeConnection): Promise<void> {
+  return new Promise((resolve, reject) => {
+    channel.waitForReady(Date.now() + 20_000, (error) => (error ? reject(error) : resolve()));
+  });
 }
 
 t.test("a connection that is still being established is kept when the calls waiting for it time out", async (t) => {
@@ -79,6 +83,22 @@ t.test("a connection is replaced only after an attempt gets no response", async 
   t.equal(connection.channel, channel, "an error response from the node keeps the connection");
   await end("NOT_EXECUTED", true);
   t.not(connection.channel, channel);
+});
+
+t.test("after the connection was replaced, only a call that was never sent is repeated", async (t) => {
+  for (const isUnreached of [true, false]) {
+    const connection = await connected(t);
+    let runs = 0;
+    const attempt = connection.attempt(async () => {
+      runs += 1;
+      if (runs > 1) return;
+      connection.reconnect();
+      await untilReady(connection);
+      throw new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", "the connection closed", { isUnreached });
+    });
+    await (isUnreached ? t.resolves(attempt) : t.rejects(attempt, { code: "OUTCOME_UNKNOWN" }));
+    t.equal(runs, isUnreached ? 2 : 1);
+  }
 });
 
 t.test("an OUTCOME_UNKNOWN error from a node counts as a response when checking connection health", async (t) => {

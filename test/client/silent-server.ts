@@ -13,14 +13,16 @@ export async function silentServer(t: Test, port = 0) {
     received.set(socket, []);
     socket.on("data", (bytes: Buffer) => received.get(socket)?.push(bytes));
   });
-  t.teardown(() => {
+  const stop = () => {
     server.close();
     for (const socket of accepted) socket.destroy();
-  });
+  };
+  t.teardown(stop);
   await once(server.listen(port, "127.0.0.1"), "listening");
   return {
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     accepted,
+    stop,
     /** The positions in `accepted` of the connections that are still open. */
     open: () => accepted.flatMap((socket, index) => (socket.closed ? [] : [index])),
     forward(index: number, node: { readonly address: string }): void {

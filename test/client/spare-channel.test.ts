@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Client, connectivityState, credentials } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
+import { destroyAbandonedDials } from "../../src/client/grpc/close-channel.js";
 import { SpareChannel } from "../../src/client/grpc/spare-channel.js";
 import { until } from "../cluster/harness/wait.js";
 import { deadAddress, scriptedNode } from "./scripted-node.js";
@@ -31,6 +32,7 @@ function createFixture(t: Test, address: string, security = credentials.createIn
       isUsedSince: () => owner.isUsed,
       open: () => {
         const channel = new Client(address, security, OPTIONS);
+        destroyAbandonedDials(channel);
         opened.push(channel);
         return channel;
       },

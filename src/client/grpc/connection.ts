@@ -1,5 +1,6 @@
 import { type ChannelOptions, Client, connectivityState } from "@grpc/grpc-js";
 import { FolioError } from "../error.js";
+import { closeChannel, destroyAbandonedDials } from "./close-channel.js";
 import { DrawRouter, type DrawRouterOptions } from "./draw-stream.js";
 import { SpareChannel } from "./spare-channel.js";
 import type { ChannelSecurity } from "./tls.js";
@@ -46,7 +47,7 @@ export class NodeConnection {
   readonly #spare = new SpareChannel({
     isConnected: () => this.#isConnected(),
     isUsedSince: (time) => this.#attemptsRunning > 0 || this.#usedAt >= time,
-    open: () => this.#open(OWN_SOCKET),
+    open: () => this.#openUnshared(),
     replaceWith: (channel) => this.#replaceWith(channel),
   });
 
@@ -111,18 +112,24 @@ export class NodeConnection {
     this.#isClosed = true;
     this.#spare.cancel();
     this.draws.endStream();
-    this.#channel.close();
+    closeChannel(this.#channel);
   }
 
   reconnect(): void {
-    if (!this.#isClosed) this.#replaceWith(this.#open(OWN_SOCKET));
+    if (!this.#isClosed) this.#replaceWith(this.#openUnshared());
   }
 
   /** Calls that were waiting for the old channel to connect fail as NOT_EXECUTED, and `attempt` repeats them. */
   #replaceWith(channel: Client): void {
     this.draws.endStream();
-    this.#channel.close();
+    closeChannel(this.#channel);
     this.#channel = channel;
+  }
+
+  #openUnshared(): Client {
+    const channel = this.#open(OWN_SOCKET);
+    destroyAbandonedDials(channel);
+    return channel;
   }
 
   #open(extra: ChannelOptions = {}): Client {

@@ -1,12 +1,12 @@
-import { setMaxListeners } from "node:events";
 import { type Client, connectivityState } from "@grpc/grpc-js";
+import { closeChannel } from "./close-channel.js";
 
 /** How long a channel may take to connect before a spare is opened. Each spare gets twice as long, for slow links. */
 const CONNECT_FIRST_MS = 3000;
 const CONNECT_MAX_MS = 30_000;
 
 /** Captured at load time, so that a test's fake timers don't stop them. */
-const { setTimeout, clearTimeout, setImmediate } = globalThis;
+const { setTimeout, clearTimeout } = globalThis;
 
 /** The connection whose channel a spare may replace. */
 interface Owner {
@@ -28,8 +28,8 @@ interface Owner {
 export class SpareChannel {
   readonly #owner: Owner;
   readonly #startTimer: typeof setTimeout;
-  /** Closes the current spare. Undefined if there is none. */
-  #discard: (() => void) | undefined;
+  /** The current spare, if there is one. */
+  #channel: Client | undefined;
   #timer: NodeJS.Timeout | undefined;
   #connectMs = CONNECT_FIRST_MS;
 
@@ -44,8 +44,8 @@ export class SpareChannel {
     const since = performance.now();
     this.#timer = this.#startTimer(() => {
       this.#timer = undefined;
-      if (this.#owner.isConnected()) this.cancel();
-      else if (this.#owner.isUsedSince(since)) this.#open();
+      if (!this.#owner.isConnected() && this.#owner.isUsedSince(since)) this.#open();
+      else this.cancel();
     }, this.#connectMs).unref();
   }
 
@@ -53,28 +53,25 @@ export class SpareChannel {
   cancel(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#discard?.();
-    this.#discard = undefined;
+    this.#discard();
     this.#connectMs = CONNECT_FIRST_MS;
   }
 
+  #discard(): void {
+    if (this.#channel !== undefined) closeChannel(this.#channel);
+    this.#channel = undefined;
+  }
+
   #open(): void {
-    this.#discard?.();
+    this.#discard();
     const channel = this.#owner.open();
-    const destroySockets = trackSockets(channel);
-    // grpc-js passes an IP address to a new channel in an immediate, which would reopen one that was closed before it.
-    const discard = () =>
-      void setImmediate(() => {
-        channel.close();
-        destroySockets();
-      });
-    this.#discard = discard;
+    this.#channel = channel;
     this.#connectMs = Math.min(2 * this.#connectMs, CONNECT_MAX_MS);
     this.openLater();
     connect(channel, () => {
-      if (discard !== this.#discard) return;
+      if (channel !== this.#channel) return;
       if (!this.#owner.isConnected()) {
-        this.#discard = undefined;
+        this.#channel = undefined;
         this.#owner.replaceWith(channel);
       }
       this.cancel();
@@ -95,32 +92,4 @@ function connect(client: Client, onConnected: () => void): void {
   };
   channel.getConnectivityState(true);
   check();
-}
-
-/**
- * Closing a channel leaves a socket open if it is still dialling or waiting for a handshake. Such sockets would pile
- * up at a frozen node, and keep the process alive. grpc-js has no API for them, but it passes each address to
- * `net.connect` as its options, so this adds an abort signal there.
- * @param client a channel that hasn't dialled yet, and shares no socket with another
- * @returns a function that destroys the channel's sockets. It does nothing if this version of grpc-js is built differently.
- */
-function trackSockets(client: Client): () => void {
-  const pool = Object(client.getChannel()).internalChannel?.subchannelPool;
-  const createSubchannel = pool?.getOrCreateSubchannel;
-  if (typeof createSubchannel !== "function") return () => undefined;
-  const controller = new AbortController();
-  const { signal } = controller;
-  // Each socket listens to the signal, and a name can have many addresses.
-  setMaxListeners(0, signal);
-  pool.getOrCreateSubchannel = (target: unknown, address: object, ...rest: unknown[]) => {
-    const withSignal = {
-      ...address,
-      // Given an aborted signal, Node reports an error and still dials. A second error would then crash the process.
-      get signal() {
-        return signal.aborted ? undefined : signal;
-      },
-    };
-    return createSubchannel.call(pool, target, withSignal, ...rest);
-  };
-  return () => controller.abort();
 }
