@@ -318,14 +318,14 @@ groups:
           description: Folio doesn't know the table's latest number, so new numbers could repeat old ones.
           runbook: docs/operations/alerts.md#foliosequencestopped
 
-      # A copy that has stopped reports nothing, so its last success is remembered: for a week while its target is down,
-      # and for an hour after the target is gone.
+      # A copy that has stopped reports nothing, so its last success is remembered: for a week while any copy's target is
+      # down, and for an hour after the targets are gone. `instance` isn't compared, because a replaced pod has another.
       - alert: FolioNumberRowsDown
         expr: >-
           time() - max by (cluster, namespace, table) (
             max_over_time(number_rows_last_success_timestamp_seconds{job="folio-number-rows"}[1h])
             or last_over_time(number_rows_last_success_timestamp_seconds{job="folio-number-rows"}[7d])
-              and on (cluster, namespace, instance) up{job="folio-number-rows"} == 0) > 4 * 60
+              and on (cluster, namespace) up{job="folio-number-rows"} == 0) > 4 * 60
         for: 1m
         labels: { severity: critical }
         annotations:

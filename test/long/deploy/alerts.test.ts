@@ -365,6 +365,10 @@ t.test("the alerts of number-rows page when invoices are stuck, and only then", 
     "a stale save": [{ [ofCopy("oldest_wait_seconds")]: "0x10 9000000 0x169" }, 0],
     "the only copy is stopped": [stopped, 165],
     "it is stopped, and another table's works": [{ ...stopped, [ofCopy(SUCCESS, "b", "credits")]: working }, 165],
+    "its pod is replaced by one that keeps crashing": [
+      { ...stopped, [up("a")]: "1x10 stale", [up("b")]: "_x11 0x169" },
+      165,
+    ],
     "it has never worked": [{ [ofCopy(SUCCESS)]: "0x180", [up("a")]: "1x180" }, 175],
     "its target is removed": [{ ...stopped, [up("a")]: "1x10 stale" }, 54],
   };
