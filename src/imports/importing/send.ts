@@ -65,7 +65,7 @@ export async function dryRunImport(target: Target, list: ListRows, plan: ImportP
     runs.length > RUNS_PER_CALL ? plan.series.flatMap(({ numbers }) => numbers.at(-1)?.fullNumber ?? []) : [];
   ends.reverse();
   const corrections = counts?.repeated
-    ? await findCorrections(checker, target, list, numbersOfCalls(plan, counts.repeatingCalls))
+    ? await findCorrections(checker, target, list, numbersOfCalls(plan, counts.repeatingCalls), counts.repeated)
     : [];
   const write = async (sender: Sender): Promise<Counts> => {
     const written = await sendRuns(prefix, runs, { isDryRun: false, ends }, sender);

@@ -52,13 +52,37 @@ export async function periodNumbers(
   sequence: ListedSequence,
   request: PeriodRequest,
 ): Promise<IssuedNumbers> {
-  const [{ prefix }] = sequence.formats;
+  return lookUpRest(client, sequence, await readMonths(sequence, request));
+}
+
+/**
+ * Like `periodNumbers`, but only what it says about the listed numbers is complete.
+ * @param isWorthIt decides whether to go on, given how many listed numbers the period's records fully explain
+ * @returns undefined if it isn't
+ */
+export async function listedNumbers(
+  client: Api,
+  sequence: ListedSequence,
+  request: PeriodRequest,
+  isWorthIt: (explained: number) => boolean,
+): Promise<IssuedNumbers | undefined> {
+  const numbers = await readMonths(sequence, request);
+  const explained = numbers.keepOnlyListed();
+  return isWorthIt(explained) ? lookUpRest(client, sequence, numbers) : undefined;
+}
+
+async function readMonths(sequence: ListedSequence, request: PeriodRequest): Promise<PeriodNumbers> {
   const { days, exportMonth } = request;
   const numbers = new PeriodNumbers(sequence, request);
   const months = new Set(Array.from({ length: days.last - days.first + 1 }, (_, day) => monthText(days.first + day)));
   for (const month of months) {
     for await (const line of exportMonth(month)) numbers.addRecord(JSON.parse(line), month);
   }
+  return numbers;
+}
+
+async function lookUpRest(client: Api, sequence: ListedSequence, numbers: PeriodNumbers): Promise<IssuedNumbers> {
+  const [{ prefix }] = sequence.formats;
   for await (const slots of findSlots(client, prefix, [...numbers.notFound])) numbers.lookUpLater(slots);
   for await (const uses of readHistories(client, prefix, [...numbers.toLookUp.values()])) numbers.addHistory(uses);
   return numbers.result();
@@ -71,7 +95,8 @@ class PeriodNumbers {
   /** The listed numbers that none of the period's draws and imports has issued. */
   readonly notFound: Set<string>;
   readonly toLookUp = new Map<string, Slot>();
-  readonly #issues: { readonly kind: string; readonly issue: Issue }[] = [];
+  readonly #listed: ReadonlySet<string>;
+  readonly #issues: { readonly kind: string; readonly issue: Issue; readonly step?: number | undefined }[] = [];
   /** The message ids of the period's draws and imports. */
   readonly #draws = new Set<string>();
   readonly #ended: Ended[] = [];
@@ -83,7 +108,8 @@ class PeriodNumbers {
   readonly #toIssue: (record: AuditEntry) => Issue;
 
   constructor({ formats, timeZone }: ListedSequence, { days, asOf, listed }: PeriodRequest) {
-    this.notFound = new Set(listed);
+    this.#listed = new Set(listed);
+    this.notFound = new Set(this.#listed);
     this.#days = { first: dayText(days.first), last: dayText(days.last) };
     this.#asOfMs = asOf === undefined ? Number.POSITIVE_INFINITY : Date.parse(asOf);
     this.#reader = new IssueReader(formats);
@@ -107,10 +133,25 @@ class PeriodNumbers {
       this.lookUpLater(slotsOf(record));
       return;
     }
-    this.#issues.push({ kind, issue });
+    this.#issues.push({ kind, issue, step: record.step });
     this.#draws.add(issue.messageId);
     const textOf = this.#reader.createRenderer(issue);
     for (const { counter } of slotsOf(record)) this.notFound.delete(textOf(counter));
+  }
+
+  /**
+   * Drops the lookups of numbers that aren't listed. A listed reservation is still found, because it is in `notFound`.
+   * @returns how many listed numbers need no lookup
+   */
+  keepOnlyListed(): number {
+    const changed = new Set(this.toLookUp.keys());
+    this.toLookUp.clear();
+    for (const { issue, step } of changed.size === 0 ? [] : this.#issues) {
+      const textOf = this.#reader.createRenderer(issue);
+      const slots = [...slotsIn(issue, step)].filter((slot) => changed.has(slotId(slot, slot.counter)));
+      this.lookUpLater(slots.filter(({ counter }) => this.#listed.has(textOf(counter))));
+    }
+    return this.#listed.size - this.notFound.size - this.toLookUp.size;
   }
 
   lookUpLater(slots: Iterable<Slot>): void {
@@ -168,10 +209,13 @@ class PeriodNumbers {
   }
 }
 
-function* slotsOf(record: AuditEntry): Generator<Slot> {
-  const { period, scopeKey, epoch, ranges } = parseIssue(record);
+function slotsOf(record: AuditEntry): Generator<Slot> {
+  return slotsIn(parseIssue(record), record.step);
+}
+
+function* slotsIn({ period, scopeKey, epoch, ranges }: Issue, step = 1): Generator<Slot> {
   for (const { first, last } of ranges) {
-    for (let counter = first; counter <= last; counter += record.step ?? 1) yield { period, scopeKey, epoch, counter };
+    for (let counter = first; counter <= last; counter += step) yield { period, scopeKey, epoch, counter };
   }
 }
 
