@@ -10,7 +10,7 @@ import { UNAVAILABLE, WRITE_CODES } from "../exit-codes.js";
 import { writeRecord } from "../output/output.js";
 import { Database } from "./database.js";
 import { readDatabaseSettings, setupFailure } from "./database-settings.js";
-import { DRY_RUN_STATEMENT_MS, dryRun, writeDryRun } from "./dry-run.js";
+import { DRY_RUN_STATEMENT_MS, dryRun, isReady, writeDryRun } from "./dry-run.js";
 import { columnNames, type Layout, prefixName } from "./layout.js";
 import { serveMetrics } from "./metrics.js";
 import { Numbering, pageMsMax } from "./numbering.js";
@@ -44,7 +44,7 @@ function declareNumberRows() {
       ...WRITE_CODES,
       0: "stopped by a signal; with --once, every row has its number",
       2: "invalid command or database settings, or the table can't be numbered",
-      4: "with --once, some rows are still waiting; with --dry-run, a sequence would draw nothing",
+      4: "with --once, some rows are still waiting; with --dry-run, a sequence would draw nothing, or could repeat a number",
       6: `with --once or --dry-run, the database is down or read-only, or ${UNAVAILABLE}; safe to retry`,
     },
   })
@@ -83,7 +83,7 @@ export function numberRowsCommand() {
       if (!options.dryRun) return await numberRows(layout, database, idleMs, options);
       const report = await dryRun(database, connect(options), layout);
       writeDryRun(options.output, report);
-      if (report.sequences.some(({ problem }) => problem !== null)) process.exitCode = exitCode.conflict;
+      if (!isReady(report)) process.exitCode = exitCode.conflict;
     } finally {
       database.close();
     }

@@ -13,7 +13,7 @@ const REPEATABLE = { repeatability: "idempotent" } as const;
 /** With these, Folio rejects what was asked. Other errors, and those of a gateway, are outages. */
 const REJECTION_STATUSES = [400, 403, 404, 409, 413, 422];
 
-export const STOP_CAUSES =
+const STOP_CAUSES =
   "Either old numbers were never imported, or Folio was restored, or this is the wrong cluster, or that row's number " +
   "didn't come from Folio, such as a provisional one or a paper invoice's. " +
   "See docs/reference/number-rows.md#if-a-sequence-stops";

@@ -6,9 +6,10 @@ import { isPrefix, localName } from "../../sequence/public/names.js";
 import { type OutputFormat, writeCsv, writeJson, writeLine } from "../output/output.js";
 import { type Column, formatCell, writeRows } from "../output/tables.js";
 import type { Database, Query } from "./database.js";
-import { isKnown, isRejection, STOP_CAUSES, unknownNumber } from "./draws.js";
+import { isKnown, isRejection, unknownNumber } from "./draws.js";
 import { missingIndexes } from "./indexes.js";
 import type { Layout } from "./layout.js";
+import { findNumbersAhead } from "./numbers-ahead.js";
 import { isWaiting, type NumberedRow, readLatestNumbered } from "./read.js";
 import { checkWritable } from "./save.js";
 import { findTable, type Table } from "./table.js";
@@ -33,6 +34,9 @@ interface Shape {
   readonly rows: number;
   /** Those of the rows that have no `final_at`. */
   readonly drafts: number;
+  /** One of the numbers of the drafts, and one of the final rows. Once looked up, null if Folio knows it. */
+  readonly draft_example: string | null;
+  readonly final_example: string | null;
 }
 
 interface Findings {
@@ -44,7 +48,11 @@ interface Findings {
   readonly unknown_numbers: readonly Shape[];
 }
 
-type Sequence = Counts & Findings & { readonly latest_number: string | null };
+interface Sequence extends Counts, Findings {
+  readonly latest_number: string | null;
+  /** Numbers that the table has and Folio could still draw: the highest of each series. */
+  readonly could_repeat: readonly string[];
+}
 
 interface DryRun {
   readonly table: string;
@@ -56,13 +64,23 @@ export async function dryRun(database: Database, folio: Api, layout: Layout): Pr
   const { table, indexes, counts, latest, shapes } = await database.transaction((query) => survey(query, layout));
   // This checks the address and the key, even for an empty table.
   await folio.call("getCluster", {});
-  const sequences: Sequence[] = [];
+  const checked: Omit<Sequence, "could_repeat">[] = [];
   for (const count of counts) {
     const { prefix } = count;
     const findings = await lookUp(folio, table, prefix, latest.get(prefix), shapes.get(prefix) ?? []);
-    sequences.push({ ...count, latest_number: latest.get(prefix)?.number ?? null, ...findings });
+    checked.push({ ...count, latest_number: latest.get(prefix)?.number ?? null, ...findings });
   }
+  // Folio knows the latest number of these, so they exist, and they would draw.
+  const drawing = checked.filter(({ problem, latest_number }) => problem === null && latest_number !== null);
+  const prefixes = drawing.map(({ prefix }) => prefix);
+  const ahead = await findNumbersAhead(database, folio, table, prefixes);
+  const sequences = checked.map((sequence) => ({ ...sequence, could_repeat: ahead.get(sequence.prefix) ?? [] }));
   return { table: table.name, sequences, missing_indexes: indexes };
+}
+
+/** Whether every sequence would draw, and only numbers that the table doesn't have. */
+export function isReady({ sequences }: DryRun): boolean {
+  return sequences.every(({ problem, could_repeat }) => problem === null && could_repeat.length === 0);
 }
 
 async function survey(query: Query, layout: Layout) {
@@ -96,7 +114,9 @@ async function readShapes(query: Query, { name, sql }: Table): Promise<ReadonlyM
     `SELECT prefix, to_json((array_agg(shape ORDER BY size DESC, digitless))[1:${SHAPES_MAX}]) AS shapes FROM (
        SELECT coalesce(${sql.prefix}, '') AS prefix, translate(${sql.number}, '0123456789', '') AS digitless,
          count(*) AS size, json_build_object('example', max(${sql.number}), 'rows', count(*),
-           'drafts', count(*) FILTER (WHERE ${sql.final_at} IS NULL)) AS shape
+           'drafts', count(*) FILTER (WHERE ${sql.final_at} IS NULL),
+           'draft_example', max(${sql.number}) FILTER (WHERE ${sql.final_at} IS NULL),
+           'final_example', max(${sql.number}) FILTER (WHERE ${sql.final_at} IS NOT NULL)) AS shape
        FROM ${name} t WHERE ${sql.number} <> '' GROUP BY 1, 2
      ) grouped GROUP BY 1`,
   );
@@ -115,8 +135,7 @@ async function lookUp(
   if (!isPrefix(prefix)) return { ...rejected, problem: "it isn't a valid prefix" };
   try {
     const exists = await isDefined(folio, prefix);
-    const unknown: Shape[] = [];
-    for (const shape of shapes) if (!(await isKnown(folio, prefix, shape.example))) unknown.push(shape);
+    const unknown = await unknownShapes(folio, prefix, shapes);
     const wouldStop = latest !== undefined && !(await isKnown(folio, prefix, latest.number));
     const problem = wouldStop ? unknownNumber(latest, table.columns.id.name) : null;
     return { exists, would_stop: wouldStop, problem, unknown_numbers: unknown };
@@ -124,6 +143,20 @@ async function lookUp(
     if (!isRejection(error)) throw error;
     return { ...rejected, problem: `Folio rejects it: ${error.message}` };
   }
+}
+
+async function unknownShapes(folio: Api, prefix: string, shapes: readonly Shape[]): Promise<Shape[]> {
+  const ifUnknown = async (number: string | null) =>
+    number === null || (await isKnown(folio, prefix, number)) ? null : number;
+  const unknown: Shape[] = [];
+  for (const shape of shapes) {
+    const [draft_example, final_example] = [await ifUnknown(shape.draft_example), await ifUnknown(shape.final_example)];
+    const example = [draft_example, final_example].includes(shape.example)
+      ? shape.example
+      : (final_example ?? draft_example);
+    if (example !== null) unknown.push({ ...shape, example, draft_example, final_example });
+  }
+  return unknown;
 }
 
 /** A tenant's first draw copies the shared sequence, if that is defined for tenants. */
@@ -156,9 +189,45 @@ export function writeDryRun(output: OutputFormat, report: DryRun): void {
   }
 }
 
+const CURES_FOR_FINAL_ROWS = [
+  "A final row's number may be on an invoice that was sent, so keep it, and find out why Folio doesn't know it:",
+  "- This is the wrong cluster: correct FOLIO_SERVER, and don't import.",
+  "- Folio was restored: follow the steps after a restore.",
+  "- The old numbers were never imported: import them.",
+  "- It has an older format, or the sequence started above it: leave it. If it stops the sequence, hide it with a view.",
+  "See docs/reference/number-rows.md#if-a-sequence-stops",
+];
+
+/** How many of a sequence's numbers a note names. */
+const NAMED_MAX = 5;
+
+function repeatNote({ prefix, could_repeat }: Sequence): string {
+  const more = could_repeat.length > NAMED_MAX ? ` and ${could_repeat.length - NAMED_MAX} more` : "";
+  const numbers = could_repeat.slice(-NAMED_MAX).join(", ") + more;
+  return `${prefix} could draw a number that the table already has: ${numbers}. Don't start the command yet.`;
+}
+
+/** Only a draft's number may be cleared. A final row would draw another, although its customer has the old one. */
+function adviceOn(sequences: readonly Sequence[]): string[] {
+  const shapes = sequences.flatMap(({ unknown_numbers }) => unknown_numbers);
+  const advice: string[] = [];
+  const draft = shapes.find(({ draft_example }) => draft_example !== null)?.draft_example;
+  if (draft !== undefined) {
+    advice.push(
+      `${draft} is on a row that isn't final. Clear provisional numbers of drafts, because a row that has a number ` +
+        "never gets another. If that row is an issued invoice, keep its number, and set its final_at.",
+    );
+  }
+  const isBlocked = sequences.some(({ would_stop, could_repeat }) => would_stop || could_repeat.length > 0);
+  if (isBlocked || shapes.some(({ final_example }) => final_example !== null)) advice.push(...CURES_FOR_FINAL_ROWS);
+  return advice;
+}
+
 function notesOf({ table, sequences, missing_indexes }: DryRun): string[] {
   const notes: string[] = [];
-  for (const { prefix, exists, problem, unknown_numbers } of sequences) {
+  for (const sequence of sequences) {
+    const { prefix, exists, problem, unknown_numbers, could_repeat } = sequence;
+    if (could_repeat.length > 0) notes.push(repeatNote(sequence));
     if (problem !== null) notes.push(`${prefix || "(no prefix)"} would draw nothing: ${problem}`);
     if (exists === false) notes.push(`${prefix} isn't defined. Define it with folio config set, unless it is a typo.`);
     for (const { example, rows, drafts } of unknown_numbers) {
@@ -166,10 +235,7 @@ function notesOf({ table, sequences, missing_indexes }: DryRun): string[] {
       notes.push(`${prefix}: Folio doesn't know ${example} (rows with such a number: ${rows}${ofDrafts})`);
     }
   }
-  if (sequences.some(({ unknown_numbers }) => unknown_numbers.length > 0)) {
-    notes.push("Clear provisional numbers, because a row that has a number never gets another.");
-  }
-  if (sequences.some(({ would_stop }) => would_stop)) notes.push(STOP_CAUSES);
+  notes.push(...adviceOn(sequences));
   if (missing_indexes.length > 0) notes.push(`${table} lacks these indexes:`, ...missing_indexes);
   return [...notes, "This was a dry run: nothing was drawn or written."];
 }

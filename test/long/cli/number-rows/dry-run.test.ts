@@ -1,3 +1,6 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Test } from "tap";
 import { commitMany, tableTests } from "../../../cli/number-rows/harness.js";
 import { type Books, FORMAT } from "../../../docs/afterwards/books.js";
 import { yearsAgo } from "../../../support/clock.js";
@@ -59,6 +62,83 @@ test("it shows provisional numbers, also those that don't stop the sequence", as
   t.has(await dryRun(books), { code: 0, sequences: [{ would_stop: false, unknown_numbers }] });
   const { stdout } = await books.command("number-rows", "invoices", "--dry-run", "-o", "table");
   t.match(stdout, /INV: Folio doesn't know DRAFT-4 .*Clear provisional numbers/s);
+});
+
+/** Imports numbers into a sequence, and inserts them as its latest rows. */
+async function takeOver(t: Test, books: Books, prefix: string, ...numbers: readonly string[]) {
+  const list = join(books.folder, "old.csv");
+  writeFileSync(list, `full_number\n${numbers.join("\n")}\n`);
+  t.has(await books.command("import", prefix, list, "--write", "--reason", "numbered before Folio"), { code: 0 });
+  await books.db.query("INSERT INTO invoices (prefix, final_at, number) SELECT $1, now(), unnest($2::text[])", [
+    prefix,
+    numbers,
+  ]);
+}
+
+/** Inserts final rows that aren't the latest, so that they don't stop their sequence. */
+function insertOlder({ db }: Books, prefix: string, ...numbers: readonly string[]) {
+  const insert = "INSERT INTO invoices (prefix, final_at, number) SELECT $1, '2019-05-01', unnest($2::text[])";
+  return db.query(insert, [prefix, numbers]);
+}
+
+const notesOf = async (books: Books) =>
+  (await books.command("number-rows", "invoices", "--dry-run", "-o", "table")).stdout;
+
+test("it passes an old format on a final row, and never advises clearing that number", async (t, books) => {
+  await books.commit();
+  await books.numberOnce();
+  await insertOlder(books, "INV", "R-1041");
+  const unknown_numbers = [{ example: "R-1041", final_example: "R-1041", draft_example: null }];
+  t.has(await dryRun(books), { code: 0, sequences: [{ could_repeat: [], unknown_numbers }] });
+  const notes = await notesOf(books);
+  t.match(notes, /doesn't know R-1041.*keep it.*wrong cluster.*restored.*never imported.*older format/s);
+  t.notMatch(notes, /clear/i);
+
+  await books.db.query("INSERT INTO invoices (prefix, number) VALUES ('INV', 'DRAFT-3')");
+  t.match(await notesOf(books), /^DRAFT-3 is on a row that isn't final\. Clear provisional numbers of drafts/m);
+});
+
+test("it doesn't advise clearing a number that Folio knows, on a row that isn't final", async (t, books) => {
+  await books.folio.updateConfig("KNOWN", { template: "K-{SEQ:1}" });
+  await takeOver(t, books, "KNOWN", "K-2");
+  await books.db.query("INSERT INTO invoices (prefix, number) VALUES ('KNOWN', $1)", [
+    (await books.folio.next("KNOWN")).fullNumber,
+  ]);
+  await insertOlder(books, "KNOWN", "K-4");
+  const notes = await notesOf(books);
+  t.match(notes, "doesn't know K-4");
+  t.notMatch(notes, /clear/i);
+});
+
+test("it exits with 4 if an import missed the highest number, although that isn't the latest row's", async (t, books) => {
+  await books.folio.updateConfig("MISSED", { template: "M-{SEQ:1}" });
+  await takeOver(t, books, "MISSED", "M-8", "M-9");
+  // The highest is neither the last row nor the last as text, and comes after the first rows that are fetched.
+  await insertOlder(books, "MISSED", ...Array.from({ length: 10_000 }, (_, place) => `R-${place}`), "M-10", "M-7");
+  t.has(await dryRun(books), { code: 4, sequences: [{ would_stop: false, problem: null, could_repeat: ["M-10"] }] });
+  t.match(await notesOf(books), /MISSED could draw a number that the table already has: M-10\..*import them/s);
+  t.has(await books.command("reset", "MISSED", "M-20", "--reason", "above the old numbers"), { code: 0 });
+  t.has(await dryRun(books), { code: 0 }, "it passes once the counter is past that number");
+});
+
+test("it checks the counter of each year and site, unless the year is closed for good", async (t, books) => {
+  await books.folio.updateConfig("SITES", { template: "{SITE}-{YYYY}-{SEQ:4}", resetRule: "yearly", scope: "site" });
+  await takeOver(t, books, "SITES", `A-${YEAR}-0001`, `A-${YEAR + 1}-0900`, `B-${YEAR + 1}-0001`);
+  const [lastYear, otherSite] = [`A-${YEAR}-0002`, `B-${YEAR + 1}-0500`];
+  await insertOlder(books, "SITES", lastYear, otherSite);
+  t.has(await dryRun(books), { code: 4, sequences: [{ could_repeat: [lastYear, otherSite] }] });
+  t.has(await books.command("close", "SITES", String(YEAR), "--hard", "--yes", "--folder", books.folder), { code: 0 });
+  t.has(await dryRun(books), { code: 4, sequences: [{ could_repeat: [otherSite] }] });
+});
+
+test("it passes numbers in the sequence's format that its counter never reaches", async (t, books) => {
+  await books.folio.updateConfig("ODD", { template: "O-{SEQ:4}", start: 101, step: 2, maximum: 999 });
+  await books.commit("ODD");
+  await books.numberOnce();
+  await insertOlder(books, "ODD", "O-0099", "O-0998", "O-1001");
+  t.has(await dryRun(books), { code: 0, sequences: [{ could_repeat: [] }] });
+  await insertOlder(books, "ODD", "O-0997");
+  t.has(await dryRun(books), { code: 4, sequences: [{ could_repeat: ["O-0997"] }] });
 });
 
 test("it reports a prefix that can't be numbered, and fails like a start", async (t, books) => {
