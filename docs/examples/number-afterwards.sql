@@ -13,8 +13,16 @@ CREATE UNIQUE INDEX invoices_numbered ON invoices (prefix, number) WHERE number 
 CREATE INDEX invoices_waiting ON invoices (final_at, id) WHERE number IS NULL OR number = '';
 CREATE INDEX invoices_latest ON invoices (prefix, final_at, id) WHERE number <> '';
 
--- A final invoice may already have a number in Folio, so deleting it, or changing its id or sequence, would leave a gap.
--- If you add site, partition or document_type, compare them beside the prefix.
+-- A final invoice can't be deleted, become a draft again, or change its contents.
+-- Add the columns that the customer sees, such as the total, to both lists in keep_contents. So too site, partition and
+-- document_type, if you have them. Keep the triggers' names: they run in alphabetical order, and keep_final must run
+-- after keep_contents. docs/reference/number-rows.md#the-triggers has their limits.
+CREATE OR REPLACE FUNCTION is_final() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'this invoice is final'; END $$;
+CREATE TRIGGER keep_row BEFORE DELETE ON invoices FOR EACH ROW WHEN (OLD.final_at IS NOT NULL) EXECUTE FUNCTION is_final();
+CREATE TRIGGER keep_contents BEFORE UPDATE ON invoices FOR EACH ROW WHEN (OLD.final_at IS NOT NULL AND (NEW.final_at IS NULL
+  OR (NEW.id, NEW.prefix) IS DISTINCT FROM (OLD.id, OLD.prefix))) EXECUTE FUNCTION is_final();
+
+-- A final invoice also keeps its number.
 CREATE OR REPLACE FUNCTION keep_final() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
   IF TG_OP = 'DELETE'

@@ -1,6 +1,6 @@
 """Commit first, number afterwards, with Django 3.2 or later on PostgreSQL. docs/documents.md has the rules.
 
-Put it in your app's models.py, and add the index invoices_waiting and the trigger of number-afterwards.sql to its
+Put it in your app's models.py, and add the index invoices_waiting and the triggers of number-afterwards.sql to its
 migration. Give the database `"OPTIONS": {"connect_timeout": 10}` in your settings.
 This timer numbers one invoice at a time. `folio number-rows` is faster: docs/number-rows.md.
 """

@@ -7,7 +7,7 @@ import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { until } from "../cluster/harness/wait.js";
 import { Books } from "../docs/afterwards/books.js";
 import { startTimer } from "../docs/afterwards/contract.js";
-import { COMMAND, EXPORT, GRANT, OPTIONAL_TRIGGER } from "../docs/afterwards/existing-table.js";
+import { COMMAND, EXPORT, GRANT, KEEP_FINAL } from "../docs/afterwards/existing-table.js";
 import { yearsAgo } from "../support/clock.js";
 import { withoutPostgres } from "../support/postgres.js";
 import { django } from "./frameworks/django.js";
@@ -22,6 +22,20 @@ import { outputOf } from "./language.js";
 const LAST_YEAR = yearsAgo(1);
 const OLD_NUMBER = `INV${LAST_YEAR}-0001`;
 
+type Session = ReturnType<typeof startSession>;
+
+/** The application's `staleDraft` is this invoice, as it was before it was issued. */
+async function keepsContents(t: Test, app: Session, sql: (text: string) => Promise<unknown[]>, id: string) {
+  const invoice = () => sql(`SELECT * FROM sales WHERE id = ${id}`);
+  const issued = await invoice();
+  t.has(issued, [{ status: "issued", total: 100 }]);
+  t.equal(await app.ask("save staleDraft"), "rejected", "a stale draft can't be saved over an issued invoice");
+  t.equal(await app.ask("reprice staleDraft"), "rejected", "nor can one with another total");
+  t.equal(await app.ask(`reprice issued ${id}`), "rejected", "the issued invoice's own total can't change");
+  await t.rejects(sql(`DELETE FROM sales WHERE id = ${id}`), /is final/);
+  t.same(await invoice(), issued, "every column of the invoice is as it was issued");
+}
+
 async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
   const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
   const sql = async (text: string) => (await books.db.query(framework.spell(text, '"'))).rows;
@@ -29,7 +43,7 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
   const list = join(books.folder, "sales.csv");
   writeFileSync(join(books.folder, "export.sql"), framework.spell(EXPORT, '"'));
   const exportList = () =>
-    outputOf({ program: "psql", parameters: ["--csv", "-f", "export.sql", "-o", list], cwd: books.folder });
+    outputOf({ program: "psql", parameters: ["-X", "--csv", "-f", "export.sql", "-o", list], cwd: books.folder });
   const reconcile = () => exportList().then(() => books.command("reconcile", "INV", list));
 
   const project = framework.project(join(books.folder, "application"));
@@ -40,12 +54,12 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
     WHERE id = ${old}`);
   await app.stop();
 
+  await project.clearProvisional?.();
   await project.adopt();
-  t.equal(migrationsIn(project.migrations).length, 2, "one migration adopts it");
   t.same(
     await sql("SELECT id::text FROM sales WHERE final_at IS NOT NULL"),
     [{ id: old }],
-    "and makes the old invoice final",
+    "the migration makes the old invoice final, and not the draft",
   );
   await sql(`CREATE ROLE numbering LOGIN; ${GRANT}`);
   await exportList();
@@ -87,17 +101,9 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
   };
   await sell("third");
 
-  await app.ask("save staleDraft");
-  t.match(await reconcile(), { code: 4, stdout: copyNumber }, "without the trigger, reconcile finds a stale draft");
-  await app.ask(`load copy ${copy}`);
-  await app.ask("issue copy");
-  t.equal(await untilNumbered(copy), copyNumber, "which gets its number back when it is issued again");
-
-  await sql(OPTIONAL_TRIGGER);
-  const kept = `SELECT invoice_no, invoice_date, final_at FROM sales WHERE id = ${copy}`;
-  const before = await sql(kept);
-  await app.ask("save staleDraft");
-  t.same(await sql(kept), before, "with the trigger, a stale draft does no harm");
+  await keepsContents(t, app, sql, copy);
+  await sql(KEEP_FINAL);
+  await keepsContents(t, app, sql, copy);
   await sell("fourth");
   await app.stop();
 
@@ -112,6 +118,7 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
   t.equal((await sql(widened)).length, 1, "the number's column is wider");
   app = startSession(t, project.program);
   await sell("fifth");
+  t.equal(await app.ask(`reprice issued ${copy}`), "rejected", "the triggers outlast later migrations");
 
   t.same(
     await sql("SELECT id::text FROM sales WHERE invoice_no IS NULL"),

@@ -4,7 +4,7 @@ import { outputOf } from "../language.js";
 import { editMigration, type Framework, recipeIn, writeFiles } from "./framework.js";
 
 const { blocks, issue, copy } = recipeIn("python");
-const [FIELDS = "", BACKFILL = ""] = blocks;
+const [CLEARING = "", FIELDS = "", BACKFILL = ""] = blocks;
 
 const indented = (code: string, depth: number) => code.trim().replaceAll("\n", `\n${"    ".repeat(depth)}`);
 
@@ -21,6 +21,9 @@ const MODELS = `from uuid import uuid4
 from django.db import models
 from django.db.models import Q
 
+def provisional():
+    return f"DRAFT-{uuid4().int % 10**12}"
+
 class Customer(models.Model):
     pass
 
@@ -28,8 +31,9 @@ class Sale(models.Model):
     customer = models.ForeignKey(Customer, models.PROTECT)
     series = models.CharField(max_length=10, default="INV")
     status = models.TextField(default="draft")
-    invoice_no = models.CharField(max_length=30, null=True)
+    invoice_no = models.CharField(max_length=30, unique=True, default=provisional)
     invoice_date = models.DateField(null=True)
+    total = models.IntegerField(default=100)
     created_at = models.DateTimeField(auto_now_add=True)
     updated_at = models.DateTimeField(auto_now=True)
     class Meta:
@@ -39,6 +43,7 @@ class Sale(models.Model):
 const PROGRAM = `import sys
 from uuid import uuid4
 import django
+from django.db import DatabaseError
 from django.utils import timezone
 django.setup()
 from shop.models import Customer, Sale
@@ -59,8 +64,16 @@ for line in sys.stdin:
         ${indented(issue, 2)}
     if verb == "pay":
         sale.status = "paid"
-    if verb not in ("load", "show"):
-        sale.save()
+    if verb == "reprice":
+        sale.total = 999
+    try:
+        if verb not in ("load", "show"):
+            sale.save()
+    except DatabaseError as error:
+        if "is final" not in str(error):
+            raise
+        print("rejected", flush=True)
+        continue
     print(sale.invoice_no or "number pending" if verb == "show" else sale.pk, flush=True)
 `;
 
@@ -88,9 +101,16 @@ export const django: Framework = {
         await generate(models);
         await manage("migrate");
       },
+      async clearProvisional() {
+        await generate(models.replace("unique=True, default=provisional", "null=True"));
+        editMigration(migrations, / {4}]\n$/, (end) => CLEARING + end);
+        await manage("migrate");
+      },
       async adopt() {
         await generate(models.replace(/class Meta:.*/s, `${indented(FIELDS, 1)}\n`));
         editMigration(migrations, /.*migrations\.AddField\(.*?\n {8}\),\n/s, (fields) => fields + BACKFILL);
+        await manage("migrate");
+        await manage("migrate shop 0002");
         await manage("migrate");
       },
       async widenAndRename() {

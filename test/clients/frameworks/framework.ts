@@ -12,7 +12,9 @@ import type { Command } from "../language.js";
 export interface Project {
   /** Writes the application as it was before Folio. */
   create(): Promise<void>;
-  /** Adds the page's code. */
+  /** Takes the provisional numbers out, if the application had any. */
+  clearProvisional?(): Promise<void>;
+  /** Adds the page's code. It also reverts that migration, and runs it again. */
   adopt(): Promise<void>;
   /** Widens the number's column to 60 characters, and renames `status` to `state`. */
   widenAndRename(): Promise<void>;
@@ -65,6 +67,8 @@ export function editMigration(folder: string, place: RegExp, edit: (found: strin
  * - `create NAME` saves a draft, and `copy NAME ID` a copy of that row as a draft. Both answer with the new id.
  * - `load NAME ID` reads a row.
  * - `issue NAME` and `pay NAME` change the status and save, and `save NAME` writes every column back.
+ * - `reprice NAME` saves another total.
+ * - A save that a trigger rejects is answered with `rejected`.
  * - `show NAME ID` answers with that row's number, from the cache if the framework has one.
  */
 export function startSession(t: Test, { program, parameters, cwd, env }: Command) {

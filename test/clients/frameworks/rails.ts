@@ -36,6 +36,7 @@ Rails.application.initialize!`,
       t.text :status, null: false, default: "draft"
       t.string :invoice_no, limit: 30
       t.date :invoice_date
+      t.integer :total, default: 100
       t.timestamps
     end
   end
@@ -60,9 +61,14 @@ $stdin.each_line do |line|
     ${issue}
   when "pay"
     sale.status = "paid"
+  when "reprice"
+    sale.total = 999
   end
   sale.save! unless %w[load show].include?(verb)
   puts verb == "show" ? Rails.cache.fetch(sale) { sale.invoice_no || "number pending" } : sale.id
+rescue ActiveRecord::StatementInvalid => error
+  raise unless error.message.include?("is final")
+  puts "rejected"
 end
 `;
 
@@ -89,9 +95,10 @@ export const rails: Framework = {
         writeFiles(cwd, { ...APPLICATION, ...model(""), "program.rb": PROGRAM });
         await run("db:migrate");
       },
-      adopt() {
+      async adopt() {
         writeFiles(cwd, model(ATTRIBUTE));
-        return migrate("NumberSales", MIGRATION);
+        await migrate("NumberSales", MIGRATION);
+        await run("db:migrate:redo");
       },
       widenAndRename() {
         writeFiles(cwd, { "program.rb": PROGRAM.replaceAll(".status", ".state") });

@@ -6,7 +6,7 @@ import { editMigration, type Framework, recipeIn, writeFiles } from "./framework
 const PACKAGES = ["typeorm@1.1.4", "pg@8.23.1", "@types/node@20.19.43"];
 
 const { blocks, issue, copy } = recipeIn("ts");
-const [ADDITIONS = "", BACKFILL = ""] = blocks;
+const [ADDITIONS = "", BACKFILL = "", REVERSAL = ""] = blocks;
 
 const COMPILER_OPTIONS = {
   strict: true,
@@ -28,6 +28,7 @@ export class Sale {
   @Column("text", { default: "draft" }) status!: string;
   @Column("varchar", { length: 30, nullable: true }) invoiceNo!: string | null;
   @Column("date", { nullable: true }) invoiceDate!: string | null;
+  @Column("int", { default: 100 }) total!: number;
   @CreateDateColumn() createdAt!: Date;
   @UpdateDateColumn() updatedAt!: Date;
 }
@@ -55,7 +56,14 @@ void database.initialize().then(async () => {
       ${issuing}
     }
     if (verb === "pay") sale.status = "paid";
-    if (verb !== "load" && verb !== "show") await repository.save(sale);
+    if (verb === "reprice") sale.total = 999;
+    try {
+      if (verb !== "load" && verb !== "show") await repository.save(sale);
+    } catch (error) {
+      if (!String(error).includes("is final")) throw error;
+      console.log("rejected");
+      continue;
+    }
     console.log(verb === "show" ? (sale.invoiceNo ?? "number pending") : String(sale.id));
   }
 });
@@ -101,6 +109,9 @@ export const typeorm: Framework = {
         await compile(adopted, { "program.ts": program(issue, copy) });
         await generate("NumberSales");
         editMigration(migrations, endOfUp, (end) => `\n${BACKFILL}${end}`);
+        editMigration(migrations, /async down\(.*\n/, (start) => start + REVERSAL);
+        await run("migration:run");
+        await run("migration:revert");
         await run("migration:run");
       },
       async widenAndRename() {

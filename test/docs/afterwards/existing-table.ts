@@ -11,12 +11,28 @@ export const COMMAND = String(blocksOf(PAGE, "text")[0]).replace("folio ", "").t
 
 export const GRANT = String(/GRANT [^`]*/.exec(readFileSync(join(root, PAGE), "utf8")));
 
-const [EXPORTED_COLUMNS = ""] = blocksOf(PAGE, "sql");
-export const EXPORT = exampleOf("export.sql").replace(/SELECT id, .* FROM invoices$/m, EXPORTED_COLUMNS);
+const [exportedColumns = "", ...STATEMENTS] = blocksOf(PAGE, "sql");
+export const [NOT_FINAL = "", MIGRATION = "", TRIGGERS = "", ISSUE = ""] = STATEMENTS;
+
+/** The page's table before its migration. */
+export const SALES = `CREATE TABLE sales (
+  id serial PRIMARY KEY, series varchar(10) NOT NULL DEFAULT 'INV', status text NOT NULL, invoice_no varchar(30),
+  invoice_date date, total numeric DEFAULT 100, created_at timestamptz NOT NULL DEFAULT now(), updated_at timestamp)`;
+
+export const EXPORT = exampleOf("export.sql").replace(/SELECT id, .* FROM invoices$/m, exportedColumns);
 
 const NAMES = { id: "uuid", prefix: "series", number: "invoice_no", dated: "invoice_date" };
 
-/** The new table's trigger, with the names of `sales`. */
-export const OPTIONAL_TRIGGER = String(/CREATE OR REPLACE FUNCTION.*/s.exec(exampleOf("number-afterwards.sql")))
-  .replace("ON invoices", "ON sales")
-  .replace(/(?<=(?:NEW|OLD)\.)(?:id|prefix|number|dated)\b/g, (name) => NAMES[name as keyof typeof NAMES]);
+/** Gives the names of `sales` to SQL that was written for the new table. */
+export function onSales(statements: string): string {
+  return statements
+    .replace(/(?<=(?:ON|TABLE|UPDATE) )invoices/g, "sales")
+    .replace(/\b(?:id|prefix|number|dated)\b/g, (name) => NAMES[name as keyof typeof NAMES]);
+}
+
+/** The trigger that protects the number, from a version of number-afterwards.sql. */
+export function keepFinalOnSales(newTable: string): string {
+  return onSales(String(/CREATE OR REPLACE FUNCTION keep_final.*/s.exec(newTable)));
+}
+
+export const KEEP_FINAL = keepFinalOnSales(exampleOf("number-afterwards.sql"));

@@ -120,9 +120,9 @@ export async function voidsLostInvoices(t: Test, books: Books): Promise<void> {
   await books.folio.updateConfig("LOST", FORMAT);
   for (let count = 0; count < 4; count++) await books.commit("LOST", DATE);
   await books.numberOnce();
-  await books.db.query(`ALTER TABLE invoices DISABLE TRIGGER keep_final;
+  await books.db.query(`ALTER TABLE invoices DISABLE TRIGGER USER;
     DELETE FROM invoices WHERE prefix = 'LOST' AND number NOT LIKE '%-0001';
-    ALTER TABLE invoices ENABLE TRIGGER keep_final`);
+    ALTER TABLE invoices ENABLE TRIGGER USER`);
   const asOf = new Date(await instantBetween());
   await exportList(books, books.server, "shop.csv", "LOST");
   await books.commit("LOST", DATE);

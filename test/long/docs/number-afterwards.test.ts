@@ -74,11 +74,12 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     t.equal(await recipe.numberInvoice(id), "OLD-0006");
   });
 
-  await t.test("the table's trigger protects a final invoice", async (t) => {
+  await t.test("the table's triggers protect a final invoice", async (t) => {
     const id = await books.commit();
     const refuses = (sql: string) => t.rejects(books.db.query(`${sql} WHERE id = $1`, [id]), /is final/, sql);
     await refuses("DELETE FROM invoices");
-    for (const change of ["prefix = 'CN'", "id = gen_random_uuid()"]) await refuses(`UPDATE invoices SET ${change}`);
+    for (const change of ["prefix = 'CN'", "id = gen_random_uuid()", "final_at = NULL"])
+      await refuses(`UPDATE invoices SET ${change}`);
     await recipe.numberInvoice(id);
     await refuses("UPDATE invoices SET number = 'INV-other'");
   });
@@ -87,17 +88,11 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     const id = await books.commit("INV", `${yearsAgo(1)}-02-03`);
     const change = async (set: string) =>
       (await books.db.query(`UPDATE invoices SET ${set} WHERE id = $1 RETURNING *`, [id])).rows[0];
-    const waiting = await change("voided_at = NULL");
-    t.same(await change("final_at = NULL, dated = NULL"), waiting, "a stale draft changes nothing");
+    await t.rejects(change("final_at = NULL, dated = NULL"), /is final/, "a stale draft is rejected");
     t.has(await change("dated = NULL"), { dated: null }, "a waiting invoice's date can be cleared");
     await recipe.numberInvoice(id);
     const numbered = await change("voided_at = NULL");
-    for (const set of [
-      "number = NULL",
-      "number = ''",
-      "dated = NULL",
-      "number = NULL, dated = NULL, final_at = NULL",
-    ]) {
+    for (const set of ["number = NULL", "number = ''", "dated = NULL", "number = NULL, dated = NULL"]) {
       t.same(await change(set), numbered, set);
     }
     await change(`dated = '${yearsAgo(1)}-02-04', number = NULL`);

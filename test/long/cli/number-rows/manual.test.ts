@@ -19,13 +19,10 @@ const PAGE = "docs/number-rows.md";
 const YEAR = yearsAgo(1);
 const [tryIt = [], ...firstStart] = commandBlocksOf(PAGE);
 const [newUser = ""] = blocksOf(PAGE, "sql");
-const [, notFinal = "", migration = "", issue = ""] = blocksOf(existing.PAGE, "sql");
-const [view = "", notify = ""] = blocksOf("docs/reference/number-rows.md", "sql");
+const { SALES, NOT_FINAL: notFinal, ISSUE: issue } = existing;
+const migration = existing.MIGRATION + existing.TRIGGERS;
+const [, view = "", notify = ""] = blocksOf("docs/reference/number-rows.md", "sql");
 const skip = withoutPostgres();
-
-const SALES = `CREATE TABLE sales (
-  id serial PRIMARY KEY, series varchar(10) NOT NULL DEFAULT 'INV', status text NOT NULL, invoice_no varchar(30),
-  invoice_date date, created_at timestamptz NOT NULL DEFAULT now(), updated_at timestamp)`;
 
 /** A database without tables, and a shell in which `folio` and `psql "$DATABASE_URL"` work. */
 async function openDesk(t: Test) {
@@ -116,7 +113,7 @@ t.test("the manual's line numbers a billing run in its order", { skip }, async (
   t.same(drawn, drawn.toSorted());
 });
 
-t.test("an erased void number is replaced, unless the table has the optional trigger", { skip }, async (t) => {
+t.test("an erased void number is replaced, unless the table has keep_final", { skip }, async (t) => {
   const { books, db, numberOnce, numbers } = await openSales(t, "INSERT INTO sales (status) VALUES ('issued')");
   const voidAndErase = async () => {
     await numberOnce();
@@ -128,7 +125,7 @@ t.test("an erased void number is replaced, unless the table has the optional tri
   };
   await voidAndErase();
   t.match(await numbers(), [/-0002$/]);
-  await db.query(existing.OPTIONAL_TRIGGER);
+  await db.query(existing.KEEP_FINAL);
   t.same([await voidAndErase()], await numbers());
   for (const change of ["UPDATE sales SET uuid = gen_random_uuid()", "UPDATE sales SET series = 'CN'"]) {
     await t.rejects(db.query(change), /is final/, change);

@@ -30,7 +30,10 @@ const viewOf = (columns: string) =>
 const FAULTS = {
   "dated is a timestamp": ["ALTER TABLE invoices ALTER dated TYPE timestamptz", "dated must be date, but is timestamp"],
   "number is padded": ["ALTER TABLE invoices ALTER number TYPE char(12)", /number must be .*, but is character\./],
-  "id is a serial": ["ALTER TABLE invoices DROP id, ADD id serial", /id must be uuid or text.*, but is integer/],
+  "id is a serial": [
+    "ALTER TABLE invoices DROP id CASCADE, ADD id serial",
+    /id must be uuid or text.*, but is integer/,
+  ],
   "a column is missing": ["ALTER TABLE invoices RENAME final_at TO posted_at", /final_at must be .*, but is missing/],
   "site is a number": ["ALTER TABLE invoices ADD site int", "site must be text or character varying, but is integer"],
   "the table is missing": ["DROP TABLE invoices", "there is no table or view invoices"],

@@ -99,7 +99,8 @@ test("rejected rows wait alone, with a line for each cause, until they are repai
   const repair = blocksOf("docs/reference/documents.md", "sql").join("");
   await books.db.query(repair.replace(/(?<=id = ')[^']+/, mistyped));
   await books.db.query("UPDATE invoices SET dated = NULL, site = NULL WHERE number IS NULL");
-  await t.rejects(books.db.query("DELETE FROM invoices"), /is final/, "the repair turns the trigger on again");
+  const disabled = "SELECT FROM pg_trigger WHERE tgenabled = 'D'";
+  t.same((await books.db.query(disabled)).rows, [], "the repair turns the triggers on again");
   t.same([await copy.after(MINUTE_MS), await waitingIds(books)], [[], []]);
 });
 
@@ -187,7 +188,7 @@ test("the log names a number that was drawn for a stale row", async (t, books) =
 
 test("a row that is deleted or moved after it was read doesn't get the number", async (t, books) => {
   await books.folio.updateConfig("CN", FORMAT);
-  await books.db.query("DROP TRIGGER keep_final ON invoices");
+  await books.db.query("ALTER TABLE invoices DISABLE TRIGGER USER");
   const [deleted, moved = ""] = await commitMany(books, 2);
   const copy = new SteppedCopy(t, books);
   copy.beforeFirstDraw(() =>
@@ -200,7 +201,7 @@ test("a row that is deleted or moved after it was read doesn't get the number", 
 
 for (const role of ["site", "partition", "document_type"]) {
   test(`a row whose ${role} changed after it was read doesn't get the number`, async (t, books) => {
-    await books.db.query(`DROP TRIGGER keep_final ON invoices; ALTER TABLE invoices ADD ${role} text DEFAULT 'A'`);
+    await books.db.query(`ALTER TABLE invoices ADD ${role} text DEFAULT 'A'`);
     const [changed] = await commitMany(books, 2);
     const copy = new SteppedCopy(t, books);
     copy.beforeFirstDraw(() => books.db.query(`UPDATE invoices SET ${role} = 'B' WHERE id = $1`, [changed]));
@@ -245,7 +246,9 @@ test("rows that are rejected for many different dates take only a few calls", as
 });
 
 test("a text id that is another row's UUID in capitals waits, since Folio takes them for one", async (t, books) => {
-  await books.db.query("ALTER TABLE invoices ALTER id TYPE text; DROP INDEX invoices_numbered");
+  await books.db.query(
+    "DROP TRIGGER keep_contents ON invoices; ALTER TABLE invoices ALTER id TYPE text; DROP INDEX invoices_numbered",
+  );
   await books.commit();
   await books.numberOnce();
   await books.db.query("INSERT INTO invoices (id, prefix, final_at) SELECT upper(id), prefix, now() FROM invoices");
