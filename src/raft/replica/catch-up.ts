@@ -19,7 +19,7 @@ interface Progress {
   readonly needsSnapshot: boolean;
 }
 
-/** Tells the host how far this node's state is behind. It only observes, and decides nothing in the replica. */
+/** Tells the host how far this node's state is behind. In the replica, only readiness depends on it. */
 export class CatchUp {
   readonly #context: ReplicaContext;
   readonly #membership: Membership;
@@ -37,6 +37,11 @@ export class CatchUp {
   stateReplaced(): void {
     const { core, peers } = this.#membership;
     this.#tailEnd = core?.leader === undefined ? 0 : (peers.statusOf(core.leader)?.commitIndex ?? 0);
+  }
+
+  /** The index that the node must apply before it has caught up after a snapshot; 0 if it has installed none. */
+  get tailEnd(): LogIndex {
+    return this.#tailEnd;
   }
 
   lag({ hasSession, needsSnapshot }: Progress): Lag {

@@ -54,7 +54,7 @@ export class Replica {
     const snapshots = new Snapshots(context, membership, storage, [health, requests, this.#catchUp]);
     this.#context = context;
     this.#subsystems = { membership, health, requests, storage, snapshots };
-    this.#loop = new ReadyLoop(context, this.#subsystems);
+    this.#loop = new ReadyLoop(context, this.#subsystems, this.#catchUp);
   }
 
   async start(): Promise<void> {

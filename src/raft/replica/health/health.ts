@@ -32,6 +32,8 @@ export interface LoopState {
   readonly isFetching: boolean;
   /** Also true between attempts to fetch it, such as while the leader is sending snapshots to two other nodes. */
   readonly needsSnapshot: boolean;
+  /** The last entry that was committed while the node copied a snapshot (catch-up.ts). */
+  readonly tailEnd: LogIndex;
   /** Why an earlier snapshot didn't help. It only applies while `needsSnapshot` is true. */
   readonly snapshotSetback: Reason;
   readonly syncMs: number | undefined;
@@ -338,7 +340,8 @@ export class Health implements ApplyObserver {
     const snapshot = snapshotReason(loop);
     if (snapshot !== "") return joinReasons(reasonWith("needsSnapshot", snapshot), loop.snapshotSetback);
     if (this.#stallReason.text !== "") return this.#stallReason;
-    if (!loop.hasSession) return this.#noSessionReason(core);
+    const backlog = this.#backlogReason(core, loop);
+    if (backlog.text !== "") return backlog;
     if (gate.unreadiness.text !== "") return gate.unreadiness;
     const lacksVote = options.awaitsVote === true && !isVoter(core.configuration, core.id);
     return lacksVote ? AWAITS_VOTE : NO_REASON;
@@ -372,11 +375,16 @@ export class Health implements ApplyObserver {
     return isCovered ? reasonFor("noLeader") : unreadiness;
   }
 
-  /** The node's session only opens once it has applied all the entries it missed. */
-  #noSessionReason({ commitIndex }: RaftCore): Reason {
+  /**
+   * A node's session only opens once it has applied all the entries that it missed. One that kept its session through
+   * a snapshot must still apply the entries after it, because its host rejects callers until then.
+   */
+  #backlogReason({ commitIndex }: RaftCore, { hasSession, tailEnd }: LoopState): Reason {
     const applied = this.#context.replicated.applied.index;
-    if (applied === commitIndex) return reasonWith("noSession", "The node has not registered its session yet.");
-    return reasonWith("catchingUp", `The node is catching up: it has applied entry ${applied} of ${commitIndex}.`);
+    if (hasSession && applied >= tailEnd) return NO_REASON;
+    const end = Math.max(commitIndex, tailEnd);
+    if (applied === end) return reasonWith("noSession", "The node has not registered its session yet.");
+    return reasonWith("catchingUp", `The node is catching up: it has applied entry ${applied} of ${end}.`);
   }
 
   /**
