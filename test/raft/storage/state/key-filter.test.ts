@@ -260,6 +260,17 @@ t.test("at 16 bits per key, the false positive rate is below 1 in 500, and delet
   t.ok(passing(orders(0, count)) < count / 500);
 });
 
+t.test("a load misses no key that extends the last key of a view, such as inv-10 after inv-1", async (t) => {
+  const keys = Array.from({ length: 200 }, (_, n) => documentKey("INV", `inv-${n}`));
+  for (const viewRows of [1, 2, 3, 7]) {
+    const { flush, load, passing } = filterOver({ viewRows, bytesMin: 65_536 });
+    flush(keys);
+    load();
+    t.equal(passing(keys), keys.length, `with ${viewRows} rows in each view`);
+    t.equal(passing(orders(0, 10)), 0, "the filter is in use");
+  }
+});
+
 t.test("the key filter grows with its keys, and keeps every key and the watched one", async (t) => {
   const { filter, flush, load, passing } = filterOver({ bytesMin: 1024 });
   load();
