@@ -1,7 +1,5 @@
 import { getHeapStatistics } from "node:v8";
 import type { Logger } from "pino";
-import type { ClusterKeys } from "../api/auth/api-keys.js";
-import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { Backend, CheckpointSigner } from "../api/backend.js";
 import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
@@ -27,7 +25,7 @@ import { noteMemberChange } from "./member-changes.js";
 import { hostOptions, type NodeOptions, type SecuredOptions } from "./options.js";
 import type { MountedPlugin } from "./plugins/plugin.js";
 import { PLUGINS } from "./plugins/registry.js";
-import { logSecurityWarnings } from "./security-warnings.js";
+import { logAccess } from "./security-warnings.js";
 import { buildServers, type Servers } from "./servers.js";
 import { startKeySweep } from "./tasks/idempotency-sweep.js";
 import { watchLimits } from "./tasks/limit-watch.js";
@@ -151,12 +149,12 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     await stopParts(parts, 0);
     throw error;
   }
-  logListening(options, host.storeId, servers, keys);
-  logSecurityWarnings(servers.safety(), config, logger);
+  logListening(options, host.storeId, servers);
+  const stopping = new AbortController();
+  logAccess({ config, keys, warnings: servers.safety, logger, signal: stopping.signal }).catch(fatal);
   const seeder = new Seeder({ initial, seed, backend: inner, logger });
   if (isFounder) seeder.run().catch(fatal);
   const keySweep = startKeySweep(sequence, logger);
-  const stopping = new AbortController();
   watchCpuWait(metrics.registry, stopping.signal);
   const watchers = watchSequences(inner, metrics, logger, stopping.signal);
   return {
@@ -249,23 +247,10 @@ async function watchSequences(
   ]);
 }
 
-/** Logs the ports, and which calls need an API key. */
-function logListening(
-  { config, logger }: NodeOptions,
-  storeId: string,
-  { plugins, workers }: Servers,
-  keys: ClusterKeys,
-): void {
+function logListening({ config, logger }: NodeOptions, storeId: string, { plugins, workers }: Servers): void {
   const { host, port, grpcPort, peerPort, dataDir } = config;
   const ports = { port, grpcPort, peerPort, ...Object.fromEntries(plugins.ports.map((one) => [one.name, one.port])) };
   logger.info({ host, ...ports, dataDir, storeId, workers: workers?.size ?? 0 }, "folio node listens");
-  logger.info(
-    describeKeyRequirements(
-      { clients: config.apiKeys, admins: config.adminApiKeys },
-      keys,
-      config.tokens !== undefined,
-    ),
-  );
 }
 
 /** The memory of one cached sequence, with its series and the head of its audit chain. */

@@ -1,5 +1,7 @@
+import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
-import type { ApiKeys } from "../api/auth/api-keys.js";
+import type { ApiKeys, ClusterKeys } from "../api/auth/api-keys.js";
+import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { ClusterView, SecurityWarning } from "../api/backend.js";
 import type { Config } from "../config/config.js";
 import { type AccessProblem, isGuessableKey } from "../lib/access-problem.js";
@@ -82,15 +84,41 @@ function withoutKey(
   ];
 }
 
-/** Logs the list. Risks that are limited to this machine aren't logged as warnings. */
-export function logSecurityWarnings(
-  notes: readonly SecurityWarning[],
-  { host }: Pick<Config, "host">,
-  logger: Logger,
-): void {
-  if (isLoopback(host)) logger.info("only this machine can reach this node (HOST)");
-  // Guessable keys were logged when they were read.
-  for (const { problem, remedy, isExposed } of notes.filter(({ about }) => about !== "keys")) {
-    logger[isExposed ? "warn" : "info"](`${problem}. To fix this: ${remedy}`);
+interface AccessLogOptions {
+  readonly config: Config;
+  readonly keys: ClusterKeys;
+  readonly warnings: () => readonly SecurityWarning[];
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+const KEYS_CHECK_MS = 100;
+
+/**
+ * Logs which calls need a key, and the security warnings. Both depend on the cluster's keys, which a node that has just
+ * started may lack. So it looks again once it has caught up, and logs what is new.
+ */
+export async function logAccess({ config, keys, warnings, logger, signal }: AccessLogOptions): Promise<void> {
+  const logged = new Set<string>();
+  const logOnce = (level: "info" | "warn", message: string) => {
+    if (!logged.has(message)) logger[level](message);
+    logged.add(message);
+  };
+  const logKnown = () => {
+    const settings = { clients: config.apiKeys, admins: config.adminApiKeys };
+    // An empty node would claim that calls need no key.
+    if (keys.lag !== "everything")
+      logOnce("info", describeKeyRequirements(settings, keys, config.tokens !== undefined));
+    if (isLoopback(config.host)) logOnce("info", "only this machine can reach this node (HOST)");
+    // Guessable keys were logged when they were read. Risks that are limited to this machine aren't warnings.
+    for (const { problem, remedy, isExposed } of warnings().filter(({ about }) => about !== "keys")) {
+      logOnce(isExposed ? "warn" : "info", `${problem}. To fix this: ${remedy}`);
+    }
+  };
+  logKnown();
+  while ((keys.lag ?? "none") !== "none") {
+    await wait(KEYS_CHECK_MS, undefined, { ref: false, signal }).catch(() => undefined);
+    if (signal.aborted) return;
   }
+  logKnown();
 }
