@@ -10,6 +10,7 @@ import { variableNames } from "../../src/config/config.js";
 import { diagnose, parseSamples } from "../../src/doctor/diagnose.js";
 import type { NodeReport } from "../../src/doctor/node-report.js";
 import { outageVerdict } from "../../src/doctor/outage.js";
+import { pauseNotes } from "../../src/doctor/restore.js";
 import { formatSecurityReport, securityReport } from "../../src/doctor/security-report.js";
 import { readStops } from "../../src/doctor/stops.js";
 import { folio, restNode } from "../cli/harness/command-line.js";
@@ -52,6 +53,36 @@ const problems = (looks: readonly NodeReport[]) =>
 
 t.test("doctor finds no faults in a healthy cluster", async (t) => {
   t.same(diagnose([reportOf(healthy), reportOf({ ...healthy, node_id: 2 }, { address: "10.0.0.2:8080" })], NOW), []);
+});
+
+const RESTORED = { skipping: { restored_at: "2026-11-19T08:00:00.000Z", distance: 100 } };
+const PAUSED = { ...RESTORED, pause_after_restore: true, draws_paused: true };
+const reportsOf = (...nodes: readonly object[]) =>
+  nodes.map((fields, place) =>
+    reportOf({ ...healthy, node_id: place + 1, ...fields }, { address: `10.0.0.${place + 1}:8080` }),
+  );
+
+t.test("doctor says that draws are paused, and names the nodes that are skipping but not paused", async (t) => {
+  const paused = "the cluster: draws are paused since the restore on 2026-11-19, on nodes 1, 2";
+  const drawing = "is skipping but not paused, so it draws numbers although the restore isn't finished";
+  t.same(problems(reportsOf(PAUSED, PAUSED, PAUSED)), [`${paused}, 3`]);
+  t.match(diagnose(reportsOf(PAUSED), NOW)[0]?.remedy, /folio finish-restore .*docs\/operations\/disasters\.md/);
+  t.same(problems(reportsOf(PAUSED, PAUSED)), [`${paused} (node 3 couldn't be checked)`]);
+  // A node before 0.23.0 has neither field.
+  for (const third of [{ ...RESTORED, pause_after_restore: false, draws_paused: false }, RESTORED]) {
+    t.same(problems(reportsOf(PAUSED, PAUSED, third)), [paused, `node 3 (10.0.0.3:8080): ${drawing}`]);
+  }
+  t.match(problems(reportsOf(RESTORED, RESTORED)), [
+    /^the cluster: since the restore on 2026-11-19, new sequences, sites and periods skip 100 numbers/,
+    `node 1 (10.0.0.1:8080), node 2 (10.0.0.2:8080): ${drawing}`,
+  ]);
+});
+
+t.test("in a healthy cluster, doctor only notes PAUSE_AFTER_RESTORE if some nodes lack it", async (t) => {
+  const [on, off] = [{ pause_after_restore: true }, { pause_after_restore: false }];
+  t.same(problems(reportsOf(on, on, off)), []);
+  t.match(pauseNotes(reportsOf(on, off, {})), [/on for some nodes, but not for nodes 2, 3\./]);
+  t.same([pauseNotes(reportsOf(on, on)), pauseNotes(reportsOf(off, off))], [[], []]);
 });
 
 t.test("doctor reports each problem without duplicates and suggests a fix", async (t) => {

@@ -1,6 +1,9 @@
 import t, { type Test } from "tap";
-import { DRAWS_PAUSED } from "../../src/node/draw-pause.js";
+import { DRAWS_PAUSED, DrawPause } from "../../src/node/draw-pause.js";
+import type { Replica } from "../../src/raft/host.js";
+import type { ReadWaiter } from "../../src/raft/replica/requests/reads.js";
 import { archiveWorld, drawAndStop, PROVENANCE } from "../recovery/archive/archived-node.js";
+import { draw } from "../sequence/world.js";
 
 const PAUSING = { PAUSE_AFTER_RESTORE: "true" };
 const PAUSED = { code: "NOT_EXECUTED", message: DRAWS_PAUSED };
@@ -30,4 +33,61 @@ t.test("without the setting, a restored node draws at once", async (t) => {
   const node = await (await restored(t)).start("new");
   t.equal(await node.draw("INV"), 14);
   t.has(node.backend.cluster(), { pausesAfterRestore: false, areDrawsPaused: false, skipping: { distance: 10 } });
+});
+
+t.test("a restore that starts no skipping pauses nothing", async (t) => {
+  const world = await archiveWorld(t);
+  await drawAndStop(world, "old", 3);
+  const { stdout } = await world.restore(world.archive, "new", "--safety-distance", "0");
+  t.match(stdout, "nothing will pause");
+  t.equal(await drawAndStop(world, "new", 1, PAUSING), 4);
+});
+
+/** A pause over a node whose reads wait until the test ends them. */
+function waitingNode(known: { readonly isStarting: boolean; readonly isSkipping: boolean }) {
+  const reads: ReadWaiter[] = [];
+  const view = { refusal: "" } as ReturnType<Replica["view"]>;
+  const read = (_deadlineMs: number, waiter: ReadWaiter) => void reads.push(waiter);
+  const machine = { isSkipping: known.isSkipping, takesNumbers: () => true };
+  const pause = new DrawPause({ isStarting: known.isStarting, read, view: () => view }, machine);
+  return {
+    pause,
+    view,
+    draw: () => pause.proposeUnlessPaused(draw("INV"), 5000, async (restMs) => restMs),
+    catchUp: (isSkipping: boolean) => {
+      machine.isSkipping = isSkipping;
+      for (const waiter of reads) waiter.ready();
+    },
+    timeOut: () => reads.pop()?.fail("The read timed out."),
+  };
+}
+
+t.test("a draw only waits on a node that is starting or skipping, and other commands never do", async (t) => {
+  const passes = (isStarting: boolean, isSkipping: boolean) =>
+    [draw("INV"), END_SKIPPING].map((command) => waitingNode({ isStarting, isSkipping }).pause.letsPass(command));
+  t.same(passes(false, false), [true, true]);
+  t.same(passes(true, false), [false, true]);
+  t.same(passes(false, true), [false, true]);
+});
+
+t.test("a node that hasn't caught up decides after it has", async (t) => {
+  const empty = waitingNode({ isStarting: true, isSkipping: false });
+  const rejected = empty.draw();
+  empty.catchUp(true);
+  await t.rejects(rejected, PAUSED);
+
+  const follower = waitingNode({ isStarting: false, isSkipping: true });
+  const proposed = follower.draw();
+  follower.catchUp(false);
+  t.ok((await proposed) < 5000, "the wait counts against the deadline");
+});
+
+t.test("a node that can't catch up proposes nothing, and says why", async (t) => {
+  const node = waitingNode({ isStarting: true, isSkipping: false });
+  for (const refusal of ["", "No leader is known."]) {
+    const drawing = node.draw();
+    Object.assign(node.view, { refusal });
+    node.timeOut();
+    await t.rejects(drawing, { code: "NOT_EXECUTED", message: refusal || "The read timed out." });
+  }
 });
