@@ -87,6 +87,11 @@ export interface ClusterKeys {
   find(digest: string): FoundKey | undefined;
   /** @param id as returned by `find` */
   findById(id: string): FoundKey | undefined;
+  /**
+   * Resolves once this copy has every change that was made before the call. Absent: it is always current.
+   * @throws OperatingFailure NOT_EXECUTED
+   */
+  catchUp?(deadlineMs: number): Promise<void>;
 }
 
 type FoundKey = ClusterKey & { readonly id: string };
@@ -104,7 +109,7 @@ interface ConfiguredKey {
 }
 
 /** The part of ApiKeys that servers use to authorize a request. */
-export type CallerAccess = Pick<ApiKeys, "tokens" | "authorise" | "rateLimitDelay">;
+export type CallerAccess = Pick<ApiKeys, "tokens" | "authorise" | "needsCurrentKeys" | "catchUp" | "rateLimitDelay">;
 
 /** Longer than any real key, and short enough to hash cheaply. */
 const KEY_LENGTH_MAX = 512;
@@ -171,6 +176,21 @@ export class ApiKeys {
     const isMisjudged = !verdict.ok || (verdict.keyId === undefined && tolerated !== "everything");
     if (isTolerated && !(mayBeNewer && isMisjudged)) return verdict;
     return refused("NOT_EXECUTED", this.#cluster.refusal || CATCHING_UP);
+  }
+
+  /**
+   * Whether a change must wait for `catchUp`, and then be authorized again. Apply rejects the command of a revoked
+   * key, but it doesn't check roles, and changes of members never pass through it. So operators and administrators
+   * always wait. A drawer's calls can't afford that round trip, and only wait on a node that knows that it is behind.
+   */
+  needsCurrentKeys(authorisation: Authorisation, needed: Role): boolean {
+    if (!authorisation.ok || authorisation.keyId === undefined || needed === "reader") return false;
+    return needed !== "drawer" || this.isCatchingUp;
+  }
+
+  /** Waits until this node has the cluster's current keys. @throws OperatingFailure NOT_EXECUTED */
+  async catchUp(deadlineMs = Number.POSITIVE_INFINITY): Promise<void> {
+    await this.#cluster.catchUp?.(deadlineMs);
   }
 
   /** Whether keys that this node doesn't have yet could change the verdict. */

@@ -9,6 +9,7 @@ import {
 } from "@grpc/grpc-js";
 import type { Logger } from "pino";
 import { InvariantViolation } from "../../lib/assert.js";
+import type { Authorisation } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
 import type { Role } from "../auth/roles.js";
 import type { Rpc } from "../endpoint/rpc.js";
@@ -19,7 +20,8 @@ import { REQUEST_ID, REQUEST_ID_EXPECTED } from "../schema/fields.js";
 import { invalidField, Problem, toProblem } from "../schema/problem.js";
 import {
   type AccessControl,
-  admit,
+  admitAs,
+  authoriseCall,
   clientAddress,
   confirmCall,
   metadataText,
@@ -68,9 +70,10 @@ export function unary<Request, Response>(
     bearer?: Bearer,
   ) => {
     const record = startCall(rpcName, role, call, server);
-    try {
-      assignRequestId(record);
-      const caller = requestCaller(rpc.access === "open" ? NO_CALLER : admit(call, server, role, bearer), record);
+    const authorise = () => (rpc.access === "open" ? undefined : authoriseCall(call, server, role, bearer));
+    const run = (authorisation: Authorisation | undefined) => {
+      const admitted = authorisation === undefined ? NO_CALLER : admitAs(authorisation, call, server);
+      const caller = requestCaller(admitted, record);
       const confirmAccess = rpc.access === "open" ? undefined : () => confirmCall(call, server, role, caller, bearer);
       const context = { caller, proposeOptions: readDeadline(call), isAborted: () => call.cancelled, confirmAccess };
       const request = wellFormed(call.request);
@@ -83,6 +86,17 @@ export function unary<Request, Response>(
         },
         (error: unknown) => fail(respond, error, record),
       );
+    };
+    try {
+      assignRequestId(record);
+      const authorisation = authorise();
+      if (authorisation === undefined || !server.access.needsCurrentKeys(authorisation, role)) run(authorisation);
+      else {
+        server.access
+          .catchUp(readDeadline(call)?.deadlineMs)
+          .then(() => run(authorise()))
+          .catch((error: unknown) => fail(respond, error, record));
+      }
     } catch (error) {
       fail(respond, error, record);
     }

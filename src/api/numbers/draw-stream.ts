@@ -165,26 +165,43 @@ class DrawStream {
   }
 
   #draw(draw: StreamedDraw, authorisation: Authorisation): void {
-    const { call, rpc, server } = this.#options;
-    const { requestId, request } = draw;
-    const record = startCall(NAME, ROLE, call, server, requestId);
+    const { call, rpc, server, bearer } = this.#options;
+    const record = startCall(NAME, ROLE, call, server, draw.requestId);
     this.#inFlight += 1;
     try {
-      const timeoutMs = readEnvelope(draw).timeout_ms || Number.POSITIVE_INFINITY;
-      if (request === undefined) throw invalidField("request", "a GetNextRequest");
-      const caller = requestCaller(admitAs(authorisation, call, server), record);
-      const proposeOptions = proposeOptionsWithin(Math.min(timeLeftMs(call), timeoutMs));
-      requireInScope(caller, request, rpc);
-      rpc.runEach(request, { caller, proposeOptions, isAborted: () => call.cancelled }).then(
-        (number) => {
-          this.#responses.push({ requestId, number, failure: undefined });
-          recordCall(record);
-        },
-        (error: unknown) => this.#fail(record, error),
-      );
+      const timeoutMs = Math.min(timeLeftMs(call), readEnvelope(draw).timeout_ms || Number.POSITIVE_INFINITY);
+      if (!server.access.needsCurrentKeys(authorisation, rpc.access)) this.#run(draw, authorisation, record, timeoutMs);
+      else {
+        const restMs = () => timeoutMs - (performance.now() - record.startedMs);
+        server.access
+          .catchUp(proposeOptionsWithin(timeoutMs)?.deadlineMs)
+          .then(() => this.#run(draw, authoriseCall(call, server, rpc.access, bearer), record, restMs()))
+          .catch((error: unknown) => this.#fail(record, error));
+      }
     } catch (error) {
       this.#fail(record, error);
     }
+  }
+
+  /** @throws Problem if the draw is rejected at once */
+  #run(
+    { requestId, request }: StreamedDraw,
+    authorisation: Authorisation,
+    record: CallRecord,
+    timeoutMs: number,
+  ): void {
+    const { call, rpc, server } = this.#options;
+    if (request === undefined) throw invalidField("request", "a GetNextRequest");
+    const caller = requestCaller(admitAs(authorisation, call, server), record);
+    const proposeOptions = proposeOptionsWithin(timeoutMs);
+    requireInScope(caller, request, rpc);
+    rpc.runEach(request, { caller, proposeOptions, isAborted: () => call.cancelled }).then(
+      (number) => {
+        this.#responses.push({ requestId, number, failure: undefined });
+        recordCall(record);
+      },
+      (error: unknown) => this.#fail(record, error),
+    );
   }
 
   #fail(record: CallRecord, error: unknown): void {

@@ -48,7 +48,8 @@ export function readDeadline(request: FastifyRequest): ProposeOptions | undefine
   const { prefer } = request.headers;
   if (prefer === undefined) return undefined;
   const seconds = WAIT_PREFERENCE.exec(String(prefer))?.[1];
-  return seconds === undefined || Number(seconds) === 0 ? undefined : { deadlineMs: Math.ceil(Number(seconds) * 1000) };
+  if (seconds === undefined || Number(seconds) === 0) return undefined;
+  return { deadlineMs: Math.max(1, Math.ceil(Number(seconds) * 1000 - request.waitedMs)) };
 }
 
 /** Whether an Accept header names the type explicitly. */

@@ -163,6 +163,8 @@ declare module "fastify" {
     bearer: Bearer | undefined;
     /** The role that the request needed when it arrived. */
     neededRole: Role;
+    /** How long it waited for the cluster's current keys, which counts against its deadline. */
+    waitedMs: number;
     /** Call after a read has its data, and before any of it is sent (endpoint/still-admitted.ts). @throws Problem */
     confirmAccess(): void | Promise<void>;
     /** For streams and long polls: like `confirmAccess`, but also fails once a token has expired. @throws Problem */

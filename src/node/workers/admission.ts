@@ -26,14 +26,22 @@ export class Admission {
   }
 
   async draw({ id, command, credentials, deadlineMs, graceMs }: ForwardedDraw): Promise<DrawResponse> {
-    const { backend, logger, crash } = this.#options;
+    const { access, backend, logger, crash } = this.#options;
     try {
-      const authorisation = this.#authorise(credentials);
-      const admitted = this.#admit(authorisation instanceof Promise ? await authorisation : authorisation);
+      const pending = this.#authorise(credentials);
+      let authorisation = pending instanceof Promise ? await pending : pending;
+      let restMs = deadlineMs;
+      if (access.needsCurrentKeys(authorisation, "drawer")) {
+        const startedAt = performance.now();
+        await access.catchUp(deadlineMs);
+        authorisation = await this.#authorise(credentials);
+        restMs &&= Math.max(1, restMs - (performance.now() - startedAt));
+      }
+      const admitted = this.#admit(authorisation);
       // Reject a draw outside the caller's sequences or sites. Apply would catch that for stored API keys, but not for
       // tokens.
       requireInScope(admitted, command, { access: "drawer" });
-      const result = await backend.propose(withCaller(command, admitted), { deadlineMs, graceMs });
+      const result = await backend.propose(withCaller(command, admitted), { deadlineMs: restMs, graceMs });
       return { id, result, atLeader: backend.isLeader === true };
     } catch (error) {
       if (error instanceof InvariantViolation) crash(error);

@@ -36,6 +36,13 @@ export class SealedCredentials implements CallerAccess {
     return this.#seal(key === undefined || key === "" ? { kind: "none", text: "" } : { kind: "key", text: key });
   }
 
+  /** The node waits for its keys itself (admission.ts). */
+  needsCurrentKeys(): boolean {
+    return false;
+  }
+
+  async catchUp(): Promise<void> {}
+
   /** A worker never delays a call: the node applies each key's rate limit. */
   rateLimitDelay(): undefined {
     return undefined;

@@ -74,10 +74,14 @@ t.test(
 
 t.test("when two voters diverge and the third is lost, `folio members trust` breaks the tie", async (t) => {
   const { cluster, leader, wrong, third } = await damagedCluster(t);
+  // A key of the cluster must do too, although no node can confirm it with a read during the tie.
+  const { key } = JSON.parse(
+    (await call(cluster, leader, "/api/v1/keys", { name: "ops", role: "administrator" })).text,
+  );
   await cluster.kill(third);
   await draw(cluster, leader, "x");
   for (const id of [leader, wrong]) await untilReason(cluster, id, /no majority has decided/);
-  const server = ["--server", cluster.rest(wrong), "--api-key", ADMIN_KEY];
+  const server = ["--server", cluster.rest(wrong), "--api-key", key];
   t.match(await folio(["members", "trust", String(leader), ...server]), { code: 0 });
   await untilReason(cluster, wrong, /differs from the majority's/);
   t.match(await draw(cluster, leader, "y"), { text: /INV000003/ });

@@ -1,9 +1,10 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { ADMIN_KEY, HOST, realClusterIn } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, getJson, HOST, realClusterIn } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 
 const SLOW_COPY = { SNAPSHOT_BYTES_PER_SECOND: "65536" };
@@ -180,5 +181,73 @@ for (const [way, env] of Object.entries({ "the log": {}, "a snapshot": { ...SLOW
       newKey: [200],
       newKeysDraw: [200],
     });
+  });
+}
+
+t.test("a key that was revoked or demoted while a node was down changes nothing through that node", async (t) => {
+  const { cluster } = await realClusterIn(t, { run: InProcessNode.start });
+  const create = async (name: string) =>
+    (await administer(cluster.rest(1), "POST", "/keys", { name, role: "administrator" })).key;
+  const [revoked, demoted, valid] = [await create("revoked"), await create("demoted"), await create("valid")];
+  const api = `${cluster.rest(3)}/api/v1`;
+  await until(async () => (await statusOf(`${api}/keys`, valid)) === 200);
+  await cluster.kill(3, "SIGTERM");
+  await administer(cluster.rest(1), "DELETE", "/keys/revoked");
+  await administer(cluster.rest(1), "POST", "/keys/demoted", { role: "reader" });
+
+  const seen = await observe(
+    {
+      removal: () => send(`${api}/cluster/members/2?final=true`, "DELETE", {}, revoked),
+      handover: () => send(`${api}/cluster/leader`, "POST", {}, revoked),
+      ownPromotion: () => send(`${api}/keys/demoted`, "POST", { role: "administrator" }, demoted),
+      draw: () => send(`${api}/next`, "POST", { prefix: "INV" }, demoted),
+      validKey: () => send(`${api}/cluster/backups`, "POST", { index: 1, bytes: 1 }, valid),
+    },
+    cluster.restart(3),
+  );
+  const decided = Object.entries(seen).map(([name, statuses]) => [name, statuses.filter((one) => one !== 503)]);
+  t.same(Object.fromEntries(decided), {
+    removal: [401],
+    handover: [401],
+    ownPromotion: [403],
+    draw: [403],
+    validKey: [200],
+  });
+});
+
+t.test(
+  "without a majority, a cluster key changes nothing, and a key from the settings is still accepted",
+  async (t) => {
+    const { cluster } = await realClusterIn(t, { run: InProcessNode.start, env: { REQUEST_DEADLINE_MS: "1500" } });
+    const leader = await agreedLeader(cluster);
+    const { key } = await administer(cluster.rest(leader), "POST", "/keys", { name: "ops", role: "administrator" });
+    const api = `${cluster.rest(leader)}/api/v1`;
+    await Promise.all(cluster.ids.filter((id) => id !== leader).map((id) => cluster.kill(id, "SIGTERM")));
+    await until(async () => !(await getJson<{ healthy: boolean }>(`${api}/cluster`)).healthy);
+    // There is no node 9. A node finds that out by itself, once it has accepted the key.
+    t.equal(await send(`${api}/cluster/members/9/trust`, "POST", {}, key), 503);
+    t.equal(await send(`${api}/cluster/members/9/trust`, "POST", {}, ADMIN_KEY), 404);
+    t.equal(await statusOf(`${api}/cluster/backup?consistency=local`, key), 200, "a read needs no majority");
+  },
+);
+
+for (const hasKeys of [false, true]) {
+  t.test(`a node that joins a cluster ${hasKeys ? "with" : "without"} keys logs who can draw`, async (t) => {
+    const { cluster, dataDir, ports } = await realClusterIn(t, { run: InProcessNode.start, nodes: 1, nodesMax: 2 });
+    if (hasKeys) await administer(cluster.rest(1), "POST", "/keys", { name: "erp", role: "drawer" });
+    const place = { NODE_ID: "2", DATA_DIR: join(dataDir, "node-2"), JOIN: `${HOST}:${ports(1).peer}`, VOTER: "false" };
+    const env = { ...place, ...portVariables(ports(2)) };
+    const joiner = await InProcessNode.start({ id: 2, logPath: join(dataDir, "node-2.log"), env });
+    t.teardown(async () => {
+      joiner.signal("SIGTERM");
+      await joiner.exited;
+    });
+    const logged = (pattern: RegExp) =>
+      readFileSync(joiner.logPath, { encoding: "utf8", flag: "a+" }).match(pattern) ?? [];
+    await until(async () => (await statusOf(`http://${HOST}:${ports(2).rest}/ready`)) === 200);
+    await until(() => logged(/client calls need/g).length > 0);
+    t.same(logged(/client calls need (a key|no API key)/g), [`client calls need ${hasKeys ? "a key" : "no API key"}`]);
+    t.equal(logged(/can draw numbers and read everything without a key/g).length, hasKeys ? 0 : 1);
+    t.equal(logged(/only this machine can reach/g).length, 1, "no line is repeated");
   });
 }

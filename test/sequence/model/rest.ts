@@ -292,6 +292,8 @@ export class RestDriver {
       access: {
         tokens: undefined,
         rateLimitDelay: () => undefined,
+        needsCurrentKeys: () => false,
+        catchUp: async () => undefined,
         authorise: (key = "reader") => {
           const [principal = "", role] = key.split(" ");
           return { ok: true, principal, ...(role !== undefined && { isAdministrator: true }) };

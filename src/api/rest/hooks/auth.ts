@@ -8,7 +8,7 @@ import { ROLES, type Role } from "../../auth/roles.js";
 import { checkRestrictions } from "../../endpoint/restricted-keys.js";
 import { requireStillAdmitted } from "../../endpoint/still-admitted.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
-import { clientAddress } from "../request-context.js";
+import { clientAddress, readDeadline } from "../request-context.js";
 import type { RestApp, RestOptions } from "../types.js";
 
 /**
@@ -27,6 +27,7 @@ export async function controlAccess(
   app.decorateRequest("readablePrefixes", undefined);
   app.decorateRequest("bearer", undefined);
   app.decorateRequest("neededRole", "reader");
+  app.decorateRequest("waitedMs", 0);
   app.decorateRequest("confirmAccess", function (this: FastifyRequest) {
     // The data is no newer than the node's keys, however far both lag behind the cluster.
     const key = presentedKey(this.routeOptions.config, this);
@@ -94,18 +95,32 @@ async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptio
 function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestHookHandler {
   return (request, _reply, done) => {
     const authorisation = authorise(access, config, request);
-    if (!authorisation.ok) return done(authProblem(authorisation));
-    const waitsMs = access.rateLimitDelay(authorisation);
-    if (waitsMs !== undefined) return done(keyLimitProblem(authorisation, waitsMs));
     request.neededRole = roleFor(config, request.query);
-    request.principal = authorisation.principal;
-    request.earlierPrincipals = authorisation.earlierPrincipals;
-    request.isAdministrator = authorisation.isAdministrator === true;
-    request.keyId = authorisation.keyId;
-    request.isRestricted = authorisation.isRestricted === true;
-    request.readablePrefixes = authorisation.readablePrefixes;
-    done();
+    // A drawer's GET may draw. Any other only reads, and is authorized again once it has its data.
+    const isRead = request.method === "GET" && request.neededRole !== "drawer";
+    if (isRead || !access.needsCurrentKeys(authorisation, request.neededRole)) {
+      return done(admit(access, request, authorisation));
+    }
+    const startedAt = performance.now();
+    access.catchUp(readDeadline(request)?.deadlineMs).then(() => {
+      request.waitedMs = performance.now() - startedAt;
+      done(admit(access, request, authorise(access, config, request)));
+    }, done);
   };
+}
+
+/** Records the caller in the request. @returns why it is rejected instead */
+function admit(access: CallerAccess, request: FastifyRequest, authorisation: Authorisation): Problem | undefined {
+  if (!authorisation.ok) return authProblem(authorisation);
+  const waitsMs = access.rateLimitDelay(authorisation);
+  if (waitsMs !== undefined) return keyLimitProblem(authorisation, waitsMs);
+  request.principal = authorisation.principal;
+  request.earlierPrincipals = authorisation.earlierPrincipals;
+  request.isAdministrator = authorisation.isAdministrator === true;
+  request.keyId = authorisation.keyId;
+  request.isRestricted = authorisation.isRestricted === true;
+  request.readablePrefixes = authorisation.readablePrefixes;
+  return undefined;
 }
 
 /**

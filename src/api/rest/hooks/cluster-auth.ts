@@ -1,4 +1,5 @@
 import { type ApiKeys, type Authorisation, bearerToken, type KeyLag } from "../../auth/api-keys.js";
+import type { Bearer } from "../../auth/jwt.js";
 import type { Role } from "../../auth/roles.js";
 import { tenantProblem } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
@@ -14,6 +15,8 @@ export interface CheckOptions {
   readonly isCounted?: boolean | undefined;
   /** As for `ApiKeys.authorise`. */
   readonly toleratedLag?: KeyLag | undefined;
+  /** The request changes something through the cluster, so it may have to wait for the current keys. */
+  readonly isChange?: boolean | undefined;
 }
 
 /**
@@ -39,7 +42,7 @@ export class ClusterCallers {
   async find(
     { authorization, key }: Credentials,
     needed: Role,
-    { isCounted = true, toleratedLag }: CheckOptions = {},
+    options: CheckOptions = {},
   ): Promise<(Authorisation & { readonly ok: true }) | undefined> {
     const access = this.#access;
     const token = access.tokens && bearerToken(authorization, key);
@@ -47,7 +50,7 @@ export class ClusterCallers {
     // Ignore an invalid token if there is also a key: a proxy may have added a token that is meant for another service.
     const bearer = sent !== undefined && "fault" in sent && (key ?? "") !== "" && key !== token ? undefined : sent;
     if (bearer === undefined && (key ?? "") === "") return undefined;
-    const found = access.authorise(key, needed, bearer, toleratedLag);
+    const found = await this.#authorise(key, needed, bearer, options);
     // The port judges other keys itself, unless this node can't tell yet which keys the cluster has.
     const isUndecided = !found.ok && found.refusal.code === "NOT_EXECUTED";
     if (bearer === undefined && !isUndecided && !access.isClusterKey(key)) return undefined;
@@ -58,8 +61,16 @@ export class ClusterCallers {
       const why = `the API key ${found.principal} is restricted to specific sequences or sites, and can't make changes on this port`;
       throw new Problem("FORBIDDEN", why, { principal: found.principal });
     }
-    const waitsMs = isCounted ? access.rateLimitDelay(found) : undefined;
+    const waitsMs = options.isCounted === false ? undefined : access.rateLimitDelay(found);
     if (waitsMs !== undefined) throw keyLimitProblem(found, waitsMs);
     return found;
+  }
+
+  async #authorise(key: string | undefined, needed: Role, bearer: Bearer | undefined, options: CheckOptions) {
+    const access = this.#access;
+    const found = access.authorise(key, needed, bearer, options.toleratedLag);
+    if (options.isChange !== true || !access.needsCurrentKeys(found, needed)) return found;
+    await access.catchUp();
+    return access.authorise(key, needed, bearer, options.toleratedLag);
   }
 }

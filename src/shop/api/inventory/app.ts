@@ -7,7 +7,7 @@ import { collectMethods } from "../../../api/rest/hooks/not-found.js";
 import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
 import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
-import { Problem } from "../../../api/schema/problem.js";
+import { type Problem, toProblem } from "../../../api/schema/problem.js";
 import { propertiesOf } from "../../../lib/properties.js";
 import { stockRoutes } from "../products/change-routes.js";
 import { useEnvelopes } from "../wire/envelope.js";
@@ -132,13 +132,14 @@ function admit(api: RestApp, options: StockServerOptions): void {
   api.addHook("onRequest", async (request, reply) => {
     const needed = roleOf(request);
     const call = { address: clientAddress(request, proxies), isAdministration: needed === "operator" };
-    const failure = await authenticate(request, options, { needed }).catch((error: unknown) => ({ error }));
+    const isChange = request.method !== "GET";
+    const failure = await authenticate(request, options, { needed, isChange }).catch((error: unknown) => ({ error }));
     // A node that lacks the keys can't tell a wrong one from a valid one.
-    if (failure?.error instanceof Problem && failure.error.code === "NOT_EXECUTED") throw failure.error;
+    if (failure !== undefined && toProblem(failure.error).code === "NOT_EXECUTED") throw failure.error;
     limit?.spend({ ...call, isUnknown: failure !== undefined }, reply);
     if (failure !== undefined) throw failure.error;
     // Apply doesn't know the preset key, so it wouldn't reject it if keys became mandatory while this node was down.
-    if (request.headers["x-api-key"] === PRESET_KEY && request.method !== "GET" && options.callers?.isCatchingUp) {
+    if (request.headers["x-api-key"] === PRESET_KEY && isChange && options.callers?.isCatchingUp) {
       await options.stock.caughtUp();
       await request.confirmAccess();
     }
