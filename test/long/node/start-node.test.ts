@@ -226,8 +226,9 @@ t.test("after the documented restore, no number repeats and a new period starts 
   const options = ["--node-id", "1", "--address", "127.0.0.1:7070", "--safety-distance", "1000"];
   await runNode(cliEntry, "restore", backup, "--data-dir", dataDir, ...options);
 
-  const folio = await startNode({ dataDir });
+  const folio = await startNode({ dataDir, settings: { PAUSE_AFTER_RESTORE: true } });
   t.teardown(() => folio.close());
+  await t.rejects(folio.next("INV", { deadlineMs: 1500 }), { code: "NOT_EXECUTED", message: /Draws are paused/ });
   await t.rejects(folio.withRole("operator").endSkipping({ reason: "too early" }), { code: "FORBIDDEN" });
   const recipe = blocksOf("docs/embedding.md", "js").find((block) => block.startsWith("// invoices:"));
   const warnings: string[] = [];
