@@ -4,6 +4,13 @@ import { type Command, drawForOlderMembers, levelOf, MESSAGES, rulesAt } from ".
 
 type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
 
+/** The type of `NodeBackend.admit`, through which a plugin proposes a transaction that draws a number. */
+export type AdmitDraw = <Result>(
+  draw: Command,
+  deadlineMs: number,
+  propose: (restMs: number) => Promise<Result>,
+) => Promise<Result>;
+
 /** The error for a command that needs a higher level than the node has reached. */
 function levelFailure({ isStarting }: Levelled): OperatingFailure {
   return isStarting === true

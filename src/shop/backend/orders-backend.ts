@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
+import type { AdmitDraw } from "../../node/replica-calls.js";
 import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
 import type { CommandResult } from "../../sequence/public/requests.js";
@@ -33,7 +34,7 @@ import { acts, type Outcome, readable, refuses } from "../domain/orders/outcome.
 import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pages.js";
 import type { CreditedLine, CreditNote, Order, User } from "../domain/orders/state.js";
 import { creditReference, type NumberPart, OrderParts, type OrderPartsOptions } from "./order-parts.js";
-import { type AdmitDraw, type OnProposed, orderPart, type Part, proposeParts } from "./parts.js";
+import { type OnProposed, orderPart, type Part, proposeParts } from "./parts.js";
 
 interface OrdersBackendOptions extends OrderPartsOptions {
   readonly replica: Pick<Replica, "propose" | "read" | "level">;

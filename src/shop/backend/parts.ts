@@ -1,6 +1,5 @@
 import { invariant } from "../../lib/assert.js";
-import type { NodeBackend } from "../../node/backend.js";
-import { proposeAtLevel } from "../../node/replica-calls.js";
+import { type AdmitDraw, proposeAtLevel } from "../../node/replica-calls.js";
 import type { CommandPart, Replica } from "../../raft/host.js";
 import { encodeCommand as encodeSequenceCommand, SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
 import { type Command, levelOf as sequenceLevelOf } from "../../sequence/public/requests.js";
@@ -22,9 +21,6 @@ export interface Part extends CommandPart {
 
 /** Called as soon as a command is proposed. */
 export type OnProposed = (parts: readonly Part[], result: Promise<unknown>) => void;
-
-/** Lets the node prepare or reject a command that draws a number. */
-export type AdmitDraw = NodeBackend["admit"];
 
 interface Log {
   readonly replica: Pick<Replica, "propose" | "level">;

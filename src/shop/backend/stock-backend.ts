@@ -1,3 +1,4 @@
+import type { AdmitDraw } from "../../node/replica-calls.js";
 import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
 import type { Draw } from "../../sequence/public/requests.js";
@@ -12,7 +13,7 @@ import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import type { EventPage, Product, ProductPage, Share } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
-import { type AdmitDraw, type OnProposed, type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
+import { type OnProposed, type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
 
 /** Long lists are split into parts of this many items, so that applying one entry doesn't delay Raft's heartbeats. */
 const ITEMS_PER_ENTRY = 100;

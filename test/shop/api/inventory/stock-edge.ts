@@ -1,5 +1,6 @@
 import type { Test } from "tap";
 import type { RestApp } from "../../../../src/api/rest/types.js";
+import type { AdmitDraw } from "../../../../src/node/replica-calls.js";
 import { MemoryReplica } from "../../../../src/raft/offline/memory-replica.js";
 import type { Replica } from "../../../../src/raft/replica/replica.js";
 import type { ProposedCommand, Waiter } from "../../../../src/raft/replica/requests/proposals.js";
@@ -9,7 +10,6 @@ import { mountMachines } from "../../../../src/recovery/state-machines.js";
 import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
 import { buildStockApp, type StockServerOptions } from "../../../../src/shop/api/inventory/app.js";
-import type { AdmitDraw } from "../../../../src/shop/backend/parts.js";
 import { StockBackend } from "../../../../src/shop/backend/stock-backend.js";
 import type { InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
