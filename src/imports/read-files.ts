@@ -104,6 +104,26 @@ async function readFiles(
   return { ...list, notes: [...list.notes, ...emptyNotes] };
 }
 
+/** The list of files that have only a header. */
+export function emptyList(given: readonly ListFile[]): JoinedList {
+  const table = { sheet: "", hasCounters: false, needsSeries: false, countColumn: undefined, spareColumns: [] };
+  const list: NumberList = {
+    ...table,
+    columns: {},
+    examples: {},
+    alternatives: {},
+    each: () => {},
+    mayBeNumber: () => false,
+    isOtherText: () => false,
+    tables: [],
+    sheets: [],
+    isEscaped: false,
+    assumedEncoding: undefined,
+    notes: ["The list has no rows."],
+  };
+  return { ...list, files: given.map(({ name }) => ({ ...list, name })) };
+}
+
 function inFile(name: string, error: unknown): unknown {
   if (!(error instanceof ListError)) return error;
   const message = `${name}: ${error.message}`;

@@ -100,7 +100,7 @@ export class RestoreReport {
   }
 
   #toJson(planned: Review) {
-    const { prefix, rows, closedRows, excused, repairs } = planned;
+    const { prefix, rows, closedRows, repairs } = planned;
     const now = this.#checked?.get(prefix) ?? planned;
     const { differences } = now;
     const made = this.#made(planned);
@@ -108,7 +108,6 @@ export class RestoreReport {
       prefix,
       rows,
       rows_in_closed_periods: closedRows,
-      not_required: excused,
       to_import: repairs.counts.import,
       to_void: repairs.counts.void,
       to_redate: repairs.counts.redate,

@@ -9,7 +9,7 @@ import { PART_ROWS, type Review, reviewSequence } from "../../imports/restoring/
 import { Spool } from "../../imports/restoring/spool.js";
 import { encodingHint } from "../../imports/spreadsheet/encoding.js";
 import { ANY, isPrefix, selects, sortKey } from "../../sequence/public/names.js";
-import { addServerOptions } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrTime, noteZone, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
@@ -17,7 +17,14 @@ import { REPEATABLE_WRITE } from "../effects.js";
 import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
 import { Progress } from "../output/progress.js";
 import { describeRepairs, RestoreReport, whyUnfinished } from "./finish-restore-report.js";
-import { addTextOptions, connectForList, displayName, IMPORT_DEADLINE_MS, withFileName } from "./list-options.js";
+import {
+  addTextOptions,
+  connectForList,
+  displayName,
+  IMPORT_DEADLINE_MS,
+  monthExport,
+  withFileName,
+} from "./list-options.js";
 import { TENANTS_AT_ONCE } from "./tenant-lists.js";
 
 function declareFinishRestore() {
@@ -133,11 +140,14 @@ async function reviewAll(
     title: "comparing",
     numbersTotal: prefixes.reduce((sum, one) => sum + lists.countOf(one), 0),
   });
+  const downloader = connect(options, IMPORT_DEADLINE_MS);
   const reviews = new Map<string, Review>();
   const review = async (prefix: string) => {
     const { to: asOf } = await withDates(prefix, { ...options, ...(options.asOf && { to: options.asOf }) });
     const onRead = (count: number) => progress.numbers(count);
+    const exportMonth = monthExport(downloader, prefix);
     const settings = {
+      exportMonth,
       lists,
       spool,
       isSkipping,

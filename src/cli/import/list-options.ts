@@ -14,6 +14,7 @@ import {
 } from "../../imports/number-lists/question.js";
 import { NoRows } from "../../imports/number-lists/table.js";
 import {
+  emptyList,
   type JoinedList,
   type ListedSequence,
   type ListFile,
@@ -119,16 +120,36 @@ function toFailure(error: ListError): CommandFailure {
   return new (error instanceof NoRows ? EmptyFiles : CommandFailure)(exitCode.usage, error.message);
 }
 
+export interface ListOptions extends ReadOptions {
+  /** The user says that the list has everything, so one without rows says that there is nothing. */
+  readonly complete?: true;
+}
+
 /**
  * Reads the files. At a terminal it asks about each ambiguity; a script gets an error that names the option.
  * @returns the list, and the options with the answers added
  * @throws CommandFailure that names the file
  */
-export async function readList<Options extends ReadOptions>(
+export async function readList<Options extends ListOptions>(
   paths: readonly string[],
   sequence: ListedSequence,
   given: Options,
 ): Promise<{ readonly list: JoinedList; readonly options: Options }> {
+  const files = await loadFiles(paths);
+  for (let options = given; ; ) {
+    try {
+      return { list: await readListFiles(files, sequence, options), options };
+    } catch (error) {
+      if (error instanceof NoRows && options.complete) return { list: emptyList(files), options };
+      if (!(error instanceof ListError)) throw error;
+      const answer = error instanceof ListQuestion && isInteractive() ? await askUser(error.question) : undefined;
+      if (answer === undefined) throw toFailure(error);
+      options = withAnswer(options, answer);
+    }
+  }
+}
+
+async function loadFiles(paths: readonly string[]): Promise<readonly ListFile[]> {
   const files: ListFile[] = [];
   let length = 0;
   for (const path of paths) {
@@ -138,16 +159,7 @@ export async function readList<Options extends ReadOptions>(
       throw new CommandFailure(exitCode.usage, `the files total more than 256 MB: ${SPLIT_ADVICE}`);
     files.push({ name: displayName(path), bytes });
   }
-  for (let options = given; ; ) {
-    try {
-      return { list: await readListFiles(files, sequence, options), options };
-    } catch (error) {
-      if (!(error instanceof ListError)) throw error;
-      const answer = error instanceof ListQuestion && isInteractive() ? await askUser(error.question) : undefined;
-      if (answer === undefined) throw toFailure(error);
-      options = withAnswer(options, answer);
-    }
-  }
+  return files;
 }
 
 /** There is no default: anything but a choice's number gives undefined. */

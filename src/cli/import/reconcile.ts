@@ -56,6 +56,10 @@ function declareReconcile() {
       "--period-only",
       "with --period, don't count the numbers of other periods; finds the same differences without reading the whole history",
     )
+    .option(
+      "--complete",
+      "the list has every number in use, within --period if given: a tenant, site or year without rows is a difference, and a list with only a header is accepted",
+    )
     .option("--no-documents", "don't compare documents")
     .option("--no-dates", "don't compare dates")
     .option("--skip-others", "ignore numbers that don't match the sequence's format, such as credit note numbers");
@@ -64,6 +68,7 @@ function declareReconcile() {
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",
     "folio reconcile INV ledger-february.csv --period 2026-02 --period-only --skip-others",
     "folio reconcile '*:INV' all-customers.csv --tenant-column Company",
+    "folio reconcile '*:INV' december.csv --tenant-column Company --period 2026-12 --complete",
   ]);
 }
 

@@ -13,7 +13,7 @@ import { abridge, type Line } from "../../imports/spreadsheet/rows.js";
 import { Tally } from "../../imports/tally.js";
 import { findMisspeltTenants } from "../../imports/target.js";
 import { ANY, isPattern, isTenant, localName, tenantOf, withTenant } from "../../sequence/public/names.js";
-import { readList } from "./list-options.js";
+import { type ListOptions, readList } from "./list-options.js";
 
 /**
  * At most this many of the tenants' own formats are used to find the number column. Each tenant's rows are then parsed
@@ -34,10 +34,10 @@ export function isForTenants(prefix: string, { tenantColumn }: ReadOptions): boo
 
 /**
  * Reads a list for a pattern such as `*:INV`, and splits it by its tenant column. A tenant has a `problem` if its rows
- * can't be used.
+ * can't be used. If the list is complete, the tenants that it lacks get an empty one.
  * @throws CommandFailure if the list can't be read, or a number has no tenant
  */
-export async function readTenantLists<Options extends ReadOptions>(
+export async function readTenantLists<Options extends ListOptions>(
   client: Api,
   pattern: string,
   paths: readonly string[],
@@ -57,6 +57,7 @@ export async function readTenantLists<Options extends ReadOptions>(
   const { byTenant, emptyLines } = splitRows(list, tally);
   const added = [...byTenant.keys()].filter((tenant) => !copies.has(tenant));
   const problems = await findIdProblems(client, byTenant, added, { name, column: list.columns.tenant ?? "" });
+  for (const tenant of options.complete ? copies.keys() : []) if (!byTenant.has(tenant)) byTenant.set(tenant, []);
   const tenants = [...byTenant].map(([tenant, rows]) => {
     const own = { ...list, each: (visit: (row: ListedNumber) => void) => rows.forEach(visit) };
     return { tenant, prefix: withTenant(tenant, name), list: own, problem: problems.get(tenant) };
@@ -114,7 +115,8 @@ function splitRows(list: JoinedList, tally: Tally) {
   });
   for (const line of emptyLines) tally.leaveOut("rows", "no_number", line);
   const fail = (problem: string) => new CommandFailure(exitCode.usage, `${fileNames(list)}: ${problem}`);
-  if (byTenant.size === 0) throw fail("the list contains no numbers");
+  // Only a complete list can be without tables.
+  if (byTenant.size === 0 && list.tables.length > 0) throw fail("the list contains no numbers");
   // Reject rows without a tenant, as when a spreadsheet names each tenant only in its first row. Ignoring them could
   // drop a tenant's highest number, which Folio would then issue again.
   const unowned = byTenant.get("")?.map(({ line }) => line);

@@ -31,6 +31,7 @@ export interface CompareOptions extends ReadOptions {
   readonly asOf?: string;
   readonly period?: string;
   readonly skipOthers?: true;
+  readonly complete?: true;
   /** Set by --period-only: the period is read with this function, and the numbers outside it aren't counted. */
   readonly exportMonth?: MonthExport | undefined;
   /** The list is one tenant's part of a longer one, so the caller judges whether the period fits. */
@@ -46,6 +47,7 @@ export async function compareList(client: Api, sequence: ListedSequence, list: J
   const named = period === undefined ? undefined : { name: period, days: parsePeriod(formats[0], period) };
   const settings = {
     days: named?.days,
+    isComplete: options.complete === true,
     skipsOthers: skipOthers === true,
     hasDocumentIds: hasDocumentIds(list, options),
     lacking: lackingReasons(list, options),

@@ -42,11 +42,12 @@ async function usesDocuments(client: Api, prefix: string, before?: string): Prom
 /**
  * The source of every number that the sequence has issued, released or voided.
  * @param asOf when the list was made, in RFC 3339; later numbers need not be in it
+ * @param after leaves out the numbers that were issued up to this message id
  */
-export function issuedNumbers(client: Api, sequence: ListedSequence, asOf?: string): IssueSource {
+export function issuedNumbers(client: Api, sequence: ListedSequence, asOf?: string, after?: string): IssueSource {
   const [{ prefix }] = sequence.formats;
   return async (needsDates) => {
-    const trail = await openTrail(client, prefix, asOf);
+    const trail = await openTrail(client, prefix, asOf, undefined, after);
     const events = new LaterEvents({
       ended: await readEnded(client, trail, prefix, asOf),
       corrections: needsDates ? await readCorrections(trail) : new Map(),
@@ -54,7 +55,7 @@ export function issuedNumbers(client: Api, sequence: ListedSequence, asOf?: stri
     });
     const toIssue = needsDates ? datedIssueParser(sequence.timeZone) : parseIssue;
     async function* eachIssue() {
-      yield* reservedIssues(client, trail, { prefix, to: asOf }, toIssue);
+      yield* reservedIssues(client, trail, { prefix, to: asOf, after }, toIssue);
       for (const kind of ["drawn", "takenOver"] as const) {
         for await (const record of trail.records(kind)) yield toIssue(record);
       }
@@ -81,7 +82,7 @@ async function readEnded(client: Api, trail: Trail, prefix: string, asOf: string
 async function* reservedIssues(
   client: Api,
   trail: Trail,
-  filter: { readonly prefix: string; readonly to: string | undefined },
+  filter: { readonly prefix: string; readonly to: string | undefined; readonly after: string | undefined },
   toIssue: (record: AuditEntry) => Issue,
 ): AsyncGenerator<Issue> {
   let documentOf: Awaited<ReturnType<typeof readReservedDocuments>> | undefined;

@@ -12,9 +12,16 @@ export type Trail = Awaited<ReturnType<typeof openTrail>>;
  * Reads a sequence's audit records by kind. A node would scan the whole trail for each kind, so the trail is read once
  * and kept. If that takes too much memory, the most frequent kind is dropped, and requested again when it is needed.
  * @param asOf leaves out the records from this time on
+ * @param after leaves out the records up to this message id
  */
-export async function openTrail(client: Api, prefix: string, asOf: string | undefined, keptMax = KEPT_MAX) {
-  const start = await client.call("listRecords", { prefix, limit: PAGE, to: asOf });
+export async function openTrail(
+  client: Api,
+  prefix: string,
+  asOf: string | undefined,
+  keptMax = KEPT_MAX,
+  after?: string,
+) {
+  const start = await client.call("listRecords", { prefix, limit: PAGE, to: asOf, after });
   async function* all(): AsyncGenerator<AuditEntry> {
     yield* start.records;
     if (start.next !== null) yield* items(client, "listRecords", { prefix, to: asOf, after: start.next });
@@ -24,11 +31,11 @@ export async function openTrail(client: Api, prefix: string, asOf: string | unde
     /** Confirmations may be left out unless they settle a reservation. */
     async *records(kind: (typeof KINDS)[number]): AsyncGenerator<AuditEntry> {
       kept ??= await groupByKind(all(), keptMax);
-      yield* kept.get(kind) ?? items(client, "listRecords", { prefix, kind, to: asOf });
+      yield* kept.get(kind) ?? items(client, "listRecords", { prefix, kind, to: asOf, after });
     },
     /** The records of any time. A node finds these kinds without a scan. */
     ever: (kind: "reset" | "deleted") =>
-      start.next === null && asOf === undefined
+      start.next === null && asOf === undefined && after === undefined
         ? start.records.filter((record) => record.kind === kind)
         : items(client, "listRecords", { prefix, kind }),
   };

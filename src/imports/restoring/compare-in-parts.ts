@@ -4,7 +4,8 @@
 
 import type { Definition } from "../../sequence/public/definitions.js";
 import type { ListRows } from "../number-lists/number-list.js";
-import type { Issue } from "../reconciling/findings.js";
+import { toFinding } from "../reconciling/collect-findings.js";
+import type { Finding, Issue } from "../reconciling/findings.js";
 import { deriveStep, IssueReader } from "../reconciling/issue-reader.js";
 import type { Listed } from "../reconciling/list-index.js";
 import type { IssuedNumbers } from "../reconciling/match-issues.js";
@@ -13,9 +14,8 @@ import { type Reconciliation, reconcile } from "../reconciling/reconcile.js";
 import { type ListRow, toListedNumber } from "./application-lists.js";
 import { Spool } from "./spool.js";
 
-export interface ComparedPart extends Pick<Reconciliation, "findings" | "absentSeries" | "omissions"> {
+export interface ComparedPart extends Pick<Reconciliation, "findings" | "absentSeries"> {
   readonly rows: readonly ListRow[];
-  readonly numbers: readonly Listed[];
 }
 
 export interface Comparison {
@@ -25,7 +25,7 @@ export interface Comparison {
   readonly partCount: number;
   readonly options: ReconciliationOptions;
   /** Called with the count of each record's numbers, once it has been read. */
-  readonly onRead?: (count: number) => void;
+  readonly onRead?: ((count: number) => void) | undefined;
 }
 
 export function toList(rows: readonly ListRow[]): ListRows {
@@ -36,8 +36,8 @@ export async function* compareInParts(comparison: Comparison): AsyncGenerator<Co
   const { formats, issued, partCount, options, onRead } = comparison;
   const compare = async (rows: readonly ListRow[], issues: IssuedNumbers["issues"]): Promise<ComparedPart> => {
     const list = prepareList(formats, toList(rows), options);
-    const { findings, absentSeries, omissions } = await reconcile(list, async () => ({ ...issued, issues }));
-    return { rows, numbers: list.index.numbers, findings, absentSeries, omissions };
+    const { findings, absentSeries } = await reconcile(list, async () => ({ ...issued, issues }));
+    return { rows, findings: [...findings, ...unvoided(list.index.numbers)], absentSeries };
   };
   if (partCount <= 1) return yield await compare([...comparison.rows], issued.issues);
   const [rows, numbers] = [new Spool<ListRow>(), new Spool<IssuedNumber>()];
@@ -55,6 +55,16 @@ export async function* compareInParts(comparison: Comparison): AsyncGenerator<Co
     rows.close();
     numbers.close();
   }
+}
+
+/**
+ * The void rows whose numbers are only released or reserved in Folio. `folio reconcile` accepts them, because no
+ * document has them on either side. But a draw could still give them to one.
+ */
+function unvoided(numbers: readonly Listed[]): readonly Finding[] {
+  return numbers
+    .filter(({ isVoid, ended, inUse }) => isVoid && inUse === undefined && ended?.isVoid === false)
+    .map((listed) => toFinding("void", listed));
 }
 
 /** FNV-1a. Its high bits are used, because they depend on all of the text. */

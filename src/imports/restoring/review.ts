@@ -1,39 +1,28 @@
 // Compares one sequence with the applications' lists, and sorts what differs into repairs and other differences.
 
 import type { Api } from "../../api-calls/calls.js";
-import { type Closing, closingOf } from "../../api-calls/closings.js";
+import { closingOf } from "../../api-calls/closings.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { readFormats } from "../../api-calls/format-history.js";
 import { dateFits } from "../../sequence/public/formats.js";
 import { continuationAdvice } from "../deleted.js";
 import { createPlacer, isMismatch } from "../match-numbers.js";
-import { toFinding } from "../reconciling/collect-findings.js";
-import type { Extent } from "../reconciling/coverage.js";
 import type { Finding } from "../reconciling/findings.js";
-import { issuedNumbers } from "../reconciling/issued-numbers.js";
-import { LaterEvents } from "../reconciling/later-events.js";
 import { checkNewSequence, checkShared, creationLines, readTarget } from "../target.js";
 import { readUnfinished, unfinishedLines } from "../unfinished.js";
-import { type ApplicationLists, type ListRow, toListedNumber } from "./application-lists.js";
-import { type ComparedPart, compareInParts } from "./compare-in-parts.js";
-import { Differences, EXAMPLES_MAX } from "./differences.js";
+import { type ListRow, toListedNumber } from "./application-lists.js";
+import type { ComparedPart } from "./compare-in-parts.js";
+import { type CompareOptions, compareSequence } from "./compare-sequence.js";
+import { Differences } from "./differences.js";
 import { checkImports, noteRejection, type Repair, type Repaired, Repairs } from "./repairs.js";
 import type { Spool } from "./spool.js";
 
-/** A sequence with more rows is compared in parts of about this size, and without its periods that are closed for good. */
+/** The `partRows` of the command. */
 export const PART_ROWS = 100_000;
 
-export interface ReviewOptions {
-  readonly lists: ApplicationLists;
+export interface ReviewOptions extends CompareOptions {
   readonly spool: Spool<Repair>;
-  /** The lists need not have all of this sequence's numbers. */
-  readonly isExcepted: boolean;
-  /** When the lists were exported, in RFC 3339. */
-  readonly asOf?: string | undefined;
   readonly isSkipping: boolean;
-  readonly partRows: number;
-  readonly onRead?: (count: number) => void;
 }
 
 export interface Review {
@@ -42,8 +31,6 @@ export interface Review {
   readonly rows: number;
   /** How many of them weren't compared, because their period is closed for good. */
   closedRows: number;
-  /** How many numbers are in no list, and needn't be. */
-  excused: number;
   readonly repairs: Repairs;
   readonly differences: Differences;
   readonly warnings: string[];
@@ -57,7 +44,6 @@ export async function reviewSequence(client: Api, prefix: string, options: Revie
     prefix,
     rows: options.lists.countOf(prefix),
     closedRows: 0,
-    excused: 0,
     repairs: new Repairs(prefix, options.spool, options.partRows),
     differences: new Differences(),
     warnings: [],
@@ -67,7 +53,9 @@ export async function reviewSequence(client: Api, prefix: string, options: Revie
     const sequence = await openSequence(client, repairs);
     const { config } = sequence.target;
     const sort = sorter(sequence, review);
-    for await (const part of compare(client, sequence, review, options)) sort(part);
+    const { closedRows, parts } = await compareSequence(client, sequence, options);
+    review.closedRows = closedRows;
+    for await (const part of parts) sort(part);
     if (repairs.counts.import > 0) warnings.push(...creationLines(config), ...(await checkShared(client, config)));
     // A cluster that wasn't restored rejects imports for reasons that wouldn't apply after a restore.
     if (options.isSkipping) await checkImports(client, sequence, { problems: differences.problems, warnings });
@@ -90,64 +78,6 @@ async function openSequence(client: Api, repairs: Repairs): Promise<Repaired> {
   }
   await checkNewSequence(client, config);
   return { target, repairs, closings: [] };
-}
-
-async function* compare(client: Api, { target, closings }: Repaired, review: Review, options: ReviewOptions) {
-  const { lists, isExcepted, asOf, partRows, onRead } = options;
-  const { prefix } = review;
-  // The restore lost this tenant's sequence, and the import creates it again from the shared definition.
-  const isNew = target.config.version === 0;
-  const sequence = isNew ? target : await readFormats(client, prefix);
-  const isClosed = closedForGoodTest(closings);
-  const partCount = Math.ceil(review.rows / partRows);
-  function* openRows() {
-    for (const row of lists.rowsOf(prefix, target.timeZone)) {
-      if (partCount > 1 && isClosed(row[1])) review.closedRows += 1;
-      else yield row;
-    }
-  }
-  const compareRows = async (rows: Iterable<ListRow>, isExcused: Extent["isExcused"], until?: string) =>
-    compareInParts({
-      formats: sequence.formats,
-      rows,
-      issued: isNew ? { events: new LaterEvents(), issues: [] } : await issuedNumbers(client, sequence, until)(true),
-      partCount,
-      options: { hasDocumentIds: true, isComplete: true, absentMax: EXAMPLES_MAX, ...(isExcused && { isExcused }) },
-      ...(onRead && { onRead }),
-    });
-  // A number that was imported without a date belongs to the period that its text shows.
-  const isExcused: Extent["isExcused"] = (series, { date = "", isUndated }) =>
-    isExcepted || isClosed((isUndated && series.date) || date);
-  const parts = await compareRows(openRows(), isExcused, asOf);
-  if (asOf === undefined) return yield* parts;
-  // An export takes a while, and may have changes from after --as-of. So a row only differs if it also does now.
-  const doubted = `${prefix} doubted`;
-  for await (const part of parts) {
-    const differing = new Set([...part.findings, ...unvoided(part)].map(({ firstFullNumber }) => firstFullNumber));
-    for (const row of part.rows) if (differing.has(row[0])) options.spool.add(doubted, { row });
-    yield { ...part, numbers: [], findings: part.findings.filter(({ kind }) => kind === "absent") };
-  }
-  if (options.spool.count(doubted) === 0) return;
-  function* doubtedRows() {
-    for (const { row } of options.spool.read(doubted)) yield row;
-  }
-  for await (const part of await compareRows(doubtedRows(), () => true)) yield { ...part, omissions: [] };
-}
-
-/** Nothing can have changed in such a period since the backup. */
-function closedForGoodTest(closings: readonly Closing[]): (date: string) => boolean {
-  const hard = closings.filter(({ mode }) => mode === "hard");
-  return (date) => hard.some(({ first_day: first, last_day: last }) => first <= date && date <= last);
-}
-
-/**
- * The void rows whose numbers are only released or reserved in Folio. They agree with Folio in that no document has
- * them, but a draw could still give them to one.
- */
-function unvoided({ numbers }: ComparedPart): readonly Finding[] {
-  return numbers
-    .filter(({ isVoid, ended, inUse }) => isVoid && inUse === undefined && ended?.isVoid === false)
-    .map((listed) => toFinding("void", listed));
 }
 
 /** @returns a function that adds the repair for a finding, if there is one, and returns what will still differ */
@@ -189,7 +119,7 @@ function sorter(sequence: Repaired, review: Review): (part: ComparedPart) => voi
   const { differences } = review;
   const tryRepair = repairer(sequence);
   return (part) => {
-    const findings = [...part.findings, ...unvoided(part)];
+    const { findings } = part;
     // If the rows of a number contradict each other or name another document, nothing that they say is trusted.
     const disputed = new Set(findings.flatMap((one) => (DISPUTES.includes(one.kind) ? one.firstFullNumber : [])));
     const rows = rowsByNumber(part.rows, findings);
@@ -200,7 +130,6 @@ function sorter(sequence: Repaired, review: Review): (part: ComparedPart) => voi
       if (left !== undefined) differences.add(left);
     }
     for (const series of part.absentSeries) differences.addAbsent(series);
-    for (const { count } of part.omissions) review.excused += count;
   };
 }
 
