@@ -226,18 +226,21 @@ export function whyUnfinished(reviews: readonly Review[], { isSkipping }: { read
   );
   const has = (kind: Finding["kind"]) =>
     differing.some(({ differences }) => differences.kinds.some((one) => one.kind === kind));
+  const mayRepeat =
+    (["unknown", "twice", "document"] as const).some(has) ||
+    reviews.some(({ differences }) => differences.problems.length > 0);
   return [
     `the lists differ from Folio in ${abridge(names)}${isSkipping ? ", so the skipping goes on, and paused draws stay paused" : ""}.`,
     has("absent") &&
       "A number that is in no list is harmless if it was drawn but never saved, or is older than your lists. But if a whole sequence, tenant, site or year is missing, so are its lost numbers: add its list, or pass --except if it has none.",
     has("ended") &&
       "If a listed number is only reserved in Folio, confirm it with folio confirm. If it is released, void it, so that no other document gets it.",
-    has("date") && "A different date is harmless: it can't make a number repeat.",
-    has("unknown") &&
-      "A number that was never issued can repeat: redo the lost change of its format or range, or correct its row.",
+    has("date") && "A different date is harmless, because it can't make a number repeat.",
+    mayRepeat &&
+      "A row that couldn't be imported, or names another document than Folio, can mean that two documents get one number. Correct the row, or redo the lost change of its sequence, format or range.",
     isSkipping &&
       "Correct what differs, and run this again. If you have checked that every difference is harmless, override this with folio end-skipping --reason TEXT",
   ]
     .filter(Boolean)
-    .join("\n");
+    .join(" ");
 }

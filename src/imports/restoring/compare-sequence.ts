@@ -52,6 +52,7 @@ export async function compareSequence(client: Api, { target, closings }: Repaire
     for (const row of lists.rowsOf(prefix, target.timeZone)) if (!skipsClosed || !isClosed(row[1])) yield row;
   }
   const { count, listedMonths } = skipsClosed ? survey(openRows()) : { count: total, listedMonths: [] };
+  onRead?.(total - count);
   const search = { prefix, today: target.today, listedMonths, isClosed, exportMonth };
   const after = skipsClosed ? await findClosedEnd(client, search) : undefined;
 

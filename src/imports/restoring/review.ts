@@ -1,7 +1,6 @@
 // Compares one sequence with the applications' lists, and sorts what differs into repairs and other differences.
 
 import type { Api } from "../../api-calls/calls.js";
-import { closingOf } from "../../api-calls/closings.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { dateFits } from "../../sequence/public/formats.js";
@@ -14,6 +13,7 @@ import { type ListRow, toListedNumber } from "./application-lists.js";
 import type { ComparedPart } from "./compare-in-parts.js";
 import { type CompareOptions, compareSequence } from "./compare-sequence.js";
 import { Differences } from "./differences.js";
+import { closedForGoodTest } from "./open-months.js";
 import { checkImports, noteRejection, type Repair, type Repaired, Repairs } from "./repairs.js";
 import type { Spool } from "./spool.js";
 
@@ -83,6 +83,7 @@ async function openSequence(client: Api, repairs: Repairs): Promise<Repaired> {
 /** @returns a function that adds the repair for a finding, if there is one, and returns what will still differ */
 function repairer({ target, closings, repairs }: Repaired): (finding: Finding, row: ListRow) => Finding | undefined {
   const [definition] = target.formats;
+  const isClosed = closedForGoodTest(closings);
   const placer = createPlacer(definition, false);
   const place = (row: ListRow) => {
     const [, date] = row;
@@ -104,13 +105,15 @@ function repairer({ target, closings, repairs }: Repaired): (finding: Finding, r
   const tryRedate = (finding: Finding, row: ListRow) => {
     const [, date] = row;
     if (!place(row).fits) return misdated(finding, row);
-    if (closingOf(closings, [date, finding.date])?.mode === "hard") return finding;
+    if (isClosed(date) || isClosed(finding.date)) return finding;
     return void repairs.addChange("redate", { row, oldDate: finding.date });
   };
   return (finding, row) => {
     if (finding.kind === "unknown") return tryImport(finding, row);
     if (finding.kind === "date") return tryRedate(finding, row);
-    return finding.kind === "void" ? void repairs.addChange("void", { row }) : finding;
+    if (finding.kind !== "void") return finding;
+    if (isClosed(row[1])) return { ...finding, reason: "its period is closed for good" };
+    return void repairs.addChange("void", { row });
   };
 }
 

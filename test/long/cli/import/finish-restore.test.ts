@@ -66,6 +66,8 @@ t.test("numbers of a period that is closed for good need no list, unlike those o
   restore();
   t.match(await finish([], "--yes"), { code: 4, stdout: /1 in use, but in no list.*\n {4}INV2026-0002/ });
   t.match(await finish([invoice(1), october], "--yes"), { code: 4, stdout: "1 with a different date" });
+  const voided = september.replace("valid", "void");
+  t.match(await finish([voided, october], "--dry-run"), { code: 4, stdout: "its period is closed for good" });
   t.match(await finish([october], "--yes"), ENDED);
 });
 
@@ -127,6 +129,7 @@ t.test("a row that contradicts Folio or another row changes nothing", async (t) 
   };
   for (const [output, rows] of Object.entries(cases))
     t.match(await finish([...invoices(1, 4), ...rows], "--yes"), { code: 4, stdout: new RegExp(output) }, output);
+  t.match((await finish([...invoices(1, 5), "R-17,,,valid,INV,"])).stderr, "two documents get one number");
   t.equal(world.index, index);
 });
 
@@ -151,6 +154,25 @@ t.test("a lost tenant is created again, unless its id looks misspelt", async (t)
   t.equal(world.number("globex:CN"), "CN-2");
 });
 
+t.test("after a lost change of the format, each run imports the rows of the current one", async (t) => {
+  const { finish, folio, world } = await restored(t);
+  const rows = [...invoices(1, 6), "R2026-7,2026-11-03,d7,valid,INV,"];
+  t.match(await finish(rows, "--yes"), { code: 4, stdout: /Imported: 1\..*1 never issued:\n {4}R2026-7/s });
+  await folio("config set INV --template R{YYYY}-{SEQ}");
+  t.match(await finish([...rows, invoice(8)], "--dry-run"), { code: 4, stdout: "INV2026-0008: has an earlier format" });
+  t.match(await finish(rows, "--yes"), ENDED);
+  t.equal(world.number("INV"), "R2026-8");
+});
+
+t.test("a number that was imported without a date belongs to the year in its text", async (t) => {
+  const { finish, file, script, restore, folio } = await restoredOffice(t);
+  const old = file(Buffer.from("Number\nINV2024-0001\nINV2025-0001\n"), "old.csv");
+  t.match(await script(["import", "INV", old, "--write", "--reason", "old"]), { code: 0 });
+  await folio("periods close INV 2024 --hard --reason audited");
+  restore();
+  t.match(await finish([], "--dry-run"), { code: 4, stdout: "1 in use, but in no list (1 of 2025)" });
+});
+
 t.test("a run that fails after any of its writes is finished by the next", async (t) => {
   const rows = [invoice(1, { status: "void" }), invoice(2, { date: "2026-11-03" }), ...invoices(3, 5)];
   rows.push(invoice(6, { status: "void" }));
@@ -172,7 +194,8 @@ t.test("if a repair is rejected, the check finds that it is still needed", async
   draw([invoice(1, { date: "2026-09-30" }), invoice(2)]);
   await folio("periods close INV 2026-09 --hard --reason audited");
   restore();
-  const rows = [invoice(1, { date: "2026-09-30", status: "void" }), invoice(2, { status: "void" })];
+  // Without a date, the preview can't tell that the number's period is closed.
+  const rows = ["INV2026-0001,,d1,void,INV,", invoice(2, { status: "void" })];
   t.match(await finish(rows, "--yes"), { code: 4, stdout: /Voided: 1\..*1 to void.*a void is rejected: .*closed/s });
   t.equal(await isSkipping(), true);
 });
