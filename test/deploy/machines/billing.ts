@@ -17,7 +17,7 @@ import { existsSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { folio } from "./connect.mjs";
 
-const sql = (text) => execFileSync("psql", [process.env.DATABASE_URL, "-qAtc", text], { encoding: "utf8" });
+const sql = (text) => execFileSync("psql", [process.env.DATABASE_URL, "-XqAtc", text], { encoding: "utf8" });
 for (let round = 0; round < ${ROUNDS_MAX} && !existsSync("stop-billing"); round++) {
   try {
     const waiting = sql("SELECT id, prefix, dated FROM invoices WHERE number IS NULL ORDER BY final_at");
@@ -69,8 +69,8 @@ export async function startBilling(t: Test, site: Site) {
     /** Waits until every invoice has a number. */
     numbered,
     drawCount: () => timer.numbers.length,
-    /** How many draws were rejected for their key. */
-    rejections: () => timer.errors.match(/API key/g)?.length ?? 0,
+    /** How many draws were rejected because of the pause. */
+    rejections: () => timer.errors.match(/finish-restore/g)?.length ?? 0,
 
     /** Draws numbers that the archive gets, and then others that it lacks. The first time, these start last year's counter. */
     async drawUnarchived(cutArchive: () => Promise<unknown>): Promise<void> {

@@ -8,15 +8,15 @@ import { startBilling } from "./billing.js";
 import { startBucket } from "./bucket.js";
 import { canBoot, type Machine } from "./machine.js";
 import { startMonitoring } from "./monitoring.js";
-import { numberRowsUnderSystemd } from "./number-rows.js";
+import { startNumberRows } from "./number-rows.js";
 import { rehearse } from "./rehearsal.js";
-import { restore } from "./restore.js";
+import { recover, restore } from "./restore.js";
 import { breakShare, serveWithBrokenShare } from "./share.js";
-import { block, file, IDS, openSite, type Site, SLOWLY, unused } from "./site.js";
+import { block, file, IDS, openSite, type Site, SLOWLY, step, unused } from "./site.js";
 
-// Follows the production page with its own commands and files, on a workstation and machines that run real systemd.
-// test/README.md lists the stand-ins. `--grep=share` or `--grep=S3` runs one variant, and FOLIO_PAGE_TASKS=PATTERN runs
-// only those of the first variant's TASKS whose names match.
+// Follows the production page and the runbook with their own commands and files, on a workstation and machines that run
+// real systemd. test/README.md lists the stand-ins. `--grep=share` or `--grep=S3` runs one variant, and
+// FOLIO_PAGE_TASKS=PATTERN runs only those of the first variant's TASKS whose names match.
 
 async function createCluster(t: Test, site: Site, settings = file("ini", /^NODE_ID=/m)): Promise<void> {
   const { workstation } = site;
@@ -24,7 +24,7 @@ async function createCluster(t: Test, site: Site, settings = file("ini", /^NODE_
   writeFileSync(join(workstation.home, "folio-config/sequences.yaml"), file("yaml", /^sequences:/));
   writeFileSync(join(workstation.home, "folio-config/node.env"), settings);
   await Promise.all(IDS.map((id) => site.setUp(id)));
-  workstation.profile = block(/^export/);
+  workstation.profile = block(/^export /);
   t.match(
     await workstation.run(block(/folio doctor/)),
     /^TEST-0001$/m,
@@ -74,14 +74,14 @@ async function allowAnotherFolder(t: Test, site: Site): Promise<void> {
   const machine = site.machine(3);
   const asService =
     "sudo nsenter --mount --setuid 870 --target $(sudo systemctl show --value --property=MainPID folio)";
-  await machine.run("sudo install -d -o folio /srv/shares/archive");
-  await t.rejects(machine.run(`${asService} touch /srv/shares/archive/file`), /Read-only file system/);
+  await machine.run("sudo install -d -o folio /srv/mounts/archive");
+  await t.rejects(machine.run(`${asService} touch /srv/mounts/archive/file`), /Read-only file system/);
   // `systemctl edit` takes these steps, but needs a terminal.
   writeFileSync(join(machine.home, "override.conf"), file("ini", /^\[Service]/));
   await machine.run("sudo install -D -m 644 -t /etc/systemd/system/folio.service.d override.conf");
   await machine.run("sudo systemctl daemon-reload");
   await machine.run(block(/^sudo systemctl restart folio$/));
-  await t.resolves(machine.run(`${asService} touch /srv/shares/archive/file`));
+  await t.resolves(machine.run(`${asService} touch /srv/mounts/archive/file`));
   await t.rejects(machine.run(`${asService} touch /mnt/backups/folio/file`), /Read-only file system/);
   // This node still has to write to the share.
   await machine.run("sudo rm -r /etc/systemd/system/folio.service.d; sudo systemctl daemon-reload");
@@ -161,10 +161,10 @@ async function moveData(t: Test, site: Site): Promise<void> {
   t.same((await site.membersWith(3)).voters, IDS);
 }
 
-/** Loses all machines, and installs new ones. */
-async function replaceMachines(site: Site): Promise<void> {
-  await Promise.all(IDS.map((id) => site.machine(id).destroy()));
-  await Promise.all(IDS.map((id) => site.install(id)));
+/** Loses these machines, and installs new ones. */
+async function replaceMachines(site: Site, ids = IDS): Promise<void> {
+  await Promise.all(ids.map((id) => site.machine(id).destroy()));
+  await Promise.all(ids.map((id) => site.install(id)));
 }
 
 /** An operator starts the new machines' nodes, although the page says not to. */
@@ -195,7 +195,7 @@ async function startTooEarly(t: Test, site: Site): Promise<void> {
 async function failToMoveData(t: Test, machine: Machine): Promise<void> {
   // Moving a folder needs permission to write to it.
   await machine.run("sudo chown root /var/lib/folio/log");
-  await t.rejects(machine.run(block(/before-restore/)), /Permission denied/);
+  await t.rejects(machine.run(step(/before-restore/)), /Permission denied/);
   t.equal(await machine.run("sudo systemctl is-active folio || true"), "inactive", "a failed move starts no node");
   await machine.run("sudo chown folio /var/lib/folio/log");
 }
@@ -244,21 +244,27 @@ t.test("the production page leads to a secure cluster with a share, and keeps it
   if (chosen.some(([name]) => name === ROTATION))
     await t.test("nodes reject a deleted key", (t) => removeOldKey(t, site));
   await t.test("Prometheus watches the nodes and the waiting invoices", (t) => monitoring.check(t));
-  await t.test("number-rows runs under systemd, with the package's unit", (t) => numberRowsUnderSystemd(t, site));
 
+  const numberRows = await startNumberRows(t, site, "the settings");
   const billing = await startBilling(t, site);
-  await t.test("a rehearsal imports the lists, and leaves production alone", (t) => rehearse(t, site, billing));
+  const callers = { billing, numberRows };
+  await t.test("a rehearsal checks the lists, and leaves production alone", (t) => rehearse(t, site, callers));
   await billing.drawUnarchived(() => Promise.all(IDS.map((id) => breakShare(site.machine(id), "fails"))));
+  await numberRows.sell();
+  await numberRows.numbered();
   await replaceMachines(site);
   await t.test("three new machines wait for the archive, even if their share is broken", (t) => startTooEarly(t, site));
-  await t.test("three new machines restore the cluster from an archive that lags", (t) => restore(t, site, billing));
+  await t.test("three new machines restore the cluster from an archive that lags", (t) => restore(t, site, callers));
+  if (!t.passing()) return;
+  await replaceMachines(site, [1, 3]);
+  await t.test("one survivor and two new machines recover the cluster", (t) => recover(t, site, callers, 2));
   await billing.stop();
   for (const { name, numbers } of stopped) {
     const last = `${name}-${numbers.length - 1}`;
     t.equal(await draw(site, last), numbers.at(-1), `${name}'s last document keeps its number`);
   }
   t.ok(counterOf(await draw(site, "after-the-restore")) > counters.length + 100, "a new one skips the safety distance");
-  if (chosen.length === Object.keys(TASKS).length) t.same([...unused], [], "every command on the page was run");
+  if (chosen.length === Object.keys(TASKS).length) t.same([...unused], [], "every command on both pages was run");
 });
 
 t.test(
@@ -278,19 +284,21 @@ t.test(
     if (!t.passing()) return;
 
     t.equal(await draw(site, "before-the-restore"), "TEST-0002");
+    const numberRows = await startNumberRows(t, site, "folio keys create");
     const billing = await startBilling(t, site);
-    await t.test("a rehearsal imports the lists, and leaves production alone", (t) => rehearse(t, site, billing));
+    const callers = { billing, numberRows };
+    await t.test("a rehearsal checks the lists, and leaves production alone", (t) => rehearse(t, site, callers));
     await billing.drawUnarchived(async () => bucket.cut());
     await replaceMachines(site);
     await t.test("with a distance of 1, the counters that lost draws have no gap", async (t) => {
-      await restore(t, site, billing, { distance: "1", whenStopped: bucket.mend });
+      await restore(t, site, callers, { distance: "1", whenStopped: bucket.mend });
       t.same(await billing.gaps(), []);
     });
     if (!t.passing()) return;
 
     await billing.drawUnarchived(async () => bucket.cut());
     await t.test("a restore on the same machines replaces the nodes' data", async (t) => {
-      await restore(t, site, billing, {
+      await restore(t, site, callers, {
         whenStopped: bucket.mend,
         beforeOthers: () => failToMoveData(t, site.machine(2)),
       });

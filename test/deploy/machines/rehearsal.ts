@@ -1,18 +1,7 @@
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import type { Test } from "tap";
-import type { Billing } from "./billing.js";
 import type { Machine } from "./machine.js";
-import { exportInvoices } from "./restore.js";
+import { type Callers, exportLists, withBothLists } from "./restore.js";
 import { block, type Site } from "./site.js";
-
-/** Forwards connections from one address to another. Two of these stand in for an SSH tunnel. */
-const RELAY = `import { connect, createServer } from "node:net";
-import { pipeline } from "node:stream";
-
-const [from, to] = process.argv.slice(2).map((address) => address.split(":").reverse());
-createServer((socket) => pipeline(socket, connect(...to), socket, () => {})).listen(...from);
-`;
 
 /** Starts a command that runs until Ctrl-C. @returns a function that interrupts it */
 function inTerminal(machine: Machine, name: string, line: string): () => Promise<void> {
@@ -23,18 +12,11 @@ function inTerminal(machine: Machine, name: string, line: string): () => Promise
   };
 }
 
-function openTunnel(site: Site, machine: Machine): readonly (() => Promise<void>)[] {
-  const [, port, target, host] = /^ssh -N -L (\d+):(\S+) (\S+)$/.exec(block(/^ssh /)) ?? [];
-  for (const { home } of [site.workstation, machine]) writeFileSync(join(home, "relay.mjs"), RELAY);
-  return [
-    inTerminal(machine, "relay", `node relay.mjs ${machine.address}:2222 ${target}`),
-    inTerminal(site.workstation, "relay", `node relay.mjs 127.0.0.1:${port} ${host}:2222`),
-  ];
-}
-
-/** Takes the steps of "Rehearse a restore". The application numbers invoices that the drill's copy lacks. */
-export async function rehearse(t: Test, site: Site, billing: Billing): Promise<void> {
+/** Takes the steps of "Rehearse a restore". The application numbers more invoices after the export. */
+export async function rehearse(t: Test, site: Site, { billing }: Callers): Promise<void> {
   const [machine, { workstation }] = [site.machine(2), site];
+  await billing.save("INV", 2);
+  await billing.numbered();
   await site.archived();
   const histories = async () =>
     (await machine.run(`sudo sh -c 'set -a; . /etc/folio/node.env; folio archive -o json'`)).match(
@@ -43,17 +25,21 @@ export async function rehearse(t: Test, site: Site, billing: Billing): Promise<v
   const before = await histories();
   t.equal(before?.length, 1);
   await machine.run(block(/--drill/));
+  const interrupt = inTerminal(machine, "drill", block(/folio node$/));
+  const found = await machine.run(block(/folio find .*:8180/));
+  await interrupt();
+  t.match(found, "TEST-0001");
+  await machine.run(block(/^sudo rm/));
+  t.same(await histories(), before, "the drill adds nothing to the archive");
+
+  const exported = await workstation.run(`${block(/^exported=/)}\necho "$exported"`);
+  await exportLists(site);
   await billing.save("INV", 2);
   await billing.numbered();
   const trail = () => workstation.run("folio audit INV --all -o csv");
   const trailBefore = await trail();
-
-  const terminals = [inTerminal(machine, "drill", block(/folio node$/)), ...openTunnel(site, machine)];
-  await exportInvoices(site);
-  const output = await workstation.run(block(/folio find .*:8180/));
-  for (const interrupt of terminals) await interrupt();
-  t.match(output, /TEST-0001.*^2 numbers were imported.*All lists agree with Folio/ms);
-  await machine.run(block(/^sudo rm/));
+  const compare = (command: string) => workstation.run(`exported=${exported}\n${command} -o table 2>&1`);
+  await t.rejects(compare(block(/finish-restore/)), /\bROWS\b/, "the dry run notices a forgotten list");
+  t.match(await compare(withBothLists(block(/finish-restore/))), "All lists agree with Folio");
   t.equal(await trail(), trailBefore, "production's trail is unchanged");
-  t.same(await histories(), before, "the drill adds nothing to the archive");
 }

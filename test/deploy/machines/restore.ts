@@ -1,7 +1,18 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { Test } from "tap";
 import { until } from "../../cluster/harness/wait.js";
 import type { Billing } from "./billing.js";
-import { block, IDS, type Site } from "./site.js";
+import type { Machine } from "./machine.js";
+import { type NumberRows, ROWS_DATABASE } from "./number-rows.js";
+import { IDS, type Site, step } from "./site.js";
+
+// The runbook's steps. No step stops a caller, so the callers keep trying to number their invoices throughout.
+
+export interface Callers {
+  readonly billing: Billing;
+  readonly numberRows: NumberRows;
+}
 
 interface Variation {
   /** Replaces the page's safety distance. */
@@ -12,45 +23,108 @@ interface Variation {
   readonly beforeOthers?: () => Promise<void>;
 }
 
-export async function exportInvoices({ workstation }: Site): Promise<void> {
-  for (const step of [/^cp .*export.sql/, /^psql/]) await workstation.run(block(step));
+/** Exports billing.csv and rows.csv, for an operator whose .psqlrc would spoil them. */
+export async function exportLists({ workstation }: Site): Promise<void> {
+  writeFileSync(join(workstation.home, ".psqlrc"), "\\timing on\n\\pset null '(null)'\n");
+  for (const pattern of [/^cp .*export.sql/, /^psql/]) await workstation.run(step(pattern));
+  await workstation.run(`DATABASE_URL='${ROWS_DATABASE}'\n${step(/^psql/).replace("billing.csv", "rows.csv")}`);
 }
 
-/** Takes the steps of "Restore after losing all disks", while the application has invoices to number. */
+export const withBothLists = (command: string) => command.replace("billing.csv", "billing.csv rows.csv");
+
+/** Runs a step that must fail. @returns what it prints, and last its exit code */
+const failureOf = (machine: Machine, script: string) => machine.run(`{ ${script}\n} 2>&1 || echo "exit code $?"`);
+
+const NOT_MOVED = /^Nothing was moved.*\nexit code 1$/;
+
+/** Step 1. The last machine lacks the setting at first, like one that was set up for an earlier version. */
+async function stopNodes(t: Test, site: Site): Promise<void> {
+  const last = site.machine(3);
+  await last.run("sudo sed -i '/^PAUSE_AFTER_RESTORE=/d' /etc/folio/node.env");
+  t.match(
+    await failureOf(last, step(/disable --now/)),
+    /Add PAUSE_AFTER_RESTORE=true.*\nexit code 1$/,
+    "step 1 notices a missing setting",
+  );
+  await last.run("echo PAUSE_AFTER_RESTORE=true | sudo tee -a /etc/folio/node.env");
+  for (const id of IDS) await site.machine(id).run(step(/disable --now/));
+}
+
+/** Gives both callers invoices to number. @returns a function that checks that they have drawn nothing since */
+async function saveInvoices(t: Test, { billing, numberRows }: Callers): Promise<() => Promise<void>> {
+  const drawn = async () => [billing.drawCount(), await numberRows.numbers()];
+  const before = await drawn();
+  await billing.saveEachKind();
+  await numberRows.sell();
+  return async () => {
+    const rejections = billing.rejections();
+    await until(() => billing.rejections() > rejections || billing.drawCount() !== before[0]);
+    t.same(await drawn(), before, "the callers have drawn nothing so far");
+  };
+}
+
+async function repeatStepFour(t: Test, machine: Machine): Promise<void> {
+  const folders = () => machine.run("sudo sh -c 'cd /var/lib/folio; ls -d log before-restore-*'");
+  const before = await folders();
+  t.match(await failureOf(machine, step(/before-restore/)), NOT_MOVED);
+  t.equal(await folders(), before, "a repeated step moves nothing from under a running node");
+}
+
+/** Steps 4 to 9. @returns the output of the first import */
+async function finish(t: Test, site: Site, callers: Callers, first: number, checkPause: () => Promise<void>) {
+  const { workstation } = site;
+  const { billing, numberRows } = callers;
+  const others = IDS.filter((id) => id !== first).map((id) => site.machine(id));
+  for (const machine of others) {
+    await machine.run(step(/before-restore/));
+    // The node isn't ready yet, so systemd calls it "activating".
+    t.match(await failureOf(machine, step(/before-restore/)), NOT_MOVED, "nothing is moved while a node is starting");
+  }
+  const findings = await failureOf(workstation, step(/folio backup/));
+  t.match(findings, /draws are paused .* on nodes 1, 2, 3.*exit code 1$/s, "doctor says that all nodes are paused");
+  t.same((await site.membersWith(3)).voters, IDS);
+  for (const machine of others) await repeatStepFour(t, machine);
+
+  await exportLists(site);
+  const command = `${step(/finish-restore/)} --yes -o table`;
+  const incomplete = await failureOf(workstation, command);
+  t.match(incomplete, /\bROWS\b.*exit code 4$/s, "a forgotten list keeps the draws paused");
+  await checkPause();
+  await workstation.run(withBothLists(command));
+
+  await billing.numbered();
+  t.same(billing.repeats(), [], "the application goes on by itself, and no number was issued twice");
+  await numberRows.resume();
+  await numberRows.numbered();
+  const numbers = await numberRows.numbers();
+  t.equal(new Set(numbers).size, numbers.length, "number-rows goes on too");
+  for (const id of IDS) t.equal(await site.machine(id).run("sudo systemctl is-enabled folio"), "enabled");
+  return incomplete;
+}
+
+/** Takes the steps of "Restore". */
 export async function restore(
   t: Test,
   site: Site,
-  billing: Billing,
+  callers: Callers,
   { distance = "auto", whenStopped, beforeOthers }: Variation = {},
 ): Promise<void> {
-  const { workstation } = site;
-  // An operator who starts again repeats this step, which must not lose the keys.
-  for (const id of [...IDS, 1]) await site.machine(id).run(block(/disable --now/));
+  await stopNodes(t, site);
   whenStopped?.();
-  const drawCount = billing.drawCount();
-  await billing.saveEachKind();
-
-  await site.machine(1).run(block(/--dry-run/));
-  await site.machine(1).run(block(/--replace/).replace("--safety-distance auto", `--safety-distance ${distance}`));
+  const checkPause = await saveInvoices(t, callers);
+  await site.machine(1).run(step(/--dry-run/));
+  await site.machine(1).run(step(/--replace/).replace("--safety-distance auto", `--safety-distance ${distance}`));
+  await checkPause();
   await beforeOthers?.();
-  for (const id of [2, 3]) await site.machine(id).run(block(/before-restore/));
-  await workstation.run(block(/folio backup/));
-  const rejections = billing.rejections();
-  await until(() => billing.rejections() > rejections || billing.drawCount() > drawCount);
+  const output = await finish(t, site, callers, 1, checkPause);
+  t.match(output, /^Imported: [1-9]/m, "the restored cluster lacked the last numbers");
+}
 
-  await exportInvoices(site);
-  t.match(
-    await workstation.run(block(/^node import-lists.mjs billing.csv$/)),
-    /Importing INV.*\b[1-9]\d* numbers were imported.*All lists agree with Folio/s,
-    "the restored cluster lacked the last numbers",
-  );
-  await workstation.run(block(/end-skipping/));
-  t.equal(billing.drawCount(), drawCount, "the application has drawn nothing so far");
-
-  await workstation.run(block(/^folio members --wait --voters 3 --deadline \d+$/));
-  t.same((await site.membersWith(3)).voters, IDS);
-  for (const id of IDS) await site.machine(id).run(block(/^sudo mv .*aside/));
-  await billing.numbered();
-  t.same(billing.repeats(), [], "no number was issued twice");
-  for (const id of IDS) t.equal(await site.machine(id).run("sudo systemctl is-enabled folio"), "enabled");
+/** Takes the steps of "Continue without a majority". */
+export async function recover(t: Test, site: Site, callers: Callers, survivor: number): Promise<void> {
+  await stopNodes(t, site);
+  const checkPause = await saveInvoices(t, callers);
+  await site.machine(survivor).run(step(/folio recover/).replace("--new-cluster", "--new-cluster --yes"));
+  await checkPause();
+  await finish(t, site, callers, survivor, checkPause);
 }

@@ -4,30 +4,38 @@ import { blocksOf, commandBlocksOf } from "../../docs/page.js";
 import { parseMembers } from "../terminal.js";
 import { type Machine, Network, pack } from "./machine.js";
 
-// The production page's blocks, and the machines on which they run.
+// The blocks of the production page and the runbook, and the machines on which they run.
 
 const PAGE = "docs/operations/production.md";
+const RUNBOOK = "docs/operations/disasters.md";
 export const IDS = [1, 2, 3];
 export const SLOWLY = { pollMs: 1000 };
-const blocks = commandBlocksOf(PAGE).map((commands) => commands.map(({ line }) => line).join("\n"));
-export const unused = new Set(blocks);
+const scriptsOf = (page: string) => commandBlocksOf(page).map((block) => block.map(({ line }) => line).join("\n"));
+const blocks = scriptsOf(PAGE);
+/** Without the example for a clone, which test/long/docs/commands.test.ts runs. */
+const steps = scriptsOf(RUNBOOK).filter((script) => !script.startsWith("npx "));
+export const unused = new Set([...blocks, ...steps]);
 
-function only(texts: readonly string[], pattern: RegExp): string {
+function only(page: string, texts: readonly string[], pattern: RegExp): string {
   const [found, ...others] = texts.filter((text) => pattern.test(text));
-  if (found === undefined || others.length > 0) throw new Error(`${PAGE} must have one block like ${pattern}`);
+  if (found === undefined || others.length > 0) throw new Error(`${page} must have one block like ${pattern}`);
+  unused.delete(found);
   return found;
 }
 
 /** The page's one block of commands that matches. */
 export function block(pattern: RegExp): string {
-  const found = only(blocks, pattern);
-  unused.delete(found);
-  return found;
+  return only(PAGE, blocks, pattern);
+}
+
+/** The runbook's one block of commands that matches. */
+export function step(pattern: RegExp): string {
+  return only(RUNBOOK, steps, pattern);
 }
 
 /** The page's one file in this language that matches. */
 export function file(language: string, pattern: RegExp): string {
-  return only(blocksOf(PAGE, language), pattern);
+  return only(PAGE, blocksOf(PAGE, language), pattern);
 }
 
 export class Site {

@@ -76,9 +76,9 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "docs/operations.md", line: /^folio repair /, test: "test/cli/backup/repair.test.ts", word: "--rejoin" },
   {
     page: "docs/operations/disasters.md",
-    line: /^folio recover /,
-    test: "test/long/cli/backup/recover.test.ts",
-    word: "--new-cluster",
+    line: /^(?!folio restore folio.backup )/,
+    test: "test/deploy/machines/page.ts",
+    word: "[...unused]",
   },
   {
     page: "docs/reference/cluster.md",
