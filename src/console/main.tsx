@@ -10,6 +10,7 @@ import { render } from "preact";
 import { Connection, isLocal } from "./api/connection.js";
 import { App } from "./app.js";
 import { escapeInvisibleText } from "./escape-invisible.js";
+import { ignoreHeldEnter } from "./held-enter.js";
 import { keepFocus } from "./keep-focus.js";
 import { preloadBundles } from "./load-bundle.js";
 
@@ -75,6 +76,7 @@ function takePageFromQuery(): void {
 
 escapeInvisibleText();
 keepFocus();
+ignoreHeldEnter();
 removeKeyFromQuery();
 takePageFromQuery();
 // The page is at …/console/ and the API is next to it, under whatever path a proxy mounts the node.

@@ -2,7 +2,7 @@ import type { Page } from "playwright-core";
 import t, { type Test } from "tap";
 import { until, within } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { press, reach, requireAccessible } from "../../console/keyboard.js";
+import { reach, requireAccessible } from "../../console/keyboard.js";
 import { openTill } from "../../console/till.js";
 
 const BARCODE = "4006381333931";
@@ -10,26 +10,62 @@ const PRODUCTS = [
   { productId: "CAM 1/b", name: "Camera", price: 200 },
   { productId: "B-TV", name: "Television", price: 500 },
   { productId: BARCODE, name: "Pen", price: 2 },
+  { productId: "17", name: "Soap", price: 3 },
+  { productId: "7", name: "Sponge", price: 4 },
+  { productId: "3931", name: "Pencil", price: 1 },
+  { productId: "CAFÉ-1", name: "Coffee", price: 6 },
 ];
 
+/** A key that is pressed `gapMs` after the last one. Without `text`, it types nothing. */
+interface Stroke {
+  readonly key?: string;
+  readonly text?: string;
+  readonly gapMs: number;
+  readonly modifiers?: number;
+  readonly autoRepeat?: boolean;
+}
+
+const ALT = 1;
+
+/** The keys of a text, in which "\r" is Enter. */
+function strokes(text: string, gapMs: number): Stroke[] {
+  return [...text].flatMap((character) =>
+    /[A-Z]/.test(character)
+      ? [
+          { key: "Shift", gapMs },
+          { key: character, text: character, gapMs: 0 },
+        ]
+      : [{ key: character === "\r" ? "Enter" : character, text: character, gapMs }],
+  );
+}
+
+/** How a scanner in keypad mode types on Windows: Alt and each character's code. The character itself has no key. */
+function keypadStrokes(text: string): Stroke[] {
+  return [...text].flatMap((character) => [
+    { key: "Alt", gapMs: 2, modifiers: ALT },
+    ...[...`0${character.charCodeAt(0)}`].map((key) => ({ key, gapMs: 2, modifiers: ALT })),
+    { text: character, gapMs: 2 },
+  ]);
+}
+
 /**
- * Returns a function that types a text and Enter. Each key carries its own time, so a busy machine doesn't change the
- * pace that the page sees.
+ * Returns a function that presses keys. Each carries its own time, so a busy machine doesn't change the pace that the
+ * page sees.
  */
 async function typist(page: Page) {
   const session = await page.context().newCDPSession(page);
   let atMs = 0;
-  return async (text: string, gapMs: number): Promise<void> => {
+  return async (...keys: readonly Stroke[]): Promise<void> => {
     atMs = Math.max(atMs + 1000, Date.now());
-    const events = [...text, "\r"].flatMap((character) => {
+    const sent = keys.flatMap(({ gapMs, text, ...stroke }) => {
       atMs += gapMs;
-      const timestamp = atMs / 1000;
-      const isEnter = character === "\r";
-      const key = { key: isEnter ? "Enter" : character, timestamp, ...(isEnter && { windowsVirtualKeyCode: 13 }) };
-      const shift = /[A-Z]/.test(character) ? [{ type: "rawKeyDown", key: "Shift", timestamp } as const] : [];
-      return [...shift, { type: "keyDown", text: character, ...key } as const, { type: "keyUp", ...key } as const];
+      const key = { ...stroke, timestamp: atMs / 1000, ...(stroke.key === "Enter" && { windowsVirtualKeyCode: 13 }) };
+      const down = { ...key, ...(text !== undefined && { text }) };
+      const send = (type: "char" | "keyDown" | "keyUp", event: object) =>
+        session.send("Input.dispatchKeyEvent", { type, ...event });
+      return stroke.key === undefined ? [send("char", down)] : [send("keyDown", down), send("keyUp", key)];
     });
-    await Promise.all(events.map((event) => session.send("Input.dispatchKeyEvent", event)));
+    await Promise.all(sent);
   };
 }
 
@@ -38,7 +74,8 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const { add, button, change, search, see, setPrice, shows, sold, stock, store } = await openTill(t, page, PRODUCTS);
-  const type = await typist(page);
+  const hit = await typist(page);
+  const type = (text: string, gapMs: number) => hit(...strokes(`${text}\r`, gapMs));
   const scan = (id: string) => type(id, 5);
   const field = page.getByRole("searchbox");
   const quantity = (name: string) => page.getByLabel(`How many: ${name}`);
@@ -109,6 +146,109 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
     t.equal(await field.inputValue(), "kettle");
   });
 
+  const ENTER = strokes("\r", 5);
+  const WHOLE_TEXTS: readonly (readonly [how: string, keys: readonly Stroke[], name: string])[] = [
+    ["17, with Enter 40 ms after the 7", [...strokes("17", 150), ...strokes("\r", 40)], "Soap"],
+    // The end of this barcode is another product's id.
+    ["a scan that pauses once", [...strokes("400638133", 5), ...strokes("3", 60), ...strokes("931\r", 5)], "Pen"],
+    ["a scan that pauses before Enter", [...strokes(BARCODE, 5), ...strokes("\r", 60)], "Pen"],
+    [
+      "a scan with a dead key",
+      [...strokes("CAF", 5), { key: "Dead", gapMs: 5 }, { text: "É", gapMs: 5 }, ...strokes("-1\r", 5)],
+      "Coffee",
+    ],
+    ["a scan with Alt and the keypad", [...keypadStrokes("B-TV"), ...ENTER], "Television"],
+    ["a short scan with two line breaks", strokes("17\r\r", 5), "Soap"],
+  ];
+  for (const [how, keys, name] of WHOLE_TEXTS) {
+    await step(`Enter in the search field means its whole text: ${how}`, async (t) => {
+      await field.click();
+      await hit(...keys);
+      await cartHas(t, `1 ${name}`);
+      await until(async () => (await field.inputValue()) === "", { limitMs: STEP_TIMEOUT_MS });
+      await scan("A");
+      await cartHas(t, `1 ${name}`, "1 Lamp");
+      t.equal(await page.getByRole("alert").count(), 0);
+    });
+  }
+
+  await step("a dead key doesn't split a scan outside the fields", async (t) => {
+    await hit(...strokes("CAF", 5), { key: "Dead", gapMs: 5 }, ...strokes("É-1\r", 5));
+    await cartHas(t, "1 Coffee");
+  });
+
+  await step("one or two quick characters in a field are no scan", async (t) => {
+    await add("Television");
+    for (const [text, gapMs] of [
+      ["12", 150],
+      ["17", 40],
+    ] as const) {
+      await quantity("Television").click();
+      await page.keyboard.press("ControlOrMeta+A");
+      await hit(...strokes(text, gapMs), ...strokes("\r", 40));
+      await cartHas(t, `${text} Television`);
+    }
+    await field.click();
+    await hit(...strokes("9", 150), ...strokes("1", 150), ...strokes("7\r", 40));
+    await see("917 wasn't added, because no product has this ID.");
+    await cartHas(t, "17 Television");
+  });
+
+  await step("an unknown scan in the search field says so, and a search doesn't", async (t) => {
+    await field.click();
+    // It matches ten products, like a search.
+    await scan("M-1");
+    await see("M-1 wasn't added, because no product has this ID.");
+    await hit(...keypadStrokes("B-VCR"), ...ENTER);
+    await see("B-VCR wasn't added, because no product has this ID.");
+    await hit(...strokes("555", 5), ...strokes("6", 60), ...strokes("66\r", 5));
+    await see("Nothing was added, because no product has the ID 555666 or 666.");
+    await shows("unknown-in-search", page.getByRole("alert"));
+    await button("Dismiss").click();
+    await field.fill("");
+    const searched = page.waitForResponse(/search=mug&offset=0&limit=1$/);
+    await type("mug", 150);
+    await searched;
+    await scan(BARCODE);
+    await cartHas(t, "1 Pen");
+    t.equal(await page.getByRole("alert").count(), 0);
+  });
+
+  await step("a held Enter doesn't accept a new price", async (t) => {
+    await search("mug 64", 1);
+    await add("Mug 64");
+    await setPrice("M-64", 16);
+    await button("Sell for 12.50").focus();
+    await hit(...ENTER);
+    await page.locator("button.primary:focus", { hasText: "Sell for 16.00" }).waitFor();
+    await page.evaluate("globalThis.presses = 0; addEventListener('click', () => presses++)");
+    await hit(...ENTER.map((enter) => ({ ...enter, autoRepeat: true })));
+    t.equal(await page.evaluate("presses"), 0, "the repeated key doesn't press Sell");
+    await hit(...ENTER);
+    await sold.getByText("Total 16.00").waitFor();
+    t.same(sales, ["M-64"]);
+  });
+
+  await step("Sell is a few keys away from the search field", async (t) => {
+    await field.click();
+    await scan(BARCODE);
+    await cartHas(t, "1 Pen");
+    await page.keyboard.press("Tab");
+    await shows("skip", button("Skip to Sell"));
+    await hit(...ENTER);
+    t.equal(await page.locator(":focus").textContent(), "Sell for 2.00");
+    t.same(sales, []);
+  });
+
+  await step("a screen reader hears of each scan", async (t) => {
+    const announcement = page.locator("[aria-live=polite]").getByText("Pen was added to the cart.");
+    await scan(BARCODE);
+    const first = await announcement.elementHandle();
+    await scan(BARCODE);
+    await cartHas(t, "2 Pen");
+    t.same([await first?.evaluate((element) => element.isConnected), await announcement.count()], [false, 1]);
+  });
+
   await step("a scan after a rejected sale doesn't press Sell", async (t) => {
     await add("Lamp");
     await quantity("Lamp").fill("99");
@@ -151,13 +291,15 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
     await reach(page, field);
     await type("B-TV", 150);
     await cartHas(t, "1 Television");
-    await press(page, "Add Pen to the cart");
+    await reach(page, button("Add Pen to the cart"));
+    await hit(...ENTER);
     await page.keyboard.press("Space");
-    await page.keyboard.press("Enter");
+    await hit(...ENTER);
     await cartHas(t, "1 Television", "3 Pen");
     await reach(page, quantity("Pen"));
     await type("12", 150);
-    await press(page, "Sell for 524.00");
+    await reach(page, button("Sell for 524.00"));
+    await hit(...ENTER);
     await sold.getByText("12 × Pen").waitFor();
   });
 

@@ -4,6 +4,8 @@ import type { Product } from "./calls.js";
 import { type Sale, totalOf } from "./sale.js";
 import type { Till } from "./till.js";
 
+const SELL_ID = "sell";
+
 interface CartProps {
   readonly till: Till;
   /** How many pieces the store can sell. The figure may be stale, so it never blocks a sale. */
@@ -48,7 +50,13 @@ export function CartPanel({ till, leftOf, onSell }: CartProps) {
       )}
       {(isBusy || open.length > 0) && (
         // The second half of a double click must not accept a new price that the first has brought up.
-        <button type="button" class="primary" disabled={isBusy} onClick={({ detail }) => detail <= 1 && onSell(open)}>
+        <button
+          type="button"
+          id={SELL_ID}
+          class="primary"
+          disabled={isBusy}
+          onClick={({ detail }) => detail <= 1 && onSell(open)}
+        >
           {isBusy ? "Selling …" : `Sell for ${totalOf(open)}`}
         </button>
       )}
@@ -59,6 +67,16 @@ export function CartPanel({ till, leftOf, onSell }: CartProps) {
         </button>
       )}
     </aside>
+  );
+}
+
+/** Takes a keyboard's user past the buttons of a whole page of products. It is only visible while it has the focus. */
+export function SkipToSell({ till }: { readonly till: Till }) {
+  if (till.cart.every(({ isInDoubt }) => isInDoubt)) return null;
+  return (
+    <button type="button" class="skip" onClick={() => document.getElementById(SELL_ID)?.focus()}>
+      Skip to Sell
+    </button>
   );
 }
 

@@ -1,5 +1,6 @@
 import { render } from "preact";
 import { escapeInvisibleText } from "../../../console/escape-invisible.js";
+import { ignoreHeldEnter } from "../../../console/held-enter.js";
 import { keepFocus } from "../../../console/keep-focus.js";
 import { StoreCalls } from "./calls.js";
 import { StoreApp } from "./store-app.js";
@@ -9,4 +10,5 @@ import "./store.css";
 /** The entry point of a store's till. This call makes invisible characters in users' text visible. */
 escapeInvisibleText();
 keepFocus();
+ignoreHeldEnter();
 render(<StoreApp calls={new StoreCalls(new URL("api/", location.href).href)} />, document.body);

@@ -5,10 +5,13 @@
 const FIELD_PAUSE_MS = 50;
 /** People have no reason to type anywhere else, so even a slow scanner is recognised there. */
 const PAUSE_MS = 500;
-const MODIFIERS = ["Shift", "Control", "Alt", "AltGraph", "CapsLock", "NumLock"];
+/** People hit a key or two and Enter at a scanner's pace, as in the quantity 12. In a field, a scan is longer. */
+const FIELD_LENGTH_MIN = 3;
+/** Keys that only change the next character. "Dead" is an accent, such as the ´ of É. */
+const MODIFIERS = ["Shift", "Control", "Alt", "AltGraph", "CapsLock", "NumLock", "Dead"];
 
 /** Characters that were typed at a scanner's pace. */
-interface Burst {
+export interface Burst {
   readonly text: string;
   /** The time of the last one. */
   readonly atMs: number;
@@ -17,23 +20,37 @@ interface Burst {
   readonly before: string;
 }
 
+interface Listener {
+  /** Gets a scan outside the search field. */
+  readonly onScan: (id: string) => void;
+  /** Gets each Enter in the search field, whose text stays as it was typed, and the scan that it may have ended. */
+  readonly onSearch: (field: HTMLInputElement, scan: Burst | undefined) => void;
+}
+
 /**
  * Reports each scan, and keeps it from acting on the focused control. A password field is left alone. No field gets the
  * focus, because that would open a phone's keyboard.
  * @returns a function that stops listening
  */
-export function listenForScans(onScan: (id: string) => void): () => void {
+export function listenForScans({ onScan, onSearch }: Listener): () => void {
   let burst: Burst | undefined;
-  let scannedAtMs = Number.NEGATIVE_INFINITY;
-  const onEnter = (event: KeyboardEvent, scan: Burst | undefined): void => {
+  let reportedAtMs = Number.NEGATIVE_INFINITY;
+  const onEnter = (event: KeyboardEvent, ended: Burst | undefined): void => {
+    const field = fieldOf(event);
+    const isSearch = field?.type === "search";
+    const scan = ended !== undefined && isScan(ended) ? ended : undefined;
     // Some scanners end with two line breaks.
-    if (scan === undefined && event.timeStamp - scannedAtMs > FIELD_PAUSE_MS) return;
+    const isSecond = ended === undefined && event.timeStamp - reportedAtMs <= FIELD_PAUSE_MS;
+    if (scan === undefined && !isSearch && !isSecond) return;
     event.preventDefault();
     event.stopPropagation();
-    if (scan === undefined) return;
-    scannedAtMs = event.timeStamp;
-    undoTyping(scan);
-    onScan(scan.text.trim());
+    if (isSecond) return;
+    reportedAtMs = event.timeStamp;
+    if (isSearch) onSearch(field, scan);
+    else if (scan !== undefined) {
+      undoTyping(scan);
+      onScan(scan.text.trim());
+    }
   };
   const onKey = (event: KeyboardEvent): void => {
     if (fieldOf(event)?.type === "password" || MODIFIERS.includes(event.key)) return;
@@ -49,6 +66,10 @@ export function listenForScans(onScan: (id: string) => void): () => void {
 
 function fieldOf({ target }: KeyboardEvent): HTMLInputElement | undefined {
   return target instanceof HTMLInputElement ? target : undefined;
+}
+
+function isScan({ text, field }: Burst): boolean {
+  return field === undefined || text.trim().length >= FIELD_LENGTH_MIN;
 }
 
 /** `timeStamp` is when the key was pressed, however late a busy page hears of it. */

@@ -1,13 +1,14 @@
-import { type Dispatch, type StateUpdater, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { StoreCalls } from "./calls.js";
-import { listenForScans } from "./scanner.js";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Product, StoreCalls } from "./calls.js";
+import { SkipToSell } from "./cart-panel.js";
+import { type Burst, listenForScans } from "./scanner.js";
 import type { Till } from "./till.js";
 
 const MISSES_MAX = 5;
 
 interface SearchProps {
   readonly text: string;
-  readonly setText: Dispatch<StateUpdater<string>>;
+  readonly setText: (text: string) => void;
   readonly calls: StoreCalls;
   readonly till: Till;
 }
@@ -18,42 +19,73 @@ interface Miss {
   readonly message: string;
 }
 
-/** The search field, and the scans that failed. A scan, or Enter in the field, adds the product with exactly that id. */
-export function Search({ text, setText, calls, till }: SearchProps) {
+/** Adds products by their ids, and remembers what became of the attempts. */
+function useAdding(calls: StoreCalls, till: Till) {
   // A clerk scans without looking, so a message outlasts the following scans, until the cart is sold.
   const [misses, setMisses] = useState<readonly Miss[]>([]);
+  const [added, setAdded] = useState<{ readonly name: string; readonly turn: number }>();
   useLayoutEffect(() => void (till.isBusy && setMisses([])), [till.isBusy]);
-  /** @param isSearch the text may be no id at all, and the list shows what matches it */
-  const add = async (id: string, isSearch = false): Promise<boolean> => {
-    const report = (...messages: string[]) =>
-      setMisses((before) =>
-        [...before.filter((miss) => miss.id !== id), ...messages.map((message) => ({ id, message }))].slice(
-          -MISSES_MAX,
-        ),
-      );
-    try {
-      const product = await calls.product(id);
-      if (product === undefined) {
-        if (!isSearch) report(`${id} wasn't added, because no product has this ID.`);
-      } else if (till.add(product)) {
-        report();
-        return true;
-      } else report(`${product.name} wasn't added, because a sale hadn't been confirmed yet.`);
-    } catch {
-      report(`${id} wasn't added, because the store didn't return it.`);
-    }
-    return false;
+  const report = (id: string, ...messages: string[]) =>
+    setMisses((before) =>
+      [...before.filter((miss) => miss.id !== id), ...messages.map((message) => ({ id, message }))].slice(-MISSES_MAX),
+    );
+  const put = (product: Product): void => {
+    const { productId, name } = product;
+    const isAdded = till.add(product);
+    report(productId, ...(isAdded ? [] : [`${name} wasn't added, because a sale hadn't been confirmed yet.`]));
+    if (isAdded) setAdded((before) => ({ name, turn: (before?.turn ?? 0) + 1 }));
   };
-  const latestAdd = useRef(add);
-  latestAdd.current = add;
-  useLayoutEffect(() => listenForScans((id) => void latestAdd.current(id)), []);
-  const enter = async (field: HTMLInputElement): Promise<void> => {
+  /**
+   * Adds the product with this id, or else the one with the id `otherwise`.
+   * @param maySearch if the text is no id but matches products, it is a search, and needs no message
+   * @returns the id of the product that was found
+   */
+  const add = async (id: string, { otherwise = id, maySearch = false } = {}): Promise<string | undefined> => {
+    const hasOther = otherwise !== id;
+    try {
+      const product = (await calls.product(id)) ?? (hasOther ? await calls.product(otherwise) : undefined);
+      if (product !== undefined) put(product);
+      else if (hasOther) report(otherwise, `Nothing was added, because no product has the ID ${id} or ${otherwise}.`);
+      else if (!maySearch || (await calls.products(id, 0, 1)).products.length === 0)
+        report(id, `${id} wasn't added, because no product has this ID.`);
+      return product?.productId;
+    } catch {
+      report(id, `${id} wasn't added, because the store didn't return it.`);
+      return undefined;
+    }
+  };
+  return { add, added, misses, dismiss: () => setMisses([]) };
+}
+
+/** The search field, and the scans that failed. A scan, or Enter in the field, adds the product with exactly that id. */
+export function Search({ text, setText, calls, till }: SearchProps) {
+  const { add, added, misses, dismiss } = useAdding(calls, till);
+  /** Enter means the whole text, however it was typed. Only if that is no id, it may be a search followed by a scan. */
+  const enter = async (field: HTMLInputElement, scan: Burst | undefined): Promise<void> => {
     const typed = field.value;
-    if (typed.trim() === "") return;
+    const whole = typed.trim();
+    if (whole === "") return;
     // The next id may be typed before the store responds, and must replace this text.
     field.select();
-    if (await add(typed.trim(), true)) setText((now) => (now === typed ? "" : now));
+    // A scanner that types with Alt and the keypad presses other keys than the characters that the field gets.
+    const scanned = scan !== undefined && typed.includes(scan.text) ? scan.text.trim() : undefined;
+    const found = await add(whole, { otherwise: scanned ?? whole, maySearch: scan === undefined });
+    const isUntouched = field.value === typed && field.selectionStart === 0;
+    if (!isUntouched || (found === undefined && scanned !== whole)) return;
+    // The next key may come before the next render.
+    field.value = found === whole || scanned === whole ? "" : (scan?.before ?? "");
+    setText(field.value);
   };
+  const latest = useRef({ add, enter });
+  latest.current = { add, enter };
+  useLayoutEffect(
+    () =>
+      listenForScans({
+        onScan: (id) => void latest.current.add(id),
+        onSearch: (field, scan) => void latest.current.enter(field, scan),
+      }),
+    [],
+  );
   return (
     <div class="search">
       <input
@@ -63,8 +95,12 @@ export function Search({ text, setText, calls, till }: SearchProps) {
         maxLength={200}
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
-        onKeyDown={({ key, currentTarget }) => key === "Enter" && void enter(currentTarget)}
       />
+      <SkipToSell till={till} />
+      <div class="unseen" aria-live="polite">
+        {/* A new element is announced even if the same product is scanned again. */}
+        {added !== undefined && <p key={added.turn}>{added.name} was added to the cart.</p>}
+      </div>
       {misses.length > 0 && (
         <div class="notice misses">
           <div role="alert">
@@ -72,7 +108,7 @@ export function Search({ text, setText, calls, till }: SearchProps) {
               <p key={id}>{message}</p>
             ))}
           </div>
-          <button type="button" onClick={() => setMisses([])}>
+          <button type="button" onClick={dismiss}>
             Dismiss
           </button>
         </div>
