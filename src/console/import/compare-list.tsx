@@ -35,24 +35,30 @@ const COLUMNS: readonly Column<Found>[] = [
 
 const SHOWN_MAX = 500;
 
+type Result = Comparison & { readonly keep: ((result: Comparison) => void) | undefined };
+
 interface CompareProps {
   readonly prefix: string;
   /** Only this period's numbers are compared. */
   readonly period?: string;
   /** The button's name for screen readers, on a page that has several. */
   readonly name?: string;
-  readonly onCompared?: (result: Comparison) => void;
+  /** Runs before each comparison, and returns the function that gets its result. */
+  readonly onStart?: () => Promise<(result: Comparison) => void>;
 }
 
 /** Compares a list of numbers from the user's accounting system with those that Folio issued. Changes nothing. */
-export function CompareList({ prefix, period, name, onCompared }: CompareProps) {
+export function CompareList({ prefix, period, name, onStart }: CompareProps) {
   const { connection, withKey } = useShared();
-  const [result, setResult] = useState<Comparison>();
+  const [result, setResult] = useState<Result>();
   const read = (chosen: ChosenList) =>
-    withKey(async () => (await loadLists()).compare({ connection, prefix, ...chosen }, period));
-  const show = (found: Comparison | undefined): void => {
+    withKey(async () => {
+      const keep = await onStart?.();
+      return { ...(await (await loadLists()).compare({ connection, prefix, ...chosen }, period)), keep };
+    });
+  const show = (found: Result | undefined): void => {
     setResult(found);
-    if (found !== undefined) onCompared?.(found);
+    found?.keep?.(found);
   };
   return (
     <Opener label="Compare a list" name={name}>

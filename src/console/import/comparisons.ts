@@ -1,11 +1,19 @@
+import type { Body } from "../../api-calls/responses.js";
 import { tabList } from "../writes/tab-storage.js";
 
-/** The result of comparing a list with one period of a sequence. */
-export interface PeriodComparison {
-  readonly prefix: string;
-  readonly period: string;
+type PeriodReport = Body<"reportPeriod">;
+
+export interface Verdict {
   readonly verdict: string;
   readonly agrees: boolean;
+}
+
+/** The result of comparing a list with one period of a sequence. */
+interface PeriodComparison extends Verdict {
+  readonly prefix: string;
+  readonly period: string;
+  /** The period's figures at that time, from `stampOf`. */
+  readonly stamp: string;
 }
 
 const KEPT_MAX = 1000;
@@ -13,20 +21,39 @@ const KEPT_MAX = 1000;
 const SAVED = tabList<PeriodComparison>("folio-comparisons");
 let known = SAVED.read();
 
-/** The last comparison of this period in this tab. */
-export function lastComparison(prefix: string, period: string): PeriodComparison | undefined {
+/**
+ * Sums up the figures that a verdict depends on. Confirmations, explanations and closings don't change it, and neither
+ * do other periods' draws. Corrected dates count, because two of them can swap numbers and leave the totals equal.
+ */
+export function stampOf(figures: PeriodReport): string {
+  const { total, in_use, void: voided, released, reserved, skipped, changes, after_close } = figures;
+  const corrections = [...changes, ...after_close].filter(({ kind }) => kind === "dateCorrected").length;
+  return [total, in_use, voided, released, reserved, skipped, corrections].join(" ");
+}
+
+function saved({ prefix, period }: PeriodReport): PeriodComparison | undefined {
   return known.find((one) => one.prefix === prefix && one.period === period);
 }
 
-export function rememberComparison(comparison: PeriodComparison): void {
-  const replaced = lastComparison(comparison.prefix, comparison.period);
+/** The verdict of the period's last comparison in this tab, or "outdated" if its figures have changed since. */
+export function lastComparison(figures: PeriodReport): Verdict | "outdated" | undefined {
+  const comparison = saved(figures);
+  return comparison === undefined || comparison.stamp === stampOf(figures) ? comparison : "outdated";
+}
+
+/** @param figures read before the comparison, so that a draw during it makes the verdict outdated */
+export function rememberComparison(figures: PeriodReport, { verdict, agrees }: Verdict): void {
+  const replaced = saved(figures);
+  const comparison = { prefix: figures.prefix, period: figures.period, stamp: stampOf(figures), verdict, agrees };
   known = [...known.filter((one) => one !== replaced), comparison].slice(-KEPT_MAX);
   SAVED.write(known);
 }
 
 /** What to say before the period is closed. */
-export function comparisonWarnings(prefix: string, period: string): readonly string[] {
-  return lastComparison(prefix, period)?.agrees === false
+export function comparisonWarnings(figures: PeriodReport): readonly string[] {
+  const comparison = lastComparison(figures);
+  if (comparison === "outdated") return ["The numbers have changed since you compared a list. Compare it again."];
+  return comparison?.agrees === false
     ? ["The last list that you compared didn't agree with Folio. Settle the differences, and compare it again."]
     : [];
 }

@@ -33,7 +33,7 @@ export function CloseTogether({ rows, period, onDone }: CloseProps) {
   const save = async (fields: ClosingFields): Promise<void> => {
     failures.current = [];
     const onProgress = (done: number, total: number) => setProgress(`${done} of ${total} done`);
-    failures.current = await closeAll(connection, prefixes, period, fields, onProgress);
+    failures.current = await closeAll(connection, chosen, period, fields, onProgress);
     const closed = prefixes.length - failures.current.length;
     if (closed > 0) showToast(`${periodName(period)} is closed for ${pluralize(closed, "sequence")}.`);
   };

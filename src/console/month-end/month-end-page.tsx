@@ -5,14 +5,14 @@ import { Empty, LoadState } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
 import { capitalised, count, pluralize } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
-import { lastComparison, type PeriodComparison, rememberComparison } from "../import/comparisons.js";
+import type { Verdict } from "../import/comparisons.js";
 import { linkTo } from "../router.js";
 import { PeriodForm } from "../sequences/reports/closings.js";
 import { periodName, type Review } from "../sequences/reports/report.js";
 import { useLoaded, useShared, useToday } from "../state.js";
 import { CloseTogether } from "./close-together.js";
 import { ClosedReports } from "./closed-reports.js";
-import { loadRows, type Row, type Selection } from "./months.js";
+import { loadRows, type Row, type Selection, startComparison } from "./months.js";
 
 const STATES = { work: "Needs work", ready: "Ready to close", soft: "Closed", hard: "Closed permanently" } as const;
 
@@ -48,6 +48,8 @@ function Month({ period, after, today }: Selection & { readonly today: string })
   // Incrementing `round` loads the rows again. Unlike useLoaded's `reload`, it hides the old rows meanwhile, so the
   // user can't save reports from before a close as the final ones.
   const [round, setRound] = useState(0);
+  // The rows that were compared with a list, each by the row that was loaded. They keep their place in the table.
+  const [compared, setCompared] = useState<ReadonlyMap<Row | undefined, Row>>(new Map());
   const refresh = (notClosed: readonly string[] = []): void => {
     setFailures(notClosed);
     setProgress("");
@@ -68,7 +70,10 @@ function Month({ period, after, today }: Selection & { readonly today: string })
       </>
     );
   }
-  const { rows, prefixes, next } = value;
+  const { rows: loaded, prefixes, next } = value;
+  const rows = loaded.map((row) => compared.get(row) ?? row);
+  const replace = (row: Row) =>
+    setCompared((before) => new Map(before).set(loaded[rows.findIndex(({ prefix }) => prefix === row.prefix)], row));
   // Whether all sequences fit on this one page.
   const isWhole = after === "" && next === null;
   return (
@@ -93,7 +98,7 @@ function Month({ period, after, today }: Selection & { readonly today: string })
           auditor verifies the files.
         </p>
       )}
-      {rows.length > 0 && <MonthTable rows={rows} period={period} after={after} />}
+      {rows.length > 0 && <MonthTable rows={rows} period={period} after={after} onCompared={replace} />}
       {rows.length === 0 && isWhole && <Empty>There are no sequences yet.</Empty>}
       {!isWhole && (
         <nav class="pager" aria-label="More sequences">
@@ -121,12 +126,16 @@ function stageCounts(rows: readonly Row[]): string {
   return texts.length === 0 ? "" : `: ${texts.join(", ")}`;
 }
 
-function MonthTable({ rows, period, after }: Selection & { readonly rows: readonly Row[] }) {
-  const { tenant } = useShared();
-  const [, showComparison] = useState<PeriodComparison>();
-  const keep = (comparison: PeriodComparison): void => {
-    rememberComparison(comparison);
-    showComparison(comparison);
+interface TableProps extends Selection {
+  readonly rows: readonly Row[];
+  readonly onCompared: (row: Row) => void;
+}
+
+function MonthTable({ rows, period, after, onCompared }: TableProps) {
+  const { connection, tenant } = useShared();
+  const start = async (row: Row) => {
+    const finish = await startComparison(connection, row, period);
+    return (verdict: Verdict) => onCompared(finish(verdict));
   };
   // Put this page's tenant and position in the link, so that the report's Back button returns to the same view.
   // Otherwise it would switch to the tenant of the report's sequence.
@@ -149,20 +158,20 @@ function MonthTable({ rows, period, after }: Selection & { readonly rows: readon
     figure("Issued", ({ total }) => total),
     { title: "Unconfirmed", class: "number", cell: (row) => <UnconfirmedCount {...row} /> },
     figure("Gaps", (figures) => figures.void + figures.released + figures.skipped),
-    { title: "State", cell: (row) => <State {...row} comparison={lastComparison(row.prefix, period)} /> },
+    { title: "State", cell: (row) => <State {...row} /> },
     {
       title: "Actions",
-      cell: ({ prefix, stage }) => (
+      cell: (row) => (
         <div class="row-actions">
           <CompareList
-            prefix={prefix}
+            prefix={row.prefix}
             period={period}
-            name={`Compare a list with ${prefix}`}
-            onCompared={({ verdict, agrees }) => keep({ prefix, period, verdict, agrees })}
+            name={`Compare a list with ${row.prefix}`}
+            onStart={() => start(row)}
           />
-          <a href={report(prefix)}>
-            {stage === "work" ? "Settle" : stage === "ready" ? "Review" : "Report"}
-            <span class="unseen"> {prefix}</span>
+          <a href={report(row.prefix)}>
+            {linkText(row)}
+            <span class="unseen"> {row.prefix}</span>
           </a>
         </div>
       ),
@@ -195,16 +204,23 @@ function UnconfirmedCount({ review }: Row) {
   );
 }
 
-function State({ stage, work, review, comparison }: Row & { readonly comparison: PeriodComparison | undefined }) {
-  const differs = comparison?.agrees === false;
-  let state: string = STATES[stage];
-  if (stage === "work" && review?.figures.mode === "soft") state = "Closed, but needs work";
-  if (stage === "ready" && differs) state = "The list differs";
+/** A list's differences aren't settled in the report, so they don't count here. */
+function linkText({ review }: Row): string {
+  if (review === undefined || review.work.length > 0) return "Settle";
+  return review.figures.mode === "open" ? "Review" : "Report";
+}
+
+function State({ stage, work, review, comparison }: Row) {
+  const state = stage === "work" && review?.figures.mode === "soft" ? "Closed, but needs work" : STATES[stage];
   return (
     <>
-      <span class={stage === "work" || (stage === "ready" && differs) ? "bad-text" : ""}>{state}</span>
+      <span class={stage === "work" ? "bad-text" : ""}>{state}</span>
       <span class="aside">{capitalised(work.join(", "))}</span>
-      {comparison !== undefined && <span class="aside">{comparison.verdict}</span>}
+      {comparison !== undefined && (
+        <span class="aside">
+          {comparison === "outdated" ? "Changed since you compared a list" : comparison.verdict}
+        </span>
+      )}
     </>
   );
 }

@@ -2,6 +2,7 @@ import { selects, withTenant } from "../../sequence/public/names.js";
 import type { Access } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { pluralize } from "../format.js";
+import { lastComparison, rememberComparison, stampOf, type Verdict } from "../import/comparisons.js";
 import { loadBundle } from "../load-bundle.js";
 import {
   type ClosingFields,
@@ -31,6 +32,7 @@ export interface Row {
   readonly work: readonly string[];
   /** Absent if the report failed. */
   readonly review?: Review;
+  readonly comparison?: ReturnType<typeof lastComparison>;
 }
 
 export interface Selection {
@@ -63,13 +65,36 @@ export async function loadRows(
 
 async function loadRow(connection: Connection, prefix: string, period: string, signal?: AbortSignal): Promise<Row> {
   try {
-    const review = await loadReview(connection, prefix, period, signal);
-    const { mode } = review.figures;
-    const closed = mode === "soft" || mode === "hard" ? mode : "ready";
-    return { prefix, review, work: review.work, stage: review.work.length > 0 ? "work" : closed };
+    return rowOf(prefix, await loadReview(connection, prefix, period, signal));
   } catch (error) {
     return { prefix, stage: "work", work: [`couldn't be checked: ${ownFailure(error)}`] };
   }
+}
+
+function rowOf(prefix: string, review: Review): Row {
+  const { mode } = review.figures;
+  const comparison = lastComparison(review.figures);
+  // Nothing can be settled in a month that is closed permanently.
+  const differs = comparison !== "outdated" && comparison?.agrees === false && mode !== "hard";
+  const work = [...review.work, ...(differs ? ["the list differs"] : [])];
+  const closed = mode === "soft" || mode === "hard" ? mode : "ready";
+  return { prefix, review, comparison, work, stage: work.length > 0 ? "work" : closed };
+}
+
+/**
+ * Reads the figures that a list is about to be compared with, since the page may have been loaded hours ago.
+ * @returns a function that remembers the verdict, and returns the row to show with it
+ */
+export async function startComparison(connection: Connection, shown: Row, period: string) {
+  const now = await loadRow(connection, shown.prefix, period);
+  return (verdict: Verdict): Row => {
+    if (now.review === undefined) return now;
+    const { figures } = now.review;
+    rememberComparison(figures, verdict);
+    // A newer report has another fingerprint, and the one that is shown may have been printed already.
+    const isSame = shown.review !== undefined && stampOf(shown.review.figures) === stampOf(figures);
+    return rowOf(shown.prefix, isSame ? shown.review : now.review);
+  };
 }
 
 /**
@@ -87,15 +112,18 @@ function ownFailure(error: unknown): string {
  */
 export async function closeAll(
   connection: Connection,
-  prefixes: readonly string[],
+  rows: readonly Row[],
   period: string,
   fields: ClosingFields,
   onProgress: OnProgress,
 ): Promise<readonly string[]> {
-  const failures = await mapAll(prefixes, onProgress, async (prefix) => {
+  const failures = await mapAll(rows, onProgress, async ({ prefix, comparison: shown }) => {
     // Check again that the sequence is ready, because the page may have been loaded hours ago.
-    const { work } = await loadRow(connection, prefix, period);
+    const { work, comparison } = await loadRow(connection, prefix, period);
     if (work.length > 0) return [`${prefix} wasn't closed: ${work.join(", ")}`];
+    // If the row was outdated already, the dialog has warned of that.
+    if (comparison === "outdated" && shown !== "outdated")
+      return [`${prefix} wasn't closed: its numbers have changed since you compared a list`];
     return closePeriod(connection, prefix, period, fields).then(
       () => [],
       (error: unknown) => [`${prefix} wasn't closed: ${ownFailure(error)}`],

@@ -1,3 +1,4 @@
+import { equal } from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { unzipSync } from "fflate";
@@ -320,7 +321,7 @@ t.test("the month's end with many tenants, and with failures", { skip: noBrowser
 });
 
 t.test("a list is compared with the page's month, and closing warns of differences", { skip: noBrowser }, async (t) => {
-  const { world, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
+  const { world, callRest, make, page, signIn, see, press, follow, rows, invoices } = await openConsole(t);
   const shoot = camera(page);
   await invoices("acme", 0, 0);
   await invoices("globex", 1, 1);
@@ -347,18 +348,19 @@ t.test("a list is compared with the page's month, and closing warns of differenc
   await signIn(await make("maria", "operator"), "month-end?month=2026-10");
 
   t.match(await compare(2, 4), "2 numbers in the list, 3 issued: 1 missing");
-  t.same(await rows(), ["acme:INV | 3 | – | 0 | The list differs", "globex:INV | 1 | 0 | 0 | Ready to close"]);
+  t.same(await rows(), ["acme:INV | 3 | – | 0 | Needs work", "globex:INV | 1 | 0 | 0 | Ready to close"]);
+  await see("Checked 2 sequences: 1 needs work, 1 ready to close.");
   await requireAccessible(t, page, "a row with differences");
   await shoot("list-differs");
   await page.setViewportSize(PHONE);
   await shoot("phone-list-differs");
   await page.setViewportSize(DESK);
-  t.match(await closing("Close 2 ready sequences"), "acme:INV: The last list that you compared didn't agree");
+  t.notMatch(await closing("Close 1 ready sequence"), "acme:INV");
   await follow("Review acme:INV");
   t.match(await closing("Close October 2026"), "The last list that you compared didn't agree");
   await follow("Back to Month-end");
   await page.reload();
-  t.match(await row.textContent(), /The list differs.*1 missing/);
+  t.match(await row.textContent(), /Needs workThe list differs.*1 missing/);
 
   await page.getByLabel("Month or year").fill("2026-09");
   await press("Show");
@@ -370,6 +372,63 @@ t.test("a list is compared with the page's month, and closing warns of differenc
   t.match(await compare(2, 3, 4), "3 numbers in the list, 3 issued: no differences");
   t.match(await row.textContent(), /Ready to close.*no differences/);
   t.notMatch(await closing("Close 2 ready sequences"), "didn't agree");
+
+  const showAgain = async () => {
+    await page.reload();
+    return row.textContent();
+  };
+  const change = async (path: string, body: object) =>
+    equal((await callRest("POST", path, { prefix: "acme:INV", ...body })).status, 200);
+  const drawOn = (date: string) => change("/next", { document_date: date });
+  await t.test("a verdict outlasts other months' draws, but not a late invoice", async (t) => {
+    await drawOn("2026-11-02");
+    t.match(await showAgain(), "no differences");
+    await drawOn(OCTOBER);
+    t.match(await showAgain(), /4.*Ready to closeChanged since you compared a list/);
+    t.notMatch(await row.textContent(), "no differences");
+    await shoot("late-invoice");
+    t.match(await closing("Close 2 ready sequences"), "acme:INV: The numbers have changed since you compared a list");
+  });
+
+  await t.test("a comparison brings its row's figures up to date", async (t) => {
+    await drawOn(OCTOBER);
+    t.match(await compare(2, 3, 4, 7, 8), "5 issued: no differences");
+    t.equal((await rows())[0], "acme:INV | 5 | – | 0 | Ready to close");
+    t.match(await showAgain(), "no differences");
+  });
+
+  await t.test("a verdict is dropped if corrected dates swap two numbers", async (t) => {
+    for (const [counter, document_date] of [
+      [1, OCTOBER],
+      [2, "2026-09-30"],
+    ] as const) {
+      const correction = { full_number: `INV-000${counter}`, document_date, reason: "a typo" };
+      t.has(await callRest("POST", "/dates/acme:INV", correction), { status: 200 });
+    }
+    t.match(await showAgain(), /5.*Changed since you compared a list/);
+  });
+
+  await t.test("a month that changes after the page was loaded isn't closed on its old verdict", async (t) => {
+    t.match(await compare(1, 3, 4, 7, 8), "no differences");
+    await change("/void", { counter: 8, reason: "cancelled" });
+    await press("Close 2 ready sequences");
+    await press("Close period");
+    await see("acme:INV wasn't closed: its numbers have changed since you compared a list");
+    t.same((await callRest("GET", "/periods/acme:INV")).body["closings"], []);
+  });
+
+  await t.test("a close keeps the verdict, and a permanent one warns of a late invoice", async (t) => {
+    await compare(1, 3, 4, 7);
+    await press("Close 1 ready sequence");
+    await press("Close period");
+    await see("Checked 2 sequences: 2 closed.");
+    t.match(await row.textContent(), /Closed.*no differences/);
+    await change("/void", { counter: 7, reason: "cancelled" });
+    await showAgain();
+    t.match(await closing("Close 2 sequences permanently"), "acme:INV: The numbers have changed since you compared");
+    await compare(1, 3);
+    t.equal((await rows())[0], "acme:INV | 5 | – | 2 | Closed, but needs work");
+  });
 });
 
 t.test("an import of one month's list only reads that month", { skip: noBrowser }, async (t) => {

@@ -54,7 +54,7 @@ export async function loadReview(connection: Connection, prefix: string, period:
     warnings: (isHard: boolean) => [
       ...closingWarnings(figures, isHard),
       ...unfinished.warnings,
-      ...comparisonWarnings(prefix, period),
+      ...comparisonWarnings(figures),
     ],
   };
 }
