@@ -2,7 +2,7 @@ import type { AdmitDraw } from "../../node/replica-calls.js";
 import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
 import type { Draw } from "../../sequence/public/requests.js";
-import { type DrawRights, type StockPort, undecided } from "../api/inventory/backend.js";
+import { type Count, type DrawRights, type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";
 import type { FeedPage, HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
@@ -87,21 +87,18 @@ export class StockBackend implements StockPort {
    * @param withSold true: subtract sold units as well as those in unpaid carts; false: only the latter. By default,
    * sold units are subtracted once the shop has shipped an order.
    */
-  async count(
-    productId: string,
-    commandWith: Parameters<StockPort["count"]>[1],
-    withSold?: boolean,
-  ): Promise<readonly Outcome[]> {
+  async count(productId: string, commandWith: Parameters<StockPort["count"]>[1], withSold?: boolean): Promise<Count> {
     const { orders, replica, requestDeadlineMs } = this.#options;
-    // Below level 6 (`shelves`), apply can't subtract unshipped units, so the count is taken as it is. If the caller
-    // explicitly asked for the subtraction (`withSold`), the proposal below fails instead, because it needs that level.
-    if (!rulesAt(replica.level).shelves && withSold !== true) return this.change(commandWith());
     for (let attempt = 1; ; attempt++) {
-      const { version = 0 } = (await this.product(productId)) ?? {};
+      const { version = 0, setAside = 0 } = (await this.product(productId)) ?? {};
+      // Below level 6 (`shelves`), apply can't subtract unshipped units, so the count is taken as it is. If the caller
+      // explicitly asked for the subtraction (`withSold`), the proposal below fails instead, because it needs that level.
+      if (!rulesAt(replica.level).shelves && withSold !== true)
+        return { outcome: (await this.change(commandWith()))[0], setAside };
       const pieces = await orders.unshipped(productId, withSold);
       const part = stockPart(commandWith({ pieces, version }));
-      const outcomes = (await this.#propose([part], requestDeadlineMs)) as readonly Outcome[];
-      if (outcomes[0]?.refusal !== STALE_COUNT || attempt === COUNT_ATTEMPTS_MAX) return outcomes;
+      const [outcome] = (await this.#propose([part], requestDeadlineMs)) as readonly Outcome[];
+      if (outcome?.refusal !== STALE_COUNT || attempt === COUNT_ATTEMPTS_MAX) return { outcome, setAside };
     }
   }
 

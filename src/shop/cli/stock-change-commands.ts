@@ -1,13 +1,18 @@
+import { unless } from "../../api-calls/errors.js";
 import { follow } from "../../api-calls/pages.js";
 import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { dayOrTime, isRelative, noteZone, resolveDates } from "../../cli/base/dates.js";
 import { defineCommand, type OptionsOf } from "../../cli/base/define-command.js";
 import { count, counter, pageLimit } from "../../cli/base/option-values.js";
+import { isInteractive, requireYes } from "../../cli/base/prompt.js";
+import { writeWarnings } from "../../cli/base/typed-counters.js";
 import { LISTING, remoteWrite } from "../../cli/effects.js";
 import type { ExitCodes } from "../../cli/exit-codes.js";
 import { CONNECTED_CODES, NO_SHOP, WRITE_CODES } from "../../cli/exit-codes.js";
 import { type Listing, writeLine, writePages, writeRecord } from "../../cli/output/output.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { propertiesOf } from "../../lib/properties.js";
+import { sharesOnTop } from "../domain/inventory/product-fields.js";
 import { callList, connectToStock, readStockToday, withStockServer } from "./stock-connection.js";
 
 type ChangeOptions = ConnectionOptions & OptionsOf<typeof changeCommand>;
@@ -29,16 +34,21 @@ export function stockChangeCommands() {
     ...STOCK_CHANGE_CODES,
     4: "there is too little stock, or the key was used for a different change",
   }).argument("<pieces>", "the quantity", count);
-  const counted = changeCommand("count", "record a physical stock count, including items held for orders", {
-    ...STOCK_CHANGE_CODES,
-    4: "orders hold more than was counted, the stock kept changing, or the key was used for a different change",
-  }) //
+  const counted = changeCommand(
+    "count",
+    "record a count of the central stock, with items held for orders, and without stores' shares",
+    {
+      ...STOCK_CHANGE_CODES,
+      4: "orders hold more than was counted, the stock kept changing, or the key was used for a different change",
+    },
+  ) //
     .argument("<pieces>", "the counted quantity", counter)
     .option(
       "--subtract-unshipped",
       "the count includes sold items that haven't shipped yet (this is the default once any order has shipped)",
     )
-    .option("--no-subtract-unshipped", "the count excludes sold items");
+    .option("--no-subtract-unshipped", "the count excludes sold items")
+    .option("-y, --yes", "skip the confirmation prompt if stores have shares of the product");
   const move = changeCommand("move", "move stock between stores", {
     ...STOCK_CHANGE_CODES,
     3: "no such product or store, or the node doesn't serve the shop",
@@ -55,8 +65,11 @@ export function stockChangeCommands() {
     withStockServer(take, ["folio stock take SKU-001 2 --reason broken"]).action((id, pieces, options) =>
       change({ product_id: id, pieces: -pieces }, options),
     ),
-    withStockServer(counted, ["folio stock count SKU-001 17 --reason 'yearly count'"]).action((id, pieces, options) =>
-      change({ product_id: id, counted: pieces, subtract_unshipped: options.subtractUnshipped }, options),
+    withStockServer(counted, ["folio stock count SKU-001 17 --reason 'yearly count'"]).action(
+      async (id, pieces, options) => {
+        if (!options.yes && isInteractive()) await confirmShares(id, pieces, options);
+        await change({ product_id: id, counted: pieces, subtract_unshipped: options.subtractUnshipped }, options);
+      },
     ),
     withStockServer(move, ["folio stock move SKU-001 5 --from s1 --to s2 --force"]).action((id, pieces, options) =>
       change(
@@ -85,16 +98,29 @@ interface Changed {
   /** The difference that a count found. */
   readonly pieces?: number;
   readonly held?: number;
+  readonly warnings?: readonly string[];
 }
 
-const CHANGED_COLUMNS = ["product_id", "available", "version", "updated_at", "pieces", "held"];
+const CHANGED_COLUMNS = ["product_id", "available", "version", "updated_at", "pieces", "held", "set_aside", "total"];
+
+/** Asks before a count that the stores' shares would come on top of. @throws CommandFailure unless the answer is yes */
+async function confirmShares(id: string, counted: number, options: ChangeOptions): Promise<void> {
+  const call = { method: "GET", path: `/products/${encodeURIComponent(id)}`, repeatability: "read" } as const;
+  // The count itself reports a missing product.
+  const product = await unless(["NOT_FOUND"], connectToStock(options).call(call));
+  const setAside = Number(propertiesOf(propertiesOf(product)["data"])["set_aside"] ?? 0);
+  if (setAside === 0) return;
+  const question = `For ${escapeInvisible(id)}, ${sharesOnTop(counted, setAside)}.\nDoes your count leave the shares out?`;
+  await requireYes(question, "nothing was changed: count again without the stores' shares");
+}
 
 async function change(wanted: object, options: ChangeOptions, force?: true): Promise<void> {
   const { reason, reference, generatedBy, idempotencyKey, output } = options;
   const body = { ...wanted, reason, reference, force, generated_by: generatedBy };
   const call = { method: "POST", path: "/stock/changes", body, repeatability: "keyed", idempotencyKey } as const;
   const { data } = (await connectToStock(options).call(call)) as { readonly data: Changed };
-  if (output !== "table") return writeRecord(output, data, CHANGED_COLUMNS);
+  writeWarnings(data.warnings ?? []);
+  if (output !== "table") return writeRecord(output, data, CHANGED_COLUMNS, ["warnings"]);
   const { product_id: id, available, pieces, held } = data;
   const difference = pieces === undefined ? "" : ` (${pieces > 0 ? "+" : ""}${pieces})`;
   writeLine(`${available} of ${id} are available${difference}${held ? `; ${held} more are held for orders` : ""}`);

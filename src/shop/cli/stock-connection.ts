@@ -14,7 +14,7 @@ import { localZone } from "../../cli/base/dates.js";
 import { type OptionsOf, optionGroup } from "../../cli/base/define-command.js";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
-import { RestError, sendJson } from "../../client/rest/core.js";
+import { originOf, RestError, sendJson } from "../../client/rest/core.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";
 /** The key that the inventory port accepts while no keys are configured. */
@@ -108,11 +108,10 @@ export async function callStock<Result>(
   body?: object,
   method: "POST" | "PUT" = "POST",
 ): Promise<Result> {
-  const base = server.replace(/\/*$/, "/");
-  if (!URL.canParse(base)) throw new CommandFailure(exitCode.usage, `--server is ${server}; expected http://host:port`);
+  const base = originOf(server);
   const request = { method: body === undefined ? "GET" : method, body, headers: credentialHeaders(credentials) };
   try {
-    return (await sendJson(new URL(base), { ...request, path: `v1/${path}`, timeoutMs: TIMEOUT_MS })).body as Result;
+    return (await sendJson(base, { ...request, path: `v1/${path}`, timeoutMs: TIMEOUT_MS })).body as Result;
   } catch (error) {
     if (!(error instanceof FolioError)) throw error;
     // Only the REST port sends errors as problem documents.

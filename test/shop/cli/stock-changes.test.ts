@@ -2,6 +2,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { folio } from "../../cli/harness/command-line.js";
+import { commandEnvironment, runHere } from "../../cli/harness/in-process.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { startStockServer } from "../api/inventory/stock-edge.js";
 
@@ -16,7 +17,7 @@ async function start(t: Test) {
     return join(folder, name);
   };
   const load = (path: string, ...words: string[]) => stock("import", path, "--api-key", "admin-demo", ...words);
-  return { folder, stock, write, load };
+  return { folder, server, stock, write, load };
 }
 
 t.test("the CLI adds, removes, counts and transfers stock, and the history records each change", async (t) => {
@@ -49,6 +50,23 @@ t.test("the CLI adds, removes, counts and transfers stock, and the history recor
   t.match(await stock("move", "A-1", "3", "--from", "s1"), { code: 4, stderr: /may have sold some of them/ });
   t.match(await stock("move", "A-1", "3", "--from", "s1", "--force"), { code: 0 });
   t.match(await stock("history", ...table), { stdout: /3 from s1.*4 to s1/s });
+});
+
+t.test("a count of a product with shares asks at a terminal, and warns a script", async (t) => {
+  const { server, stock, load, write } = await start(t);
+  await load(await write("list.csv", "product_id,name,available,price\nA/1,Lamp,10,1\n"));
+  const atTerminal = (answer: string, ...words: string[]) =>
+    runHere(["stock", "count", ...words], commandEnvironment({ FOLIO_STOCK_SERVER: server }), answer);
+  t.match(await atTerminal("", "A/1", "10"), { code: 0, stderr: /^$/ }, "without shares, there is no question");
+  t.match(await atTerminal("", "NONE", "10"), { code: 3 });
+  await stock("move", "A/1", "4", "--to", "s1");
+  t.match(await atTerminal("n\n", "A/1", "10"), { code: 2, stderr: /the total is 14.*\[y\/N\].*nothing was changed/s });
+  t.match(await atTerminal("y\n", "A/1", "6"), { code: 0, stdout: "6 of A/1 are available (0)" });
+  t.match(await atTerminal("", "A/1", "5", "--yes"), { code: 0, stderr: /^Warning: .*the total is 9/ });
+  const script = await stock("count", "A/1", "10");
+  t.match(script, { code: 0, stderr: /^Warning: .*the total is 14/ });
+  t.has(JSON.parse(script.stdout), { available: 10, set_aside: 4, total: 14 });
+  t.match((await stock("count", "A/1", "6", "-o", "csv")).stdout, /,pieces,held,set_aside,total\r\n.*,4,10\r\n$/);
 });
 
 t.test("an exported product list can be edited and re-imported as CSV, XLSX or JSON", async (t) => {

@@ -66,6 +66,10 @@ t.test("stock allot allocates stock to a store, and requires --force to reduce t
     "a reduction needs --force, because the store may have sold the units",
   );
   t.match(await folio(`stock allot s1 SKU-001 4 --force ${at}`), { code: 0 });
+  const bare = at.replace("http://", "");
+  t.match(await folio(`stock allot s1 SKU-001 4 ${bare}`), { code: 0 }, "http:// may be left out");
+  t.match(await folio(`stock allotments ${bare}`), { code: 0, stdout: /SKU-001/ });
+  t.match(await folio("stock allotments --server ftp://host"), { code: 2, stderr: "use http://host:port" });
   t.match(await folio(`stock allot s1 NONE 4 ${at}`), { code: 3, stderr: /NONE/ });
   t.match(await folio(`stock allot s1 SKU-001 -- -4 ${at}`), { code: 2 });
   t.match(await folio(`stock allot s1 SKU-001 5 --server ${server}`), { code: 5 });

@@ -26,6 +26,13 @@ export function offsetProblem(offset: number, end: number): string | undefined {
 /** What decides whether a caller may draw a number. */
 export type DrawRights = Pick<Caller, "keyId" | "isAdministrator">;
 
+/** What became of a stock count. */
+export interface Count {
+  readonly outcome: Outcome | undefined;
+  /** The product's units that are set aside for stores. A count leaves them as they are. */
+  readonly setAside: number;
+}
+
 /** The API's interface to stock. Every method rejects with OperatingFailure only (src/lib/errors.ts). */
 export interface StockPort {
   /** Resolves when this node has applied everything that was committed before the call. */
@@ -45,7 +52,7 @@ export interface StockPort {
    * @param commandWith builds the command, given the units that belong to orders
    * @param withSold whether the count includes sold units that haven't shipped; see `OrderList.unshipped`
    */
-  count(productId: string, commandWith: (held?: Held) => StockCommand, withSold?: boolean): Promise<readonly Outcome[]>;
+  count(productId: string, commandWith: (held?: Held) => StockCommand, withSold?: boolean): Promise<Count>;
   product(productId: string): Promise<Product | undefined>;
   /** A page of products, by id. */
   products(page: ProductWindow): Promise<ProductPage>;

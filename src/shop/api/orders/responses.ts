@@ -126,6 +126,18 @@ const changedStock = Type.Object({
       description: "For a stock count: how many of the counted units were subtracted because they belong to orders",
     }),
   ),
+  set_aside: Type.Optional(
+    Type.Integer({ description: "For a count of a product that has shares: the quantity allotted to stores" }),
+  ),
+  total: Type.Optional(
+    Type.Integer({ description: "For a count of a product that has shares: `counted` plus `set_aside`" }),
+  ),
+  warnings: Type.Optional(
+    Type.Array(Type.String(), {
+      description:
+        "For a stock count: says that shares come on top, or that `store_id` didn't choose whose stock is set",
+    }),
+  ),
 });
 const pieces = (description: string) => Type.Union([Type.Integer(), Type.Null()], { description });
 const stockChange = Type.Object({

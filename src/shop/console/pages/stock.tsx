@@ -1,12 +1,13 @@
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { Opener } from "../../../console/components/dialog-button.js";
 import { Empty, Failure } from "../../../console/components/feedback.js";
 import { Field } from "../../../console/components/field.js";
 import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
 import { type Column, Table } from "../../../console/components/table.js";
-import { callerName, count, fieldLabel, instant } from "../../../console/format.js";
+import { callerName, count, fieldLabel, instant, sentence } from "../../../console/format.js";
 import { linkTo } from "../../../console/router.js";
 import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
+import { sharesOnTop } from "../../domain/inventory/product-fields.js";
 import { ImportProducts } from "../parts/import-products.js";
 import { NoProducts } from "../parts/no-products.js";
 import { ProductForm } from "../parts/product-form.js";
@@ -224,7 +225,7 @@ export interface StockTask {
   readonly product: Product;
 }
 
-type Changed = { readonly available: number; readonly held?: number };
+type Changed = { readonly available: number; readonly held?: number; readonly set_aside?: number };
 
 interface StockFormProps {
   readonly task: StockTask;
@@ -236,8 +237,11 @@ interface StockFormProps {
 function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps) {
   const { connection, showToast } = useShared();
   const isCount = kind === "Count";
-  const [available, setAvailable] = useState(product.available);
-  const reload = async () => setAvailable((await readProduct(connection, product.product_id)).available);
+  const [{ available, set_aside: setAside }, setCurrent] = useState(product);
+  const [typed, setTyped] = useState("");
+  const reload = async () => setCurrent(await readProduct(connection, product.product_id));
+  // A search's list isn't refreshed, so the product may have got shares since. If this fails, the toast still names them.
+  useEffect(() => void reload().catch(() => undefined), []);
   const save: FormDialogProps["save"] = async ({ pieces, reference, reason, generated_by }, { key }) => {
     const { product_id } = product;
     const changed = isCount ? { counted: Number(pieces) } : { pieces: Number(pieces) };
@@ -246,7 +250,8 @@ function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps
     const subject = `${product.name} (${count(Number(pieces))} ${isCount ? "counted" : "received"})`;
     const { data } = await connection.post<One<Changed>>("api/v1/stock/changes", { body, key, subject });
     const held = data.held ? `, and ${count(data.held)} are held for orders` : "";
-    showToast(`${product.name}: ${count(data.available)} are available${held}`);
+    const shares = data.set_aside ? `. ${sentence(sharesOnTop(Number(pieces), data.set_aside))}` : "";
+    showToast(`${product.name}: ${count(data.available)} are available${held}${shares}`);
     onSaved();
   };
   return (
@@ -266,6 +271,7 @@ function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps
           type="number"
           required
           min={isCount ? 0 : 1}
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
         <Field
           label={isCount ? "Reason for a difference" : "Delivery"}
@@ -274,6 +280,23 @@ function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps
         />
         <Field label="Your name" name="generated_by" maxLength={200} />
       </div>
+      {isCount && setAside > 0 && <SharesQuestion typed={typed} setAside={setAside} />}
     </FormDialog>
+  );
+}
+
+/** Asks before a count that the stores' shares would come on top of. */
+function SharesQuestion({ typed, setAside }: { readonly typed: string; readonly setAside: number }) {
+  return (
+    <>
+      <p role="status">
+        {/^\d+$/.test(typed)
+          ? sentence(sharesOnTop(Number(typed), setAside))
+          : `The stores' shares (${setAside}) come on top of the count, so leave them out.`}
+      </p>
+      <label class="check">
+        <input type="checkbox" required /> My count leaves out the stores' shares
+      </label>
+    </>
   );
 }

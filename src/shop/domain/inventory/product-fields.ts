@@ -154,3 +154,8 @@ export function changeOf(sent: Partial<ProductResponse> & Pick<ProductResponse, 
 export function byName<Value>(valueFor: (field: ProductField) => Value): Record<string, Value> {
   return Object.fromEntries(PRODUCT_FIELDS.map((field) => [field.name, valueFor(field)]));
 }
+
+/** What the API, the command line and the console say about a count of a product that has shares. */
+export function sharesOnTop(counted: number, setAside: number): string {
+  return `the stores' shares (${setAside}) come on top of the count (${counted}), so the total is ${counted + setAside}`;
+}

@@ -33,6 +33,29 @@ t.test("a stock count accounts for an order that commits just before it", async 
   t.match((await change({ counted: 10 })).body, { data: { available: 8, held: 2 } });
 });
 
+t.test("a stock count says that the stores' shares come on top, and that store_id chooses no stock", async (t) => {
+  const { change, lamps, place, stock } = await openShop(t);
+  const caveats = async (body: object) => {
+    const { set_aside, total, warnings } = Object((await change(body)).body["data"]);
+    return [set_aside, total, warnings];
+  };
+  t.strictSame(await caveats({ counted: 10 }), [undefined, undefined, undefined]);
+  const central = /set the central stock, not the share of the store s1/;
+  t.match((await caveats({ counted: 10, store_id: "s1" }))[2], [central]);
+  const allotments = [{ storeId: "s1", productId: "LAMP", quantity: 4 }];
+  await stock.call("PUT", "/v1/admin/allotments/set", { allotments });
+  t.match(await caveats({ counted: 10 }), [
+    4,
+    14,
+    [/shares \(4\) come on top of the count \(10\), so the total is 14/],
+  ]);
+  t.equal(lamps(), 10);
+  t.strictSame(await caveats({ pieces: 1, store_id: "s1" }), [undefined, undefined, undefined]);
+  await place({ ...CART, hold_seconds: 60 });
+  t.match(await caveats({ counted: 3, store_id: "s1" }), [4, 7, [central, /total is 7/]]);
+  t.equal(lamps(), 1, "the total includes the two that are held");
+});
+
 t.test("a stock transfer rejects unknown stores, and requires force to reduce a store's allocation", async (t) => {
   const { change, history, stock } = await openShop(t);
   const allotments = ["hamburg", "berlin"].map((storeId) => ({ storeId, productId: "LAMP", quantity: 5 }));

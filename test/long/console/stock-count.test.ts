@@ -1,0 +1,45 @@
+import t from "tap";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { folio } from "../../cli/harness/command-line.js";
+import { soloNode } from "../../cli/harness/single-node.js";
+import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { requireAccessible } from "../../console/keyboard.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+
+const HOST = "127.0.0.1";
+
+t.test("the console asks before a count that the stores' shares come on top of", { skip: noBrowser }, async (t) => {
+  const inventoryPort = (await freePorts(1, HOST))(1).rest;
+  const settings = { ORDERS_ENABLED: "true", INVENTORY_PORT: String(inventoryPort) };
+  const { node, restPort } = await soloNode(temporaryFolder(t), 1, ADMIN_KEY, settings);
+  t.teardown(() => node.stop(0));
+  const stock = (line: string) =>
+    folio(`stock ${line}`, { FOLIO_SERVER: `${HOST}:${inventoryPort}`, FOLIO_API_KEY: ADMIN_KEY });
+  t.match(await stock("import --samples"), { code: 0 });
+  const page = await (await openBrowser(t)).newPage();
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
+  page.on("pageerror", (error) => t.fail(error.message));
+  const counts: number[] = [];
+  page.on("request", (request) => request.method() === "POST" && counts.push(request.postDataJSON().counted));
+  const dialog = page.getByRole("dialog");
+  const save = () => dialog.getByRole("button", { name: "Save" }).click();
+
+  // The list of a search isn't refreshed, so it doesn't have the share.
+  await page.goto(`http://${HOST}:${restPort}/console/#/stock?search=SKU-001&key=${ADMIN_KEY}`);
+  const open = page.getByRole("button", { name: /^Count / });
+  await open.waitFor();
+  t.match(await stock("allot s1 SKU-001 4"), { code: 0 });
+  await open.click();
+  await dialog.getByLabel("Counted quantity").fill("10");
+  await dialog.getByText("The stores' shares (4) come on top of the count (10), so the total is 14.").waitFor();
+  await requireAccessible(t, page, "the count's dialog");
+  await camera(page)("count-with-shares");
+  await save();
+
+  await dialog.getByLabel("Counted quantity").fill("6");
+  await dialog.getByLabel("My count leaves out the stores' shares").check();
+  await save();
+  await page.getByText(/6 are available\. .*so the total is 10\./).waitFor();
+  t.same(counts, [6], "nothing was sent before the question was answered");
+});
