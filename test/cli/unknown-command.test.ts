@@ -37,6 +37,7 @@ t.test("commonly guessed command names suggest the correct command", async (t) =
     "new INV": "config set --help",
     start: "cluster",
     history: "audit PREFIX",
+    version: "--version",
   };
   for (const [typed, command] of Object.entries(hints)) {
     const { code, stderr } = await folio(typed);

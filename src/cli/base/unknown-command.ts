@@ -51,6 +51,7 @@ const GUESSES: Readonly<Record<string, readonly [purpose: string, command: strin
   logs: HISTORY,
   show: ["to see a sequence's next number", "status PREFIX"],
   nodes: ["to see the nodes", "members"],
+  version: ["to see the version", "--version"],
 };
 
 /** Suggests the command that the user meant, instead of one that is only spelled similarly. */

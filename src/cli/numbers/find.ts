@@ -1,9 +1,11 @@
+import { Option } from "@commander-js/extra-typings";
 import type { Api } from "../../api-calls/calls.js";
 import { drawText, latestDraw } from "../../api-calls/draws.js";
 import { errorCode, unless } from "../../api-calls/errors.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { plainCounter } from "../../sequence/public/formats.js";
 import { isUuid } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
@@ -47,30 +49,45 @@ export function findCommand() {
     .description("look up a number's details, or the numbers issued for a document")
     .argument("<number-or-prefix>", "the full number, a document's UUID, or the sequence if --document-ref is given")
     .option("--document-ref <text>", "look up the numbers of this document")
+    .addOption(
+      new Option("--by-counter", "read the argument as a counter, such as 1 for INV2026-0001").conflicts("documentRef"),
+    )
     .option("--in <prefix>", "only search this sequence, or a pattern such as 'acme:*'");
   return addServerOptions(command, [
     "folio find INV2026-0001",
+    "folio find 1 --by-counter --in INV",
     "folio find INV --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10",
   ]).action(async (subject, options) => {
     const { documentRef, output } = options;
-    const query =
-      documentRef === undefined
-        ? { full_number: subject, prefix: options.in }
-        : { prefix: subject, document_ref: documentRef };
     const client = connect(options);
-    const body = await client
-      .call("findNumbers", query)
-      .catch((error: unknown) =>
-        documentRef === undefined && isUuid(subject) && errorCode(error) === "NOT_FOUND"
-          ? findDocument(client, subject, options.in)
-          : Promise.reject(error),
-      );
+    const body = await (documentRef !== undefined
+      ? client.call("findNumbers", { prefix: subject, document_ref: documentRef })
+      : (options.byCounter ? findCounter : findText)(client, subject, options.in));
     if ("truncated" in body)
       process.stderr.write("Other sequences may also contain this number. Narrow the search with --in.\n");
     if (documentRef === undefined) writeListing(output, body, FOUND, writeFound);
     else if (output === "csv") writeNumbers(("full_numbers" in body && body.full_numbers) || []);
     else writeRecord(output, body, [], ["ranges"]);
     if (output === "table" && "numbers" in body) noteReuse(body.numbers);
+  });
+}
+
+function findCounter(client: Api, text: string, within: string | undefined) {
+  const counter = plainCounter(text);
+  if (counter === undefined)
+    throw new FolioError("VALIDATION_ERROR", `--by-counter needs a counter in digits, such as 17, but got ${text}`);
+  return client.call("findNumbers", { counter, prefix: within });
+}
+
+/** Looks up a full number, or else a document's UUID. */
+function findText(client: Api, text: string, within: string | undefined) {
+  return client.call("findNumbers", { full_number: text, prefix: within }).catch((error: unknown) => {
+    if (!(error instanceof FolioError) || errorCode(error) !== "NOT_FOUND") throw error;
+    if (isUuid(text)) return findDocument(client, text, within);
+    const counter = plainCounter(text);
+    if (counter === undefined) throw error;
+    const hint = `That was a search for a full number. To search for the counter ${counter}, add --by-counter`;
+    throw new FolioError("NOT_FOUND", `${error.message}. ${hint}`, { cause: error, requestId: error.requestId });
   });
 }
 

@@ -64,3 +64,13 @@ t.test("gaps names the site and period of a skipped range, which has no full num
     t.match(stdout, new RegExp(`│ 1 +│ 50 +│ 50 +│ skipped │ ${series} `));
   }
 });
+
+t.test("find says how to search for a counter, and does so with --by-counter", async (t) => {
+  const { script, world } = await person(t);
+  world.number("INV");
+  t.match(await script("find 1"), { code: 3, stderr: "To search for the counter 1, add --by-counter" });
+  t.match(await script("find 0001 --by-counter --in INV -o csv"), { code: 0, stdout: "\r\nINV2026-0001,INV,1," });
+  t.match(await script("find 1 --by-counter --in CN"), { code: 3 });
+  t.notMatch((await script("find INV2026-0002")).stderr, "--by-counter");
+  t.match(await script("find INV2026-0001 --by-counter"), { code: 2, stderr: "needs a counter in digits" });
+});
