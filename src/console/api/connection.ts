@@ -101,6 +101,17 @@ export class Connection {
     for (const listener of this.#listeners) listener(key);
   }
 
+  /** Whether the cluster says that it doesn't know this key. Without a response, the key gets the benefit of the doubt. */
+  async rejectsKey(key: string): Promise<boolean> {
+    try {
+      // While keys aren't mandatory, a node treats an unknown key like none at all.
+      const { caller } = await this.get<Cluster>("api/v1/cluster", { headers: { "x-api-key": key } });
+      return caller.principal === "anonymous";
+    } catch (error) {
+      return error instanceof CallFailure && error.code === "UNAUTHENTICATED";
+    }
+  }
+
   onKey(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

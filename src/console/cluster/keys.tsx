@@ -21,6 +21,11 @@ const ROLES = [
 
 const DAY_SECONDS = 86_400;
 
+/** A client stays in the list after its keys are revoked. A new key with the same name gives it access again. */
+function isRevoked({ keys }: Holder): boolean {
+  return keys.length === 0;
+}
+
 /** Lists and manages the API keys that the cluster stores. */
 export function Keys() {
   const { connection, patterns, showToast } = useShared();
@@ -55,30 +60,36 @@ export function Keys() {
       sortKey: ({ role }) => role,
     },
     { title: "Sequences", cell: ({ prefixes }) => prefixes.join(", ") || "all" },
-    { title: "Newest key", cell: ({ keys }) => instant(keys.at(-1)?.made_at ?? ""), class: "short" },
+    {
+      title: "Newest key",
+      cell: (holder) =>
+        isRevoked(holder) ? <span class="bad-text">Revoked</span> : instant(holder.keys.at(-1)?.made_at ?? ""),
+      class: "short",
+    },
     {
       title: "Actions",
-      cell: (holder) => (
-        <span class="buttons">
-          <DialogButton
-            label="Replace"
-            title={`New key for ${holder.name}`}
-            action="Create a new key"
-            save={() => replace(holder)}
-          >
-            <p>The old key works for one more day.</p>
-          </DialogButton>
-          <DialogButton
-            label="Revoke"
-            title={`Revoke the keys of ${holder.name}`}
-            action="Revoke"
-            isDangerous
-            save={() => revoke(holder)}
-          >
-            <p>Clients that use these keys lose access immediately.</p>
-          </DialogButton>
-        </span>
-      ),
+      cell: (holder) =>
+        !isRevoked(holder) && (
+          <span class="buttons">
+            <DialogButton
+              label="Replace"
+              title={`New key for ${holder.name}`}
+              action="Create a new key"
+              save={() => replace(holder)}
+            >
+              <p>The old key works for one more day.</p>
+            </DialogButton>
+            <DialogButton
+              label="Revoke"
+              title={`Revoke the keys of ${holder.name}`}
+              action="Revoke"
+              isDangerous
+              save={() => revoke(holder)}
+            >
+              <p>Clients that use these keys lose access immediately.</p>
+            </DialogButton>
+          </span>
+        ),
     },
   ];
   return (

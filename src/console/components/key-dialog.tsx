@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { isLocal } from "../api/connection.js";
+import { useShared } from "../state.js";
 import { Dialog, DialogActions } from "./dialog.js";
 
 interface KeyDialogProps {
@@ -10,13 +11,20 @@ interface KeyDialogProps {
 
 export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
   const [key, setKey] = useState("");
-  const submit = (event: Event): void => {
+  const { connection } = useShared();
+  const [check, setCheck] = useState<"running" | "failed">();
+  const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (key.trim() !== "") onKey(key.trim());
+    const typed = key.trim();
+    if (typed === "" || check === "running") return;
+    setCheck("running");
+    // A browser can't send characters such as € in a header, and would report that like a network error.
+    if (/[^ -\u00ff]/.test(typed) || (await connection.rejectsKey(typed))) setCheck("failed");
+    else onKey(typed);
   };
   return (
     <Dialog title="Sign in with a key" onClose={onClose}>
-      <form onSubmit={submit}>
+      <form onSubmit={(event) => void submit(event)}>
         <p>{reason}</p>
         {/* Password managers store the key under this user name. */}
         <input type="hidden" name="username" autocomplete="username" value="folio" />
@@ -31,6 +39,11 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
             required
           />
         </label>
+        {check === "failed" && (
+          <p class="failure" role="alert">
+            This key isn't valid. It may be mistyped, expired or revoked.
+          </p>
+        )}
         <p class="hint">
           {isLocal() ? (
             <>
@@ -41,7 +54,7 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
           )}{" "}
           You stay signed in until you close this tab.
         </p>
-        <DialogActions action="Use this key" onClose={onClose} />
+        <DialogActions action="Use this key" isBusy={check === "running"} onClose={onClose} />
       </form>
     </Dialog>
   );

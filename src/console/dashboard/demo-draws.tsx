@@ -46,6 +46,11 @@ export function DemoDraws() {
           </label>
         ))}
       </fieldset>
+      <p class="hint">
+        <b>On-cycle</b> invoices come from the regular billing run, and <b>off-cycle</b> ones are issued between runs.{" "}
+        <b>Simulated</b> ones come from a trial run, and <b>suppressed</b> ones are held back from the customer. Here
+        the type is only recorded with the draw.
+      </p>
       <div class="buttons">
         {SCOPES.map((scope) => (
           <button key={scope} type="button" disabled={write.isLocked} onClick={() => draw(scope)}>

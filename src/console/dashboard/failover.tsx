@@ -56,10 +56,18 @@ export function Failover() {
 }
 
 function Events({ timeline, term, backMs }: Course) {
-  const { old_leader_id: killed, new_leader_id: elected } = timeline;
+  const { old_leader_id: killed, new_leader_id: elected, handed_over_by: earlier } = timeline;
   const waitedMs = pauseMs(timeline);
   return (
     <ol class="timeline" aria-label="Timeline of the failover">
+      {earlier !== undefined && (
+        <li>
+          <b>
+            Node {earlier} handed over to node {killed}
+          </b>{" "}
+          because it runs this demo, and must stay up
+        </li>
+      )}
       <li class="bad">
         <b>Node {killed} died</b> while it was the leader
       </li>

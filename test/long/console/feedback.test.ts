@@ -237,6 +237,65 @@ t.test("the console says what is happening, on a laptop and a phone", { skip: no
     await checkWidths("failover");
   });
 
+  await t.test("if the page's node leads, the timeline starts with its handover", async (t) => {
+    const leader = await agreedLeader(cluster);
+    await page.goto(`${cluster.rest(leader)}/console/#/dashboard?key=${ADMIN_KEY}`);
+    await page.reload();
+    await page.getByRole("heading", { name: `Node ${leader} leader` }).waitFor();
+    await press("Run: Kill the leader");
+    const events = page.getByRole("list", { name: "Timeline of the failover" }).getByRole("listitem");
+    await events.first().waitFor();
+    const [, dead = 0] = killed;
+    await cluster.restart(dead);
+    await events.getByText(`Node ${dead} came back`).waitFor();
+    t.match(await events.allTextContents(), [
+      `Node ${leader} handed over to node ${dead} because it runs this demo`,
+      `Node ${dead} died while it was the leader`,
+      "took over",
+      "Callers waited",
+      "came back",
+    ]);
+    await checkWidths("handover");
+    await go("dashboard");
+    await t.resolves(page.getByText(/off-cycle ones are .* suppressed ones are/).waitFor(), "the types are explained");
+  });
+
+  await t.test("a revoked key is marked, and offers no actions", async (t) => {
+    await call("keys", { name: "former", role: "administrator" });
+    await go("cluster");
+    const row = page.getByRole("table", { name: "Keys" }).getByRole("row", { name: "former" });
+    await row.getByRole("button", { name: "Revoke" }).click();
+    await press("Revoke");
+    await row.getByText("Revoked", { exact: true }).waitFor();
+    t.equal(await row.getByRole("button").count(), 0);
+    await checkWidths("revoked");
+  });
+
+  await t.test("the sign-in dialog stays open after a wrong key, and says why", async (t) => {
+    await press("Sign out");
+    await page.getByRole("button", { name: "Sign in", exact: true }).first().click();
+    const signIn = async (key: string) => {
+      await dialog.getByLabel("Key", { exact: true }).fill(key);
+      await press("Use this key");
+    };
+    const failure = dialog.getByText("This key isn't valid.");
+    await signIn("wrong");
+    await failure.waitFor();
+    await checkWidths("wrong-key");
+    t.equal(await page.getByRole("button", { name: "Sign out" }).count(), 0, "the wrong key isn't kept");
+    // This is the response once keys are mandatory.
+    const refusal = { status: 401, json: { code: "UNAUTHENTICATED", detail: "not valid" } };
+    await page.route("**/api/v1/cluster", (route) =>
+      route.request().headers()["x-api-key"] === "expired" ? route.fulfill(refusal) : route.continue(),
+    );
+    await Promise.all([page.waitForResponse((response) => response.status() === 401), signIn("expired")]);
+    await failure.waitFor();
+    await signIn(ADMIN_KEY);
+    await page.getByText("Signed in as administrator").waitFor();
+    await page.unrouteAll();
+    await go("dashboard");
+  });
+
   await t.test("the timeline gives the callers' pause, and says if draws never resumed", async (t) => {
     const course = { interval_ms: 50, killed_ms: 110, elected_ms: 260, old_leader_id: 1, new_leader_id: 2 };
     for (const [drawn, expected] of [

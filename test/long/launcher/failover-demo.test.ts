@@ -33,6 +33,7 @@ t.test(
     t.not(killed[0], leader, "the node that ran the demo handed over leadership first");
     t.ok(report.sequences.length > 100);
     const { timeline } = report;
+    t.equal(timeline?.handed_over_by, leader);
     t.equal(timeline?.old_leader_id, killed[0]);
     t.not(timeline?.new_leader_id, killed[0]);
     t.equal(
