@@ -139,6 +139,24 @@ export async function voidsLostInvoices(t: Test, books: Books): Promise<void> {
   t.same([...new Set(voided)], [2, 3, 4]);
 }
 
+/** A month without invoices agrees, and a company whose only invoice was deleted doesn't. */
+export async function seesWhatIsMissing(t: Test, books: Books): Promise<void> {
+  await books.folio.updateConfig("FEW", { ...FORMAT, perTenant: true });
+  const compare = async () => {
+    await exportList(books, books.server, "shop.csv", "*:FEW");
+    return reconcile(books, "*:FEW --tenant-column tenant", "shop.csv");
+  };
+  await books.commit("acme:FEW", `${YEAR}-11-30`);
+  await books.numberOnce();
+  t.has(await compare(), { code: 0 }, "December has no invoices");
+  for (const prefix of ["acme:FEW", "globex:FEW"]) await books.commit(prefix, DATE);
+  await books.numberOnce();
+  t.has(await compare(), { code: 0 });
+  await books.db.query(`ALTER TABLE invoices DISABLE TRIGGER USER; DELETE FROM invoices WHERE prefix = 'globex:FEW';
+    ALTER TABLE invoices ENABLE TRIGGER USER`);
+  t.match(await compare(), { code: 4, stdout: `FEW${YEAR}-0001` });
+}
+
 /** The numbers for which `folio reconcile` has this kind of finding. */
 function numbersOf({ stdout }: { readonly stdout: string }, wanted: string): readonly string[] {
   const counterOf = (fullNumber: string) => Number(fullNumber.split("-")[1]);

@@ -4,7 +4,13 @@ import { FolioTransactions, type UnsettledNumber } from "../../../src/client/ind
 import { ANY_TIME } from "../../client/transactions/desk.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { Books, FORMAT, RECIPE, type Recipe } from "../../docs/afterwards/books.js";
-import { exportList, exportsList, survivesFailover, voidsLostInvoices } from "../../docs/afterwards/routine.js";
+import {
+  exportList,
+  exportsList,
+  seesWhatIsMissing,
+  survivesFailover,
+  voidsLostInvoices,
+} from "../../docs/afterwards/routine.js";
 import { blocksOf } from "../../docs/page.js";
 import { yearsAgo } from "../../support/clock.js";
 import { withoutPostgres } from "../../support/postgres.js";
@@ -119,6 +125,9 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
   });
 
   await t.test("folio reconcile and import read the manual's invoice export", (t) => exportsList(t, books, recipe));
+  await t.test("the comparison passes an empty month, and finds a company without rows", (t) =>
+    seesWhatIsMissing(t, books),
+  );
   await t.test("folio void takes the lost invoices from a comparison", (t) => voidsLostInvoices(t, books));
   await t.test("reconcile finds the commits that one of two services lost in a failover", (t) =>
     survivesFailover(t, books),

@@ -97,6 +97,7 @@ t.test("the manual's steps number a table with drafts, quotes and old numbers", 
     .replaceAll("2026-12", `${YEAR}-03`)
     .replace(/close .*/, "$& --yes");
   await t.resolves(type(monthEnd), "the month closes");
+  await t.resolves(type(monthEnd.replaceAll(`${YEAR}-03`, `${YEAR}-04`)), "so does a month without invoices");
 
   await db.query("INSERT INTO sales (status) VALUES ('sent')");
   const statuses = (await db.query(notFinal)).rows.map(({ status }) => status);
