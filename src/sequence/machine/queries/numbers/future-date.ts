@@ -16,7 +16,10 @@ import type { NumberLookups } from "./number-lookups.js";
 /** The newest number has the latest date, unless it is void or a date was corrected. */
 const NUMBERS_SEARCHED_MAX = 100;
 
-/** Finds the future date or the fixed limit that blocks draws in a chronological series, and a number with that date. */
+/**
+ * Finds the future date or the fixed limit that blocks draws in a chronological series, and a number with that date.
+ * The manual calls the fixed limit the cutoff date.
+ */
 export async function findFutureDate(
   reading: Reading,
   { definition }: Sequence,
