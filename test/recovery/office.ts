@@ -14,7 +14,7 @@ import { draw as drawCommand } from "../sequence/world.js";
 import { environmentOf, postgres } from "../support/postgres.js";
 import { archiveWorld, instantBetween, PROVENANCE } from "./archive/archived-node.js";
 
-// A node with an archive, an application's database, and a workstation that has the production page's files.
+// A node with an archive, an application's database, and a workstation that has the runbook's query.
 
 const DRAWS_AT_ONCE = 1000;
 /** Long enough for millions of numbers. The runner's limit ends a small test first. */
@@ -26,10 +26,10 @@ export const MONTHS = Array.from({ length: 24 }, (_, index) =>
   new Date(Date.UTC(NOW.getUTCFullYear(), NOW.getUTCMonth() - 23 + index)).toISOString().slice(0, 7),
 );
 
-export function pageCommand(pattern: RegExp): string {
-  const commands = commandBlocksOf("docs/operations/production.md").flat();
+export function pageCommand(page: "disasters" | "production", pattern: RegExp): string {
+  const commands = commandBlocksOf(`docs/operations/${page}.md`).flat();
   const found = commands.find(({ line }) => pattern.test(line));
-  if (found === undefined) throw new Error(`the production page has no command like ${pattern}`);
+  if (found === undefined) throw new Error(`${page}.md has no command like ${pattern}`);
   return found.line;
 }
 
@@ -47,7 +47,7 @@ async function openDatabase(t: Test) {
 /** @returns a function that runs a command line in the folder */
 function openWorkstation(folder: string, variables: Readonly<Record<string, string>>) {
   mkdirSync(folder);
-  for (const name of ["export.sql", "import-lists.mjs"]) writeFileSync(join(folder, name), exampleOf(name));
+  writeFileSync(join(folder, "export.sql"), exampleOf("export.sql"));
   writeFileSync(join(folder, "folio"), `#!/bin/sh\nexec "${process.execPath}" "${cliEntry}" "$@"\n`, { mode: 0o755 });
   const env = { ...process.env, ...variables, PATH: folder + delimiter + process.env["PATH"] };
   return (line: string, more: Readonly<Record<string, string>> = {}) =>
@@ -62,7 +62,7 @@ function openWorkstation(folder: string, variables: Readonly<Record<string, stri
 export type Office = Awaited<ReturnType<typeof openOffice>>;
 
 export async function openOffice(t: Test) {
-  const [world, database, ports] = [await archiveWorld(t), await openDatabase(t), await freePorts(2, "127.0.0.1")];
+  const [world, database, ports] = [await archiveWorld(t), await openDatabase(t), await freePorts(1, "127.0.0.1")];
   const { sql } = database;
   const settings = { PORT: String(ports(1).rest), ADMIN_API_KEYS: ADMIN_KEY };
   const folder = world.path("workstation");
@@ -80,11 +80,6 @@ export async function openOffice(t: Test) {
     const { code, stdout, stderr } = await node.folio(...line.split(" "));
     if (code !== 0) throw new Error(`folio ${line}: ${stderr}`);
     return JSON.parse(stdout);
-  };
-  const restoreInto = async (name: string, options: string) => {
-    const target = `--data-dir "${world.path(name)}" --node-id 1 --address 127.0.0.1:7070`;
-    const { code, output } = await shell(`folio restore "${world.archive}" ${target} ${options}`);
-    if (code !== 0) throw new Error(output);
   };
   return {
     folder,
@@ -109,19 +104,10 @@ export async function openOffice(t: Test) {
     },
     async restore(distance: string) {
       await node.stop();
-      await restoreInto("new", `--safety-distance ${distance}`);
-      node = await start("new");
-    },
-    /** Starts a restored copy beside production. */
-    async startDrill(distance: string) {
-      await restoreInto("drill", `--drill --safety-distance ${distance}`);
-      const started = await start("drill", { PORT: String(ports(2).rest), BACKUP_TO: "" });
-      return { ...started, address: `127.0.0.1:${ports(2).rest}` };
-    },
-    /** Sends `folio` and `bill` to another node from now on. */
-    async switchTo(other: Node) {
-      await node.stop();
-      node = other;
+      const target = `--data-dir "${world.path("new")}" --node-id 1 --address 127.0.0.1:7070`;
+      const { code, output } = await shell(`folio restore "${world.archive}" ${target} --safety-distance ${distance}`);
+      if (code !== 0) throw new Error(output);
+      node = await start("new", { PAUSE_AFTER_RESTORE: "true" });
     },
   };
 }

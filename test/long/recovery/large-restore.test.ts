@@ -2,20 +2,23 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { MONTHS, type Office, openOffice, pageCommand } from "../../recovery/office.js";
-import { withFurtherCases } from "../../support/further-cases.js";
 import { withoutPostgres } from "../../support/postgres.js";
 
-// Follows the production page's export, import and comparison, with a large sequence beside a quiet one.
-// FOLIO_RESTORE_NUMBERS=2100000 runs the first test at a size that no single list can have, and prints each step's time.
+// Follows the runbook's export and `folio finish-restore`, with a large sequence beside a quiet one.
+// FOLIO_RESTORE_NUMBERS=2100000 runs the first test at a size that no single `folio reconcile` can have, and prints each
+// step's time and the command's peak memory.
 
 const SMALL = 230;
 const NUMBERS = Number(process.env["FOLIO_RESTORE_NUMBERS"] ?? SMALL);
-/** At the small size, the script's limit is lowered, so that it still splits INV by month. */
-const LIMIT = NUMBERS > 100_000 ? {} : { SEQUENCE_ROWS_MAX: String(Math.floor(NUMBERS / 2)) };
 const [OLD, EMPTY, LAST, CURRENT] = MONTHS.slice(-4) as [string, string, string, string];
 const CLOSED_FOR_GOOD = MONTHS.slice(0, -4);
-const EXPORT = pageCommand(/^psql /);
-const IMPORT = pageCommand(/^node import-lists.mjs billing.csv$/);
+const EXPORT = pageCommand("disasters", /^psql .*export.sql/);
+const FINISH = `${pageCommand("disasters", /^folio finish-restore billing.csv/)} -o table`;
+const REHEARSAL = `${pageCommand("production", /^folio finish-restore .*--dry-run/)} -o table`;
+const PRINT_USAGE = `process.on("exit", () => {
+  const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+  console.error("usage: %d s of CPU time, %d MiB", Math.round((userCPUTime + systemCPUTime) / 1e6), maxRSS >> 10);
+});`;
 const skip = withoutPostgres();
 
 /** Two years of books. The archive lacks the last draws, an old number's void and a corrected date. */
@@ -75,95 +78,71 @@ t.test("a restore brings back all that a large and a quiet sequence lost", { ski
   await timed("restore", () => office.restore("auto"));
   t.has(await timed("export", () => office.shell(EXPORT)), { code: 0 });
 
-  const { code, output } = await timed("import and comparison", () => office.shell(IMPORT, LIMIT));
+  writeFileSync(join(office.folder, "usage.cjs"), PRINT_USAGE);
+  const { code, output } = await timed("finish-restore", () =>
+    office.shell(`${FINISH} --yes --keep-paused`, { NODE_OPTIONS: "--require ./usage.cjs" }),
+  );
+  if (NUMBERS > SMALL) process.stderr.write(output);
   t.equal(code, 0, "the lists agree", { output });
-  const steps = (verb: string) => output.match(new RegExp(`(?<=^== ${verb} ).*`, "gm"))?.sort();
-  t.same(steps("Importing"), [`INV ${OLD}`, `INV ${LAST}`, `INV ${CURRENT}`, "acme:CN"], "closed months are left out");
-  t.same(steps("Comparing"), [`INV ${OLD}`, `INV ${EMPTY}`, `INV ${LAST}`, `INV ${CURRENT}`, "acme:CN"]);
-  t.notMatch(output, "All periods were read");
+  t.match(output, /^INV: .*: 5 to import, 1 to void, 1 to redate$.*^acme:CN: .*: 2 to import$/ms);
+  t.match(output, "Imported: 7. Voided: 1. Redated: 1.");
+  t.match(await office.shell("folio next INV --deadline 200"), { code: 6, output: /paused/ });
 
   const trail = await office.trail();
-  t.has(await timed("again", () => office.shell(IMPORT, LIMIT)), { code: 0 });
-  t.same(await office.trail(), trail, "a second run changes nothing");
-  t.has(await office.shell(pageCommand(/^folio end-skipping/)), { code: 0 });
+  t.match(await timed("again", () => office.shell(`${FINISH} --yes`)), { code: 0, output: "The skipping has ended" });
+  t.same(await office.trail(), trail, "a second run changes no sequence");
+  await checkBooks(t, office, books);
+});
+
+t.test("with a distance of 1, a list without this year or a sequence keeps draws paused", { skip }, async (t) => {
+  const office = await openOffice(t);
+  const books = await keepBooks(t, office, SMALL);
+  await office.restore("1");
+  const finishAfter = (line: string) => office.shell(`${line}; ${FINISH} --yes`);
+  t.match(await finishAfter(EXPORT.replace(" > ", " -v prefix=INV > ")), { code: 4, output: /from Folio in acme:CN,/ });
+  const lastYear = OLD.slice(0, 4);
+  t.match(await finishAfter(`${EXPORT}; sed -i.old /^CN${lastYear}/d billing.csv`), {
+    code: 4,
+    output: new RegExp(`in no list \\(\\d+ of ${lastYear}\\)`),
+  });
+  t.match(await office.shell("folio next INV --deadline 200"), { code: 6, output: /paused/ });
+  t.has(await finishAfter(EXPORT), { code: 0 });
+  t.same((await office.folio("gaps INV --state skipped")).gaps, [], "a distance of 1 leaves no gap");
   await checkBooks(t, office, books);
 });
 
 t.test("a rehearsal finds a wrong query, and leaves production alone", { skip }, async (t) => {
   const office = await openOffice(t);
-  const books = await keepBooks(t, office, SMALL);
+  await keepBooks(t, office, SMALL);
   const trail = await office.trail();
-  const drill = await office.startDrill("1");
-  const rehearse = () =>
-    office.shell(pageCommand(/^node import-lists.* --server/).replace("127.0.0.1:8180", drill.address), {
-      SEQUENCE_ROWS_MAX: "100",
+  const rehearse = (edit: string) =>
+    office.shell(`sed -i.old '${edit}' export.sql; ${EXPORT}; mv export.sql.old export.sql; ${REHEARSAL}`, {
+      exported: new Date().toISOString(),
     });
-
-  await office.shell(`${EXPORT}; grep -v ',${OLD}-' billing.csv > wrong.csv; mv wrong.csv billing.csv`);
-  const wrong = await rehearse();
-  t.match(wrong, { code: 4, output: new RegExp(`differ from Folio:\n  INV ${OLD}, in .*\n  acme:CN, in `) });
-  await office.shell(EXPORT);
-  t.match(await rehearse(), { code: 0, output: /All lists agree with Folio/ });
+  t.match(await rehearse(""), { code: 0, output: "All lists agree with Folio" });
+  t.match(await rehearse("s/voided_at IS NOT NULL/(voided_at IS NOT NULL) IS NOT NULL/"), {
+    code: 4,
+    output: /^INV: 235 rows: 234 to void$/m,
+  });
+  t.match(await rehearse("s/number, dated, voided_at/number, final_at, voided_at/"), { code: 4, output: /to redate/ });
+  t.match(await office.shell(`${FINISH} --yes`), { code: 4, output: "there is nothing to finish" });
   t.same(await office.trail(), trail, "production's trail is unchanged");
-
-  await office.switchTo(drill);
-  t.same((await office.folio("gaps INV --state skipped")).gaps, [], "a distance of 1 leaves no gap");
-  await checkBooks(t, office, books);
 });
 
-t.test("a rehearsal says how many invoices a wrong query voids or redates", { skip }, async (t) => {
+t.test("a .psqlrc doesn't change the export", { skip }, async (t) => {
   const office = await openOffice(t);
   await office.folio("config set INV --template {PREFIX}-{SEQ} --reset-rule never");
   await office.bill("INV", LAST, 3);
-  await office.stopArchiving();
-  const drill = await office.startDrill("1");
-  const rehearsal = pageCommand(/^node import-lists.* --server/).replace("127.0.0.1:8180", drill.address);
-  const rehearseWith = (edit: string) => office.shell(`${EXPORT}; sed -i.old -E '${edit}' billing.csv; ${rehearsal}`);
-  t.match(await rehearseWith(""), { code: 0, output: "Numbers voided: 0. Dates corrected: 0." });
-  t.match(await rehearseWith(`s/${LAST}-[0-9]{2},/${LAST}-27,/; /^INV-[12],/s/valid/void/`), {
-    output: /Numbers voided: 2. Dates corrected: [1-3]./,
-  });
-});
-
-async function splitsByDay(t: Test): Promise<void> {
-  const office = await openOffice(t);
-  await office.folio("config set INV --template {PREFIX}-{SEQ} --reset-rule never");
-  await office.bill("INV", LAST, 9);
-  await office.stopArchiving();
-  await office.bill("INV", LAST, 2);
-  await office.restore("100");
-  const { code, output } = await office.shell(`${EXPORT}; ${IMPORT}`, { SEQUENCE_ROWS_MAX: "1" });
-  t.equal(code, 0, "the lists agree", { output });
-  t.match(output, new RegExp(`Importing INV ${LAST}-02.*1 numbers were imported.*Comparing INV ${LAST}-28`, "s"));
-}
-
-for (const check of withFurtherCases([], [splitsByDay]))
-  t.test("a month that is too long for one list is split by day", { skip }, check);
-
-t.test("the script reads files as users save them, and rejects incomplete ones", { skip }, async (t) => {
-  const office = await openOffice(t);
-  await office.folio("config set INV --template {PREFIX}-{SEQ} --reset-rule never");
-  const header = "full_number,document_date,document_ref,status,sequence,tenant";
-  const run = (text: string, env = {}) => {
-    writeFileSync(join(office.folder, "billing.csv"), text);
-    return office.shell(IMPORT, env);
+  const exportWith = async (settings: string, command: string) => {
+    writeFileSync(join(office.folder, "psqlrc"), settings);
+    return (await office.shell(`${command} && cat billing.csv`, { PSQLRC: "psqlrc" })).output;
   };
-  const rejected = {
-    "is empty or cut off": "",
-    "the lists have no rows": header,
-    "must have the columns": "Number,Date\nINV-1,2026-01-31",
-    "line 2: expected a sequence, and a document_date": `${header}\nINV-1,31.01.2026,a-1,valid,INV,`,
-    "line 3: expected a sequence": `${header}\nINV-1,2026-01-31,a-1,valid,INV,\nINV-2,2026-01-31`,
-  };
-  for (const [output, text] of Object.entries(rejected)) t.match(await run(text), { code: 2, output });
-
-  const rows = [`INV-1,${CURRENT}-01,"Müller, ""17""",valid,"INV",""`, "", "INV-2,,order-2,valid,INV,"];
-  const list = `\ufeff${[header, ...rows].join("\r\n")}`;
-  t.match(await run(list, { FOLIO_API_KEY: "wrong" }), { code: 5, output: /nothing more was done/ });
-  t.match(
-    await run(list, { SEQUENCE_ROWS_MAX: "1" }),
-    { code: 0, output: /2 numbers were imported/ },
-    "one is undated",
+  const clean = await exportWith("", EXPORT);
+  t.match(clean, /^full_number,.*\nINV-\d,.*,valid,INV,\n/);
+  t.equal(await exportWith("\\timing on\n\\pset null '(null)'\n", EXPORT), clean);
+  t.equal(
+    await exportWith("\\set QUIET on\n\\pset null '(null)'\n", EXPORT.replace(" -X", "")),
+    clean,
+    "even without -X",
   );
-  t.has((await office.folio("find INV-1")).numbers, [{ document_ref: 'Müller, "17"' }]);
 });
