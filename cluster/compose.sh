@@ -158,7 +158,7 @@ start_new_cluster() {
   done
   [ -z "$stores$missing" ] || compose up -d --no-deps $stores $missing
   [ "$learners" -eq 0 ] || compose up -d --no-deps --scale "learner=$((learners))" learner
-  echo "The cluster is $1."
+  echo "The cluster is $1. To finish, see docs/operations/containers.md#finish-a-restore-under-compose"
 }
 
 # Prints the default source of a restore: the archive, unless it has no history of the cluster that made the backup

@@ -281,7 +281,7 @@ start_new_cluster() {
   kube annotate "$voters" folio-replicas- >/dev/null
   await_ready || { await_slow_start && await_ready; } ||
     fail "the data is recovered, but the nodes aren't ready: see $kubectl logs $release-$survivor"
-  echo "The cluster is recovered. To finish, see docs/operations/disasters.md#after-a-restore-or-recovery"
+  echo "The cluster is recovered. To finish, see docs/operations/containers.md#finish-a-restore-under-kubernetes"
 }
 
 # Once data has changed, the nodes stay stopped: the old cluster must never run beside the new one.

@@ -14,6 +14,7 @@ import {
   environmentOf,
   imageEnvironment,
   instructions,
+  productionSettings,
   read,
   root,
   storesCommand,
@@ -356,6 +357,16 @@ t.test("proxy, monitoring and order settings in .env reach every node", (t) => {
     t.match(node && environmentOf(node), told, name);
   }
   t.end();
+});
+
+t.test("no node pauses after a restore by default, and every node does with the production settings", async (t) => {
+  const nodes = Object.entries(three.services).filter(([, { environment }]) => environment?.["NODE_ID"] !== undefined);
+  const pausing = (dotEnv: string) =>
+    nodes.filter(([, node]) => environmentOf(node, parseEnv(dotEnv))["PAUSE_AFTER_RESTORE"] === "true").length;
+  t.equal(nodes.length, 11, "five voters, the learner, the stock and four stores");
+  t.equal(pausing(read(".env.example")), 0);
+  t.equal(pausing(productionSettings()), nodes.length);
+  t.equal(pausing("FOLIO_PAUSE_AFTER_RESTORE=true"), nodes.length);
 });
 
 t.test("voters listen on the legacy ports set in .env and drain proxy connections on shutdown", async (t) => {

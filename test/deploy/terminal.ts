@@ -3,10 +3,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Test } from "tap";
-import { BUILD_MS, until, within } from "../cluster/harness/wait.js";
+import { BUILD_MS, once, until, within } from "../cluster/harness/wait.js";
 import { commandBlocksOf, root } from "../docs/page.js";
 
 const PAGE = "docs/operations/containers.md";
+const QUESTION = "[y/N]";
 export const ADMIN_KEY = "an-administrators-key";
 export const CLIENT_KEY = "a-clients-key";
 
@@ -58,6 +59,23 @@ export class Terminal {
     const exited = new Promise<number>((resolve, reject) => child.once("exit", resolve).once("error", reject));
     const [output, code] = await within(`${line} to exit`, Promise.all([text(child.stdout), exited]), BUILD_MS);
     return { code, output: output.trim() };
+  }
+
+  /** Runs a command in a pseudo-terminal, and answers "yes" once it asks. */
+  async confirm(line: string): Promise<{ readonly code: number; readonly output: string }> {
+    const parameters = ["--quiet", "--return", "--command", `${this.#preamble}\n${line}`, "/dev/null"];
+    const child = spawn("script", parameters, { cwd: this.#folder, env: { ...process.env, SHELL: "/bin/sh" } });
+    let output = "";
+    child.stdout.on("data", (chunk) => {
+      const hadAsked = output.includes(QUESTION);
+      output += chunk;
+      if (!hadAsked && output.includes(QUESTION)) child.stdin.write("yes\n");
+    });
+    const [code] = await once(child, "close").catch((error: Error) => {
+      child.kill("SIGKILL");
+      throw new Error(`${line} hasn't exited:\n${output}`, { cause: error });
+    });
+    return { code, output };
   }
 
   /** @throws Error if the command fails, because later steps depend on it */

@@ -17,6 +17,8 @@ storageClass: ""
 # USERS_PORT, ORDERS_PORT, AUDIT_LOGS_PORT and INVENTORY_PORT also become ports of the service.
 settings:
   LOG_LEVEL: info
+  # For production: a restored cluster draws no number until `folio finish-restore` has imported the lost ones.
+  # PAUSE_AFTER_RESTORE: true
   # Services keep routing clients to a stopping pod for a few seconds.
   SHUTDOWN_DRAIN_MS: 5000
   # A stopping voter waits up to this long for the others to reach each other.
@@ -66,7 +68,7 @@ numberRows:
   columns: ""
   prefix: ""
   touch: ""
-  # Set it to 0 before any import or restore, and back after the last import.
+  # Set it to 0 before any import, and back after the last. With PAUSE_AFTER_RESTORE, a restore doesn't need that.
   replicas: 1
 # The ingress's host name, with its certificate in the secret RELEASE-ingress; "": no ingress.
 host: ""

@@ -10,7 +10,6 @@ import { withoutPostgres } from "../../support/postgres.js";
 import { storesCommand } from "../container-files.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { clonedFolder, imageOf, keepContainerLogs, noteVolumes, runningOf, showingLogs, skipReason } from "./engine.js";
-import { numbersTable } from "./number-rows.js";
 import { surviveDisasters } from "./production.js";
 
 // Runs the Compose commands of docs/operations/containers.md against a real Docker engine.
@@ -257,18 +256,19 @@ async function startAfresh(cluster: ComposeCluster): Promise<void> {
 const reason = await skipReason();
 const skip = reason === undefined || process.env["FOLIO_TEST_ALL"] === "1" ? false : `left out: ${reason}`;
 
+const skipProduction = skip || withoutPostgres();
+
 t.test("the documented Compose steps work", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   const cluster = new ComposeCluster(t);
   const routine = [start, backUp, growAndShrink, loseVolume, upgrade, previewRestore];
   await showingLogs(t, cluster.terminal, async () => {
     for (const step of [...routine, restore, chooseHistory, restoreOnNewMachine, startAfresh]) await step(cluster);
-    await t.test("the image numbers a table", { skip: withoutPostgres() }, (t) => numbersTable(t, cluster.folder));
   });
 });
 
 // In this file, because only one test at a time can use the engine.
-t.test("a production setup survives disasters by following the printed advice", { skip }, async (t) => {
+t.test("a production setup survives disasters by following the printed advice", { skip: skipProduction }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   await surviveDisasters(t, page);
 });
@@ -294,4 +294,4 @@ t.test("the stores start in a fresh clone, which has no .env", { skip }, async (
   });
 });
 
-t.test("the tests ran every command on the page", { skip }, async (t) => t.same(page.unused, []));
+t.test("the tests ran every command on the page", { skip: skipProduction }, async (t) => t.same(page.unused, []));

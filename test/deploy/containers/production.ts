@@ -1,88 +1,43 @@
-import { appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
-import { FolioClient } from "../../../src/client/index.js";
 import { trustedFetch } from "../../../src/client/rest/fetch.js";
 import { fetch, WAIT_MS } from "../../cluster/harness/wait.js";
-import { read } from "../container-files.js";
+import { Applications } from "../../long/cluster/disaster/applications.js";
+import { postgres } from "../../support/postgres.js";
+import { productionSettings, read } from "../container-files.js";
 import { eventually, type PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { clonedFolder, noteVolumes, PORTS, runningOf, showingLogs } from "./engine.js";
+import { startNumberRows } from "./number-rows.js";
 import { useStandIns } from "./stand-ins.js";
 
 // Starts the production setup of docs/operations/containers.md, and takes it through a restore drill and two disasters
-// while a client keeps drawing.
+// while the applications keep running.
 
 const CLIENT_KEY = "CLIENT_SECRET";
 const SEQUENCES = 'sequences:\n  INV: { format_template: "INV{SEQ:6}", document_required: true }\n';
 /** Long, because tests share the machine. */
 const TIMEOUTS = "ELECTION_TIMEOUT_MS=2000\nHEARTBEAT_MS=200\n";
+const [OLD_NUMBER, OLD_DATE] = ["INV000001", "2020-01-31"];
 const BESIDE_NODES = ["proxy", "prometheus", "backup"];
-
-/** An application that draws through the proxy, retries until it has a number, and remembers every response. */
-class Application {
-  /** Every number that each document has received. The first is the one that was printed on the document. */
-  readonly numbers = new Map<string, Set<string>>();
-  readonly #fetch: ReturnType<typeof trustedFetch>;
-  #isStopped = false;
-  #drawing: Promise<void> | undefined;
-
-  constructor(ca: string) {
-    this.#fetch = trustedFetch(ca);
-  }
-
-  /** @returns the response's body, or the error as text */
-  async get(port: number, path: string): Promise<string> {
-    const request = { headers: { "x-api-key": CLIENT_KEY }, signal: AbortSignal.timeout(WAIT_MS) };
-    return this.#fetch(new URL(`https://127.0.0.1:${port}${path}`), request)
-      .then((response) => response.text())
-      .catch(String);
-  }
-
-  async draw(document: string): Promise<void> {
-    for (; !this.#isStopped; await pause(200)) {
-      const body = await this.get(PORTS.rest, `/api/v1/next/INV?document_ref=${document}`);
-      const [, number] = /"full_number":"(\w+)"/.exec(body) ?? [];
-      if (number !== undefined) return this.note(document, number);
-    }
-  }
-
-  note(document: string, number: string): void {
-    this.numbers.set(document, (this.numbers.get(document) ?? new Set<string>()).add(number));
-  }
-
-  start(): void {
-    this.#drawing = (async () => {
-      for (let count = 1; !this.#isStopped; await pause(500)) await this.draw(`invoice-${count++}`);
-    })();
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    await this.#drawing;
-  }
-
-  async drawsMore(count: number): Promise<void> {
-    const wanted = this.numbers.size + count;
-    await eventually(`the application gets ${count} more numbers`, () => this.numbers.size >= wanted);
-  }
-}
 
 interface Setup {
   readonly t: Test;
   readonly page: PageCommands;
   readonly folder: string;
   readonly terminal: Terminal;
-  readonly application: Application;
+  /** The authority of the nodes' certificates. */
+  readonly ca: string;
+  readonly applications: Applications;
+  readonly numberRows: Awaited<ReturnType<typeof startNumberRows>>;
 }
 
 export async function surviveDisasters(t: Test, page: PageCommands): Promise<void> {
   const folder = clonedFolder(t, TIMEOUTS);
   const terminal = new Terminal(t, folder);
-  const [, settings = ""] = /### Production\n.*?```text\n(.*?)```/s.exec(read("docs/operations/containers.md")) ?? [];
   const archive = join(folder, "archive");
-  appendFileSync(join(folder, ".env"), settings.replace("/mnt/backups/folio", archive));
+  appendFileSync(join(folder, ".env"), productionSettings().replace("/mnt/backups/folio", archive));
   writeFileSync(join(folder, "sequences.yaml"), SEQUENCES);
   mkdirSync(archive);
   chmodSync(archive, 0o777);
@@ -90,19 +45,30 @@ export async function surviveDisasters(t: Test, page: PageCommands): Promise<voi
   await showingLogs(t, terminal, async () => {
     await terminal.type(page.find(/ certs$/));
     await terminal.type(page.find(/--build/));
-    const application = new Application(readFileSync(join(folder, "certs/ca.crt"), "utf8"));
-    application.start();
-    try {
-      for (const step of [serve, refuseBrokenProxy, drill, loseTwoVolumes, loseAllVolumes, growToFive]) {
-        await step({ t, page, folder, terminal, application });
-        noteVolumes();
-      }
-    } finally {
-      await application.stop();
+    writeFileSync(join(folder, "invoices.csv"), `Invoice no.,Date,Order\n${OLD_NUMBER},${OLD_DATE},old-1\n`);
+    await terminal.type(page.find(/ cp invoices/));
+    await terminal.type(page.find(/ import /));
+
+    const ca = readFileSync(join(folder, "certs/ca.crt"), "utf8");
+    const proxy = { rest: [`https://127.0.0.1:${PORTS.rest}`], grpc: [`localhost:${PORTS.grpc}`] };
+    const database = await postgres(t);
+    const applications = await Applications.start(t, { ...proxy, ca, apiKey: CLIENT_KEY, deadlineMs: 8000 }, database);
+    const numberRows = await startNumberRows(t, folder, database, CLIENT_KEY);
+    for (const step of [serve, refuseBrokenProxy, drill, loseTwoVolumes, loseAllVolumes, growToFive]) {
+      await step({ t, page, folder, terminal, ca, applications, numberRows });
+      noteVolumes();
     }
-    const issued = [...application.numbers.values()].flatMap((numbers) => [...numbers]);
-    t.equal(new Set(issued).size, issued.length, `none of ${issued.length} numbers repeats`);
+    await numberRows.stop();
+    await applications.stopAndCheck(OLD_NUMBER);
   });
+}
+
+/** @returns the body of a node's response, or the error as text */
+function get({ ca }: Setup, id: number, path: string): Promise<string> {
+  const request = { headers: { "x-api-key": CLIENT_KEY }, signal: AbortSignal.timeout(WAIT_MS) };
+  return trustedFetch(ca)(new URL(`https://127.0.0.1:${localPorts(id).rest}${path}`), request)
+    .then((response) => response.text())
+    .catch(String);
 }
 
 async function members({ terminal }: Setup) {
@@ -110,11 +76,11 @@ async function members({ terminal }: Setup) {
   return { ...parseMembers(json), clusterId: String(JSON.parse(json).cluster_id) };
 }
 
-/** Waits until `count` nodes vote, the application gets numbers, and Prometheus has scraped every node again. */
+/** Waits until `count` nodes vote, the applications get numbers, and Prometheus has scraped every node again. */
 async function isWhole(setup: Setup, count: number): Promise<void> {
   const ids = Array.from({ length: count }, (_, index) => index + 1);
   const since = Date.now() / 1000;
-  await setup.application.drawsMore(2);
+  await setup.applications.allGoOn();
   await eventually(`the voters are ${ids}`, async () => (await members(setup)).voters.join() === ids.join());
   const query = new URLSearchParams({ query: `up{job="folio"} == 1 and timestamp(up) > ${since}` });
   await eventually(`Prometheus scrapes ${count} nodes`, async () => {
@@ -129,21 +95,8 @@ async function isWhole(setup: Setup, count: number): Promise<void> {
 }
 
 async function serve(setup: Setup): Promise<void> {
-  const { t, folder, application } = setup;
   await isWhole(setup, 3);
-  t.match(await application.get(localPorts(1).rest, "/metrics"), "requires a monitoring key");
-  const tls = { ca: readFileSync(join(folder, "certs/ca.crt"), "utf8") };
-  const client = new FolioClient({
-    addresses: [`localhost:${PORTS.grpc}`],
-    apiKey: CLIENT_KEY,
-    tls,
-    deadlineMs: 60_000,
-  });
-  try {
-    application.note("over-grpc", (await client.next("INV", { documentRef: "over-grpc" })).fullNumber);
-  } finally {
-    client.close();
-  }
+  setup.t.match(await get(setup, 1, "/metrics"), "requires a monitoring key");
 }
 
 async function refuseBrokenProxy({ t, folder, terminal }: Setup): Promise<void> {
@@ -157,15 +110,15 @@ async function refuseBrokenProxy({ t, folder, terminal }: Setup): Promise<void> 
 }
 
 async function drill(setup: Setup): Promise<void> {
-  const { t, page, terminal, application } = setup;
-  await application.drawsMore(2);
+  const { t, page, terminal, applications } = setup;
+  await applications.callersGoOn();
   const everything =
     "docker ps --all --quiet && docker volume ls --quiet --filter dangling=true --filter 'name=^[0-9a-f]+$' && ls archive";
   const before = await terminal.read(everything);
   const output = await terminal.type(page.find(/drill/));
   const [, number = "", document = ""] =
     /The newest document:.*"first_full_number": "(\w+)".*"document_ref": "(.+?)"/s.exec(output) ?? [];
-  t.same(application.numbers.get(document), new Set([number]), "the drill shows a document with its number");
+  t.equal((await applications.numbers()).get(document), number, "the drill shows a document with its number");
   t.equal(await terminal.read(everything), before, "it leaves no container, volume or history, and replaces no node");
 }
 
@@ -186,21 +139,23 @@ function adviceIn(text: string): string {
  * Waits until /ready recommends the same Compose command on all nodes, and returns it. No node may recommend a bare
  * `folio restore` or `folio recover`, which a Compose user couldn't run as printed.
  */
-async function agreedAdvice({ t, application }: Setup, like: RegExp): Promise<string> {
+async function agreedAdvice(setup: Setup, like: RegExp): Promise<string> {
   let reasons: string[] = [];
   await eventually(`all nodes advise ${like}`, async () => {
-    reasons = await Promise.all([1, 2, 3].map((id) => application.get(localPorts(id).rest, "/ready")));
+    reasons = await Promise.all([1, 2, 3].map((id) => get(setup, id, "/ready")));
     return new Set(reasons.map(adviceIn)).size === 1 && like.test(adviceIn(reasons.join()));
   });
-  t.notMatch(reasons.join(), /`folio re/);
+  setup.t.notMatch(reasons.join(), /`folio re/);
   return adviceIn(reasons.join());
 }
 
 /**
  * Loses both followers' volumes. The leader has everything that is in the archive, so `recover` is normally advised.
+ * Its log often ends with a draw whose caller got no response. The test draws such a number on purpose.
  */
 async function loseTwoVolumes(setup: Setup): Promise<void> {
-  const { page, terminal, t } = setup;
+  const { t, page, folder, terminal, applications, numberRows } = setup;
+  const { number: unsaved } = await applications.callers[0].draw("never-saved");
   const { leader_id: leader } = await members(setup);
   const needless = await terminal.attempt(
     "cluster/compose.sh recover --safety-distance 1000 --yes 2>&1 | grep 'is ready, so'",
@@ -213,14 +168,33 @@ async function loseTwoVolumes(setup: Setup): Promise<void> {
   const advice = (await agreedAdvice(setup, /compose\.sh/)).replace("<count>", "1000");
   // On a busy machine, the leader may just have changed. The survivor can then be behind, and the advice is to restore.
   t.ok([page.find(/ recover /), page.find(/ restore --safety/)].includes(advice), `the page has ${advice}`);
-  await terminal.type(advice, "yes\n");
+  const checkPause = await applications.expectPause();
+  t.match(await terminal.type(advice, "yes\n"), "containers.md#finish-a-restore-under-compose");
+  await checkPause("after the recovery");
+  await terminal.type(page.find(/folio backup/));
+  await terminal.type(page.find(/ cp folio-1:/));
+  t.ok(existsSync(join(folder, "after-restore.backup")));
+
+  t.match(await finishRestore(setup), { code: 4, output: "end-skipping" }, "a number is in no list");
+  await checkPause("until the operator overrides that");
+  await terminal.type("docker compose exec folio-1 folio end-skipping --reason 'the other numbers were never saved'");
+  await numberRows.restart();
   await isWhole(setup, 3);
-  const [backup] = /(?<=in a container, run `)folio backup [^`]+/.exec(read("docs/operations/disasters.md")) ?? [];
-  await terminal.type(`docker compose exec folio-1 ${backup}`);
+  await terminal.type(`docker compose exec folio-1 folio void INV ${unsaved} --reason 'never saved'`);
+}
+
+/** Copies the lists in, and runs `folio finish-restore` on a terminal. */
+async function finishRestore({ page, folder, terminal, applications }: Setup) {
+  await applications.exportLists(folder);
+  const old = `${OLD_NUMBER},${OLD_DATE},old-1,valid,INV,\n`;
+  appendFileSync(join(folder, "callers.csv"), old);
+  const copy = page.find(/ cp billing/);
+  await terminal.type(`${copy} && ${copy.replace("billing", "callers")}`);
+  return terminal.confirm(`${page.find(/finish-restore/)} /tmp/callers.csv`);
 }
 
 async function loseAllVolumes(setup: Setup): Promise<void> {
-  const { t, page, folder, terminal, application } = setup;
+  const { t, terminal, applications, numberRows } = setup;
   const { clusterId } = await members(setup);
   const archived = `docker compose exec folio-1 folio archive | grep -A 12 ${clusterId} | grep '"is_complete": true'`;
   await eventually("the new cluster is archived", async () => (await terminal.attempt(archived)).code === 0);
@@ -230,24 +204,18 @@ async function loseAllVolumes(setup: Setup): Promise<void> {
       `docker compose exec folio-1 find /archive -ignore_readdir_race -mindepth 1 -type d -exec chmod ${mode} {} +`,
     );
   await chmod("a-w");
-  await application.drawsMore(5);
-  const [early = "", ...otherLost] = [...application.numbers.keys()].slice(-3);
+  await applications.allGoOn();
   await lose(setup, [1, 2, 3]);
   await chmod("u+w");
+  const checkPause = await applications.expectPause();
 
   const histories = await terminal.type(await agreedAdvice(setup, / archive$/));
   await terminal.type(adviceIn(histories).replace("<production-id>", clusterId), "yes\n");
+  await checkPause("after the restore");
+  t.match(await finishRestore(setup), { code: 0, output: "[y/N]" }, "finish-restore asks, and ends the pause");
+  await applications.callersGoOn();
+  await numberRows.restart();
   await isWhole(setup, 3);
-  await application.draw(early);
-
-  const rows = [...application.numbers].map(([document, [number]]) => `${number},${document}\n`);
-  writeFileSync(join(folder, "invoices.csv"), `Invoice no.,Order\n${rows.join("")}`);
-  await terminal.type(page.find(/ cp invoices/));
-  t.match(await terminal.type(page.find(/ import /)), early, "the import names the document that retried early");
-  await terminal.type("docker compose exec folio-1 folio end-skipping --reason 'all lists are imported'");
-  for (const document of [...application.numbers.keys()]) await application.draw(document);
-  const withTwo = [...application.numbers].filter(([, { size }]) => size > 1).map(([document]) => document);
-  t.same(withTwo, [early], `${otherLost} kept their numbers, and only the early retry has two`);
 }
 
 async function growToFive(setup: Setup): Promise<void> {

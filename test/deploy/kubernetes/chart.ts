@@ -76,6 +76,12 @@ t.test(
   },
 );
 
+t.test("the nodes pause after a restore only if the settings say so", { skip }, async (t) => {
+  const setting = (values: object) => byName(render(values))["ConfigMap folio"]?.data?.["PAUSE_AFTER_RESTORE"];
+  t.equal(setting({}), undefined);
+  t.equal(setting({ settings: { PAUSE_AFTER_RESTORE: true } }), "true");
+});
+
 t.test("the service exposes the legacy ports that the settings enable", { skip }, async (t) => {
   const settings = { USERS_PORT: 8081, ORDERS_PORT: "8082", AUDIT_LOGS_PORT: 8083, INVENTORY_PORT: "" };
   const found = byName(render({ settings }));

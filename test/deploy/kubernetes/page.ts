@@ -1,14 +1,17 @@
 import { randomBytes } from "node:crypto";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { root } from "../../docs/page.js";
+import { Applications } from "../../long/cluster/disaster/applications.js";
 import { appendLog } from "../../runner/node-logs.js";
+import { postgres, withoutPostgres } from "../../support/postgres.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { sync } from "./argo-cd.js";
+import { Tunnels } from "./tunnels.js";
 
 // Runs the Kubernetes commands of docs/operations/containers.md in new namespaces of the cluster that KUBECONFIG names.
 // FOLIO_TEST_IMAGE is the name under which that cluster can pull Folio's image.
@@ -30,11 +33,13 @@ class Release {
   readonly t: Test;
   readonly terminal: Terminal;
   readonly namespace: string;
+  readonly folder: string;
 
   constructor(test: Test, namespace: string) {
     this.t = test;
     this.namespace = namespace;
     const folder = mkdtempSync(join(tmpdir(), "folio-helm-"));
+    this.folder = folder;
     cpSync(join(root, "cluster"), join(folder, "cluster"), { recursive: true });
     // Three Helm releases run up to 12 pods, and on a machine with two cores, Kubernetes' own pods leave about 1000m.
     const helpers = join(folder, "cluster/kubernetes/chart/templates/_helpers.tpl");
@@ -104,7 +109,7 @@ class Release {
     const command = ["node", "--input-type=module", "--eval", source, ...hosts];
     const container = { name: "load", image: IMAGE, command, env: [{ name: "API_KEY", value: CLIENT_KEY }] };
     const spec = { restartPolicy: "Never", terminationGracePeriodSeconds: 1, containers: [container] };
-    const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "load" }, spec };
+    const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "load", labels: { app: "load" } }, spec };
     await this.terminal.read("kubectl create -f -", JSON.stringify(pod));
     await this.terminal.read("kubectl wait --for condition=Ready pod/load --timeout 300s");
   }
@@ -123,6 +128,14 @@ class Release {
       return hosts.map((host) => latest(host).slice(-count)).every((last) => last.filter(isNumber).length === count);
     });
     return draws;
+  }
+
+  /** Asserts that the load has had no number since its draw at `start`, and ends the skipping, as it keeps no list. */
+  async endPause(start: number): Promise<void> {
+    const since = async () => (await this.draws()).slice(start);
+    await eventually("the load is paused", async () => (await since()).some((line) => line.includes("finish-restore")));
+    this.t.same((await since()).filter(isNumber), [], "nothing is drawn during the pause");
+    await this.terminal.type("kubectl exec folio-1 -- folio end-skipping --reason 'the load keeps no list'");
   }
 
   async underLoad(hosts: readonly string[], work: () => Promise<unknown>): Promise<void> {
@@ -144,7 +157,8 @@ async function install(release: Release): Promise<void> {
   await terminal.type(
     `kubectl apply --dry-run=server ${manifests.map((name) => `-f cluster/kubernetes/${name}.yaml`).join(" ")}`,
   );
-  const notes = await release.type(/image=IMAGE/, `${VALUES} --set learners=1`);
+  // Without the pause, which loseMajority must then turn on.
+  const notes = await release.type(/image=IMAGE/, `${VALUES} --set learners=1,settings.PAUSE_AFTER_RESTORE=null`);
   release.t.match(notes, /has no backup.*backups.to=/s);
   await release.hasVoters(THREE);
   await release.startLoad([...SERVICE, ...FIRST_PODS]);
@@ -240,8 +254,14 @@ async function loseMajority(release: Release): Promise<void> {
     return advice !== "";
   });
   t.equal(advice, documented);
+  const lostAt = (await release.draws()).length;
+  const survivor = await release.podIds([3]);
+  for (const command of [/patch configmap/, /numberRows.replicas=0/, /patch secret/]) await release.type(command);
+  await terminal.read(`kubectl patch secret folio -p "stringData: {API_KEYS: ${CLIENT_KEY}}"`);
+  t.equal(await release.podIds([3]), survivor, "these work without a majority, and don't restart the survivor");
   t.match(await terminal.type(advice, "yes\n"), /What may be lost.*only the data of folio-3.*is recovered/s);
   t.notMatch(await terminal.read("kubectl get pods,configmaps -o name"), "recovery", "it leaves nothing behind");
+  await release.endPause(lostAt);
   await release.underLoad(SERVICE, () => release.type(/replicas=5/));
   await release.hasVoters([1, 2, 3, 4, 5]);
   t.match(await terminal.read("kubectl exec folio-5 -- sh -c 'ls /data/before-restore-*'"), "log", "old data is kept");
@@ -252,6 +272,42 @@ async function loseMajority(release: Release): Promise<void> {
 const RESTORE = /^helm install .*restore=/;
 const REINSTALL = "helm install folio cluster/kubernetes/chart -f values.yaml";
 
+/** Starts callers of the service, and the chart's `number-rows` on a database of this machine. */
+async function startApplications({ t, terminal, namespace }: Release) {
+  const database = await postgres(t);
+  const tunnels = new Tunnels(t, namespace);
+  const [rest, grpc] = [await tunnels.toService(8080), await tunnels.toService(9090)];
+  const endpoints = { rest: [rest], grpc: [grpc], apiKey: CLIENT_KEY, deadlineMs: 15_000 };
+  const applications = await Applications.start(t, endpoints, database);
+  tunnels.toSocket(5432, join(database.host, `.s.PGSQL.${database.port}`));
+  await terminal.read("kubectl expose pod load --name database --port 5432");
+  const url = `postgres://${database.user}@database/${database.database}?sslmode=disable`;
+  const variables = `--from-literal 'DATABASE_URL=${url}' --from-literal FOLIO_API_KEY=${CLIENT_KEY}`;
+  await terminal.read(`kubectl create secret generic folio-number-rows ${variables}`);
+  await terminal.type("helm upgrade folio cluster/kubernetes/chart --reuse-values --set numberRows.table=invoices");
+  await applications.allGoOn();
+  return { applications, tunnels };
+}
+
+/** Takes the steps of "Finish a restore under Kubernetes". */
+async function finishRestore(release: Release, applications: Applications): Promise<void> {
+  const { t, terminal, folder } = release;
+  await release.type(/folio backup/);
+  await release.type(/ cp folio-1:/);
+  t.ok(existsSync(join(folder, "after-restore.backup")));
+  await applications.exportLists(folder);
+  await release.type(/ cp billing/);
+  await terminal.type(page.find(/ cp billing/).replaceAll("billing", "callers"));
+  // The load draws from SG, and keeps no list.
+  const finished = await terminal.confirm(`${page.find(/finish-restore/)} /data/callers.csv --except SG`);
+  t.match(finished, { code: 0, output: "[y/N]" }, "finish-restore asks, and ends the pause");
+  await release.type(/ rm /);
+  await applications.callersGoOn();
+  await release.type(/restart deployment/);
+  await applications.allGoOn();
+}
+
+/** Restores a backup file that lacks the last draws, while the applications keep running. */
 async function backUpAndRestore(release: Release): Promise<void> {
   const { t, terminal } = release;
   const larger = await terminal.attempt(
@@ -259,6 +315,7 @@ async function backUpAndRestore(release: Release): Promise<void> {
   );
   t.match(larger, { code: 1, output: "--cascade=orphan" }, "a size change is rejected with instructions for resizing");
   t.notMatch(await release.type(/backups.schedule/), "has no backup");
+  const { applications, tunnels } = await startApplications(release);
   await release.type(/create job/);
   await terminal.type("kubectl wait --for condition=Complete job/first-backup --timeout 300s");
   await release.type(/get values/);
@@ -269,13 +326,19 @@ async function backUpAndRestore(release: Release): Promise<void> {
     code: 1,
     output: "/backups/typo does not exist",
   });
-  await release.untilDrawing(SERVICE);
+  await Promise.all([release.untilDrawing(SERVICE), applications.allGoOn()]);
   await release.type(/uninstall/);
   const early = await terminal.attempt(page.find(RESTORE));
   t.match(early, { code: 1, output: "still belongs to the old cluster" });
   await release.type(/delete pvc/);
+  const checkPause = await applications.expectPause();
   await terminal.type(`${REINSTALL} --wait --set restore.safetyDistance=2000,restore.file=${file}`);
   await release.hasVoters(THREE);
+  await checkPause("after the restore");
+  await finishRestore(release, applications);
+  await applications.stopAndCheck();
+  await release.type(/numberRows.replicas=0/);
+  tunnels.close();
 }
 
 /** Runs this machine's SeaweedFS in a pod, since the cluster may reach neither this machine nor a registry. */
@@ -323,9 +386,11 @@ async function restoreFromArchive(release: Release): Promise<void> {
   t.match(await plan(), { code: 1, output: "they apply once" });
   t.match(await plan("--set restore.safetyDistance=1000"), { code: 1, output: "restore.file is left" });
   await terminal.read(`kubectl create job folio-upgrade --image ${IMAGE} -- timeout 600 tail -f /dev/null`);
+  const lostAt = (await release.draws()).length;
   t.match(await release.type(RESTORE), "s3://backups/folio/");
   t.equal(await terminal.read("kubectl get job folio-upgrade --ignore-not-found"), "", "a leftover hook is deleted");
   await release.hasVoters(THREE);
+  await release.endPause(lostAt);
 }
 
 /**
@@ -372,7 +437,8 @@ async function runSteps(t: Test, steps: readonly ((release: Release) => Promise<
 }
 
 const isNamed = Boolean(process.env["KUBECONFIG"]);
-const skip = isNamed || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left out: KUBECONFIG names no cluster";
+const skip =
+  isNamed || process.env["FOLIO_TEST_ALL"] === "1" ? withoutPostgres() : "left out: KUBECONFIG names no cluster";
 
 t.test("the documented Kubernetes steps work", { skip }, async (t) => {
   // Otherwise kubectl would take the user's default cluster.
