@@ -26,8 +26,7 @@ const innerLayers = {
   api: `backend.ts auth/ schema/ observability/ endpoint/ rest/ grpc/ openapi/ audit/ events/ import/ sequences/ periods/
     numbers/ cluster/ demo/`,
   node: `telemetry/ replica-calls.ts read-turns.ts draw-pause.ts backend.ts access-problems.ts configured-keys.ts
-    join/ plugins/
-    bootstrap/ tasks/ workers/`,
+    join/ plugins/ bootstrap/ tasks/ workers/`,
 };
 
 module.exports = [
