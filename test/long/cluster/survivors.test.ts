@@ -13,6 +13,7 @@ t.test(
     await nodes.wipe(1);
     await nodes.up(1);
     t.equal(await nodes.draw(1), 1, "the new cluster serves until it detects a survivor");
+    const { key } = JSON.parse((await nodes.folio("keys create ops --role administrator -o json")).stdout);
 
     await nodes.start(4);
     await nodes.until(1, ({ ready }) => !ready);
@@ -24,7 +25,9 @@ t.test(
 
     t.match(await nodes.folio("members dismiss 12"), { stderr: /cluster_id.*32 hexadecimal digits/ });
     t.match(await nodes.folio(`members dismiss ${"0".repeat(32)}`), { stderr: `Blocking clusters: ${originalId}` });
-    t.match(await nodes.folio(`members dismiss ${originalId}`), { code: 0, stdout: /no longer stops this cluster/ });
+    // A key of the cluster must do too, although the node has to check it while its gate is closed.
+    const dismissal = await nodes.folio(`members dismiss ${originalId} --api-key ${key}`);
+    t.match(dismissal, { code: 0, stdout: /no longer stops this cluster/ });
     await nodes.until(1, ({ ready }) => ready);
     t.equal(await nodes.draw(1), 2);
     t.match((await nodes.folio("audit --kind cluster -o json")).stdout, /"action": ?"dismiss"/);
