@@ -200,6 +200,21 @@ t.test("if a repair is rejected, the check finds that it is still needed", async
   t.equal(await isSkipping(), true);
 });
 
+t.test("a repair that is accepted, but doesn't make the lists agree, keeps the skipping going", async (t) => {
+  const { finish, backend, isSkipping } = await restored(t);
+  const { propose } = backend;
+  // As if another operator had corrected the same date a moment later.
+  backend.propose = (command, ...rest) =>
+    propose.call(
+      backend,
+      command.kind === "correctDate" ? { ...command, documentDate: "2026-11-09" } : command,
+      ...rest,
+    );
+  const rows = [invoice(1, { date: "2026-11-03" }), ...invoices(2, 5)];
+  t.match(await finish(rows, "--yes"), { code: 4, stdout: /Redated: 0\..*2026-11-09 becomes 2026-11-03/s });
+  t.equal(await isSkipping(), true);
+});
+
 t.test("lists are read as editors save them", async (t) => {
   const { finish, script, file } = await restored(t);
   const text = `${[HEADER, ...invoices(1, 5), invoice(6, { document: "Müller" })].join("\n")}\n`;
