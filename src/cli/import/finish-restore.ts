@@ -136,15 +136,17 @@ async function reviewAll(
 ): Promise<Review[]> {
   const spool = new Spool<Repair>();
   spools.push(spool);
-  const progress = new Progress({
-    title: "comparing",
-    numbersTotal: prefixes.reduce((sum, one) => sum + lists.countOf(one), 0),
-  });
+  const numbersTotal = prefixes.reduce((sum, one) => sum + lists.countOf(one), 0);
+  // It starts with the first number, or the wait for that would give an absurd estimate.
+  let progress: Progress | undefined;
+  const onRead = (count: number) => {
+    if (count > 0) progress ??= new Progress({ title: "comparing", numbersTotal });
+    progress?.numbers(count);
+  };
   const downloader = connect(options, IMPORT_DEADLINE_MS);
   const reviews = new Map<string, Review>();
   const review = async (prefix: string) => {
     const { to: asOf } = await withDates(prefix, { ...options, ...(options.asOf && { to: options.asOf }) });
-    const onRead = (count: number) => progress.numbers(count);
     const exportMonth = monthExport(downloader, prefix);
     const settings = {
       exportMonth,
@@ -160,7 +162,7 @@ async function reviewAll(
     if (lists.countOf(prefix) <= PART_ROWS) onRead(lists.countOf(prefix));
   };
   await eachSequence(prefixes, (prefix) => lists.countOf(prefix), review);
-  progress.done({ isResult: false });
+  progress?.done({ isResult: false });
   return prefixes.flatMap((prefix) => reviews.get(prefix) ?? []);
 }
 

@@ -2,9 +2,8 @@
 
 import type { Api } from "../../api-calls/calls.js";
 import type { Closing } from "../../api-calls/closings.js";
-import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
-import { FolioError } from "../../client/error.js";
+import { CommandFailure, errorCode } from "../../api-calls/errors.js";
+import { exitCode } from "../../api-calls/exit-code.js";
 import type { PlacedCounter } from "../../sequence/public/formats.js";
 import { findProblem, planImport } from "../importing/plan.js";
 import { drawnMeanwhileLines, idWarnings, lostIdLines } from "../importing/preview.js";
@@ -109,11 +108,15 @@ export async function noteRejection(problems: string[], step: () => Promise<unkn
   try {
     await step();
   } catch (error) {
-    if (!(error instanceof FolioError || error instanceof CommandFailure)) throw error;
-    const code = error instanceof FolioError ? exitCodeOf(error.code) : error.exitCode;
-    if (code !== exitCode.usage && code !== exitCode.notFound && code !== exitCode.conflict) throw error;
+    if (!isRejection(error)) throw error;
     problems.push(label + error.message);
   }
+}
+
+function isRejection(error: unknown): error is Error {
+  if (!(error instanceof CommandFailure))
+    return ["VALIDATION_ERROR", "NOT_FOUND", "CONFLICT", "EXHAUSTED", "PRECONDITION_FAILED"].includes(errorCode(error));
+  return [exitCode.usage, exitCode.notFound, exitCode.conflict].some((code) => code === error.exitCode);
 }
 
 const IMPORT_REJECTED = "the import is rejected: ";

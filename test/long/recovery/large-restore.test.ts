@@ -122,7 +122,7 @@ t.test("a rehearsal finds a wrong query, and leaves production alone", { skip },
   t.match(await rehearse(""), { code: 0, output: "All lists agree with Folio" });
   t.match(await rehearse("s/voided_at IS NOT NULL/(voided_at IS NOT NULL) IS NOT NULL/"), {
     code: 4,
-    output: /^INV: 235 rows: 234 to void$/m,
+    output: /^INV: 235 rows: 34 to void, 200 differences that no import repairs$/m,
   });
   t.match(await rehearse("s/number, dated, voided_at/number, final_at, voided_at/"), { code: 4, output: /to redate/ });
   t.match(await office.shell(`${FINISH} --yes`), { code: 4, output: "there is nothing to finish" });
