@@ -198,6 +198,15 @@ const CURES_FOR_FINAL_ROWS = [
   "See docs/reference/number-rows.md#if-a-sequence-stops",
 ];
 
+const CURES_FOR_REPEATS = [
+  "A number that could be drawn again can't be left as it is. If this is the right cluster, and it wasn't restored:",
+  "- Import the old numbers. If Folio has already drawn in that series, first do the reset below.",
+  "- Or move the counter past that number: folio reset PREFIX NUMBER --period PERIOD --reason TEXT",
+  "  Leave out --period if the counter never restarts. If each site has its own counter, add --site.",
+  "- Or, if it is from a year that gets no more invoices, reject those dates: folio config set PREFIX --valid-from DATE",
+  "See docs/reference/number-rows.md#the-dry-run",
+];
+
 /** How many of a sequence's numbers a note names. */
 const NAMED_MAX = 5;
 
@@ -218,8 +227,10 @@ function adviceOn(sequences: readonly Sequence[]): string[] {
         "never gets another. If that row is an issued invoice, keep its number, and set its final_at.",
     );
   }
-  const isBlocked = sequences.some(({ would_stop, could_repeat }) => would_stop || could_repeat.length > 0);
+  const couldRepeat = sequences.some(({ could_repeat }) => could_repeat.length > 0);
+  const isBlocked = couldRepeat || sequences.some(({ would_stop }) => would_stop);
   if (isBlocked || shapes.some(({ final_example }) => final_example !== null)) advice.push(...CURES_FOR_FINAL_ROWS);
+  if (couldRepeat) advice.push(...CURES_FOR_REPEATS);
   return advice;
 }
 

@@ -1,12 +1,12 @@
 // Finds the table's numbers that Folio has yet to draw, such as those that an import missed. A run would repeat them.
 
 import type { Api } from "../../api-calls/calls.js";
-import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { unless } from "../../api-calls/errors.js";
 import { parseDefinition } from "../../api-calls/format-history.js";
 import type { Definition } from "../../sequence/public/definitions.js";
 import { type PlacedCounter, placeReader } from "../../sequence/public/formats.js";
 import type { Database, Query } from "./database.js";
-import { isKnown } from "./draws.js";
+import { isKnown, isRejection } from "./draws.js";
 import type { Table } from "./table.js";
 
 const FETCH_ROWS = 10_000;
@@ -17,11 +17,15 @@ interface TableNumber extends PlacedCounter {
   readonly fullNumber: string;
 }
 
-/** Keeps the highest number of each of a sequence's counters. Numbers in another format can't be drawn. */
+/**
+ * Keeps the highest number of each of a sequence's counters, for each date that its numbers show. A counter that never
+ * restarts can have 2005-0500 and 2027-0005, of which only the second can still be drawn. Numbers in another format
+ * can't be drawn at all.
+ */
 class HighestNumbers {
   readonly definition: Definition;
   readonly read: (fullNumber: string) => PlacedCounter | undefined;
-  readonly bySeries = new Map<string, TableNumber>();
+  readonly bySeries = new Map<string, Map<string, TableNumber>>();
 
   constructor(definition: Definition) {
     this.definition = definition;
@@ -34,7 +38,9 @@ class HighestNumbers {
     const { counter, place } = found;
     // With a step of 2, another system may have the even numbers. Its highest must not hide the highest odd one.
     const series = `${counter % this.definition.step} ${place.period} ${place.scopeKey}`;
-    if (counter > (this.bySeries.get(series)?.counter ?? -1)) this.bySeries.set(series, { counter, place, fullNumber });
+    const byDate = this.bySeries.get(series) ?? new Map<string, TableNumber>();
+    this.bySeries.set(series, byDate);
+    if (counter > (byDate.get(place.date)?.counter ?? -1)) byDate.set(place.date, { counter, place, fullNumber });
   }
 }
 
@@ -47,15 +53,17 @@ export async function findNumbersAhead(
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const sequences = new Map<string, HighestNumbers>();
   for (const prefix of prefixes) {
-    const config = await folio.call("getSequence", { prefix });
-    sequences.set(prefix, new HighestNumbers(parseDefinition(prefix, config)));
+    const config = await unless(["NOT_FOUND"], folio.call("getSequence", { prefix }));
+    // Folio still knows the numbers of a sequence that was deleted.
+    if (config !== undefined) sequences.set(prefix, new HighestNumbers(parseDefinition(prefix, config)));
   }
   if (sequences.size > 0) await database.transaction((query) => readNumbers(query, table, sequences));
   const ahead = new Map<string, readonly string[]>();
   for (const [prefix, highest] of sequences) {
     const numbers: string[] = [];
-    for (const number of highest.bySeries.values()) {
-      if (await couldBeDrawn(folio, highest, number)) numbers.push(number.fullNumber);
+    for (const byDate of highest.bySeries.values()) {
+      const number = await findHighestAhead(folio, highest, [...byDate.values()]);
+      if (number !== undefined) numbers.push(number);
     }
     ahead.set(prefix, numbers.sort());
   }
@@ -73,30 +81,38 @@ async function readNumbers(query: Query, { name, sql }: Table, sequences: Readon
   }
 }
 
-async function couldBeDrawn(folio: Api, { definition, read }: HighestNumbers, number: TableNumber): Promise<boolean> {
-  const { prefix, step } = definition;
-  if (await isKnown(folio, prefix, number.fullNumber)) return false;
-  const next = (await previewSeries(folio, prefix, number)).map((fullNumber) => read(fullNumber)?.counter);
-  const last = next.at(-1);
-  if (last === undefined) return false;
-  return next.includes(number.counter) || (number.counter > last && (number.counter - last) % step === 0);
+/** @returns the highest of one series' numbers that could still be drawn */
+async function findHighestAhead(folio: Api, sequence: HighestNumbers, numbers: readonly TableNumber[]) {
+  const { prefix, step } = sequence.definition;
+  for (const number of numbers.toSorted((one, other) => other.counter - one.counter)) {
+    const { counter, fullNumber } = number;
+    if (await isKnown(folio, prefix, fullNumber)) return undefined;
+    const next = await previewCounters(folio, sequence, number);
+    const last = next.at(-1);
+    if (last === undefined) continue;
+    return next.includes(counter) || (counter > last && (counter - last) % step === 0) ? fullNumber : undefined;
+  }
+  return undefined;
 }
 
-/** The next numbers of a number's series. There are none if it rejects draws, as in a year that is closed for good. */
-async function previewSeries(folio: Api, prefix: string, { place }: TableNumber): Promise<readonly string[]> {
+/** The next counters for a number's date and site. There are none if Folio rejects such a draw, as in a closed year. */
+async function previewCounters(folio: Api, { definition, read }: HighestNumbers, { place }: TableNumber) {
   const { site, partition, documentType } = place.scope;
-  // The number's own date is the last day of its period. In the current period, that may be too far ahead for a draw.
+  // The number's own date is the last day that fits it. In the current period, that may be too far ahead for a draw.
   for (const date of new Set(["", place.date])) {
     const request = {
-      prefix,
+      prefix: definition.prefix,
       count: PREVIEW_COUNT,
       ...(date !== "" && { document_date: date }),
       ...(site !== "" && { site }),
       ...(partition !== "" && { partition }),
       ...(documentType !== "" && { document_type: documentType }),
     };
-    const preview = await unless(FORBIDDEN, folio.call("previewNumbers", request));
-    if (preview?.period === place.period && preview.count > 0) return preview.full_numbers;
+    const preview = await folio.call("previewNumbers", request).catch((error: unknown) => {
+      if (!isRejection(error)) throw error;
+    });
+    const next = (preview?.full_numbers ?? []).flatMap((fullNumber) => read(fullNumber) ?? []);
+    if (next[0]?.place.date === place.date) return next.map(({ counter }) => counter);
   }
   return [];
 }

@@ -1,4 +1,5 @@
-import { userInfo } from "node:os";
+import { syncBuiltinESMExports } from "node:module";
+import os, { userInfo } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
@@ -21,6 +22,20 @@ t.test("DATABASE_URL wins, and the PG variables supply what it leaves out", asyn
 t.test("without a user in the URL or PGUSER, it connects as the process's user", async (t) => {
   t.has(fromUrl("postgres://db/shop", { USER: "maria" }), { user: "maria" });
   for (const env of [{}, { USER: "" }]) t.has(fromUrl("postgres://db/shop", env), { user: userInfo().username });
+});
+
+t.test("if the process's user has no name, it only needs one that the settings don't give", async (t) => {
+  const original = os.userInfo;
+  const replace = (userInfo: typeof original) => {
+    os.userInfo = userInfo;
+    syncBuiltinESMExports();
+  };
+  t.teardown(() => replace(original));
+  replace(() => {
+    throw new Error("uv_os_get_passwd returned ENOENT");
+  });
+  t.throws(() => fromUrl("postgres://db/shop"), /has no name, so put the database's user in DATABASE_URL or PGUSER/);
+  t.has(fromUrl("postgres://db/shop", { PGUSER: "numbering" }), { user: "numbering" });
 });
 
 t.test("each sslmode tries TLS and checks certificates as psql does", async (t) => {

@@ -131,6 +131,53 @@ test("it checks the counter of each year and site, unless the year is closed for
   t.has(await dryRun(books), { code: 4, sequences: [{ could_repeat: [otherSite] }] });
 });
 
+/** Defines a sequence, and numbers one invoice in it. */
+async function goLive(books: Books, prefix: string, definition: Parameters<Books["folio"]["updateConfig"]>[1]) {
+  await books.folio.updateConfig(prefix, definition);
+  await books.commit(prefix);
+  await books.numberOnce();
+}
+
+test("an earlier year that was never imported can repeat a number, and each cure ends that", async (t, books) => {
+  await goLive(books, "PAST", FORMAT);
+  const numberOf = (yearsBefore: number) => `PAST${YEAR - yearsBefore}-0001`;
+  const repeats = async (...numbers: readonly string[]) => {
+    const { code, sequences } = await dryRun(books);
+    t.same([code, sequences[0].could_repeat], [numbers.length > 0 ? 4 : 0, numbers]);
+  };
+  await insertOlder(books, "PAST", ...[20, 3, 2, 1, 0].map(numberOf));
+  await repeats(...[3, 2, 1, 0].map(numberOf));
+  t.match(await notesOf(books), /can't be left as it is.*Import.*folio reset PREFIX NUMBER --period.*--valid-from/s);
+
+  const list = join(books.folder, "old.csv");
+  writeFileSync(list, `full_number\n${numberOf(0)}\n`);
+  t.has(await books.command("import", "PAST", list, "--write", "--reason", "numbered before Folio"), { code: 0 });
+  const reset = ["reset", "PAST", numberOf(1), "--period", String(YEAR - 1), "--reason", "where the old system ended"];
+  t.has(await books.command(...reset), { code: 0 });
+  t.has(await books.command("config", "set", "PAST", "--valid-from", `${YEAR - 2}-01-01`), { code: 0 });
+  await repeats(numberOf(2));
+
+  await books.commit("PAST", `${YEAR - 2}-12-20`);
+  t.match(await books.numberOnce(), { code: 4, stderr: `${numberOf(2)} can't be saved` }, "the warning was true");
+});
+
+test("if the counter never restarts, only a number whose date Folio accepts could repeat", async (t, books) => {
+  await goLive(books, "ONE", { ...FORMAT, resetRule: "never" });
+  await insertOlder(books, "ONE", `ONE${YEAR - 20}-0500`);
+  t.has(await dryRun(books), { code: 0 });
+  await insertOlder(books, "ONE", `ONE${YEAR + 1}-0005`);
+  t.has(await dryRun(books), { code: 4, sequences: [{ could_repeat: [`ONE${YEAR + 1}-0005`] }] });
+});
+
+test("it passes the old rows of a sequence that now requires a tenant, or was deleted", async (t, books) => {
+  for (const prefix of ["SPLIT", "GONE"]) await goLive(books, prefix, FORMAT);
+  await insertOlder(books, "SPLIT", `SPLIT${YEAR}-0003`);
+  t.has(await books.command("config", "set", "SPLIT", "--per-tenant", "--tenant-required"), { code: 0 });
+  t.has(await books.command("number-rows", "invoices", "--dry-run"), { code: 0 });
+  t.has(await books.command("config", "delete", "GONE", "--force", "--reason", "replaced"), { code: 0 });
+  t.has(await books.command("number-rows", "invoices", "--dry-run"), { code: 0 });
+});
+
 test("it passes numbers in the sequence's format that its counter never reaches", async (t, books) => {
   await books.folio.updateConfig("ODD", { template: "O-{SEQ:4}", start: 101, step: 2, maximum: 999 });
   await books.commit("ODD");

@@ -6,6 +6,7 @@ import { outputOf } from "../../../clients/language.js";
 import { type Books, FORMAT } from "../../../docs/afterwards/books.js";
 import * as existing from "../../../docs/afterwards/existing-table.js";
 import { blocksOf, root } from "../../../docs/page.js";
+import { yearsAgo } from "../../../support/clock.js";
 
 // What the manual says about its triggers and their limits, and about tables with other types.
 
@@ -55,6 +56,26 @@ for (const [name, triggers] of Object.entries({ TWO: TRIGGERS, THREE: KEEP_FINAL
     t.same(await sql("SELECT id FROM sales"), [{ id: 1 }], "a draft can be changed and deleted");
   });
 }
+
+test("an invoice is protected while it still waits for its number", async (t, books) => {
+  const { sql, rejects } = await openSales(t, books, "WAITS");
+  await sql("INSERT INTO sales (status, final_at) VALUES ('issued', now())");
+  await rejects("DELETE FROM sales WHERE id = 2");
+  await rejects("UPDATE sales SET total = 999 WHERE id = 2");
+});
+
+test("a draft of last year gets last year's number, unless issuing sets or clears its date", async (t, books) => {
+  const { sql, numberOnce } = await openSales(t, books, "LATE", TRIGGERS + KEEP_FINAL);
+  const lastYear = yearsAgo(1);
+  for (const date of ["invoice_date", `'${lastYear + 1}-01-01'`, "NULL"]) {
+    const [{ id }] = await sql(`INSERT INTO sales (series, status, invoice_date)
+      VALUES ('LATE', 'draft', '${lastYear}-12-20') RETURNING id`);
+    await books.db.query(ISSUE.replace("SET ", `SET invoice_date = ${date}, `), [id]);
+  }
+  await numberOnce();
+  const rows = await sql("SELECT substring(invoice_no, 5, 4)::int AS year FROM sales WHERE id > 1 ORDER BY id");
+  t.same(rows, [{ year: lastYear }, { year: lastYear + 1 }, { year: lastYear + 1 }]);
+});
 
 test("without them, reconcile finds a lost number, but not changed contents", async (t, books) => {
   const { sql, numberOnce, invoice } = await openSales(t, books, "BARE", "");
