@@ -4,6 +4,7 @@ import { CommandFailure, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { collect, items } from "../../api-calls/pages.js";
 import { ApplicationLists } from "../../imports/restoring/application-lists.js";
+import { findRestore } from "../../imports/restoring/open-months.js";
 import { type Repair, repair } from "../../imports/restoring/repairs.js";
 import { PART_ROWS, type Review, reviewSequence } from "../../imports/restoring/review.js";
 import { Spool } from "../../imports/restoring/spool.js";
@@ -79,6 +80,9 @@ function addPatterns(text: string, before: readonly string[] = []): readonly str
 const NOT_SKIPPING =
   "there is nothing to finish, because this cluster isn't skipping: it wasn't restored with a safety distance, or its skipping has ended. Nothing was changed. Check --server, or pass --dry-run to only compare the lists";
 
+/** The repairs removed a difference of the preview, so the question didn't include the end of the skipping. */
+const NOT_ASKED = "the lists agree now, but you only confirmed the changes: run this again to end the skipping";
+
 async function finishRestore(paths: readonly string[], options: FinishOptions): Promise<void> {
   const { dryRun, asOf } = options;
   if (asOf !== undefined && !dryRun)
@@ -144,6 +148,7 @@ async function reviewAll(
     progress?.numbers(count);
   };
   const downloader = connect(options, IMPORT_DEADLINE_MS);
+  const restoreId = isSkipping ? await findRestore(client) : undefined;
   const reviews = new Map<string, Review>();
   const review = async (prefix: string) => {
     const { to: asOf } = await withDates(prefix, { ...options, ...(options.asOf && { to: options.asOf }) });
@@ -153,6 +158,7 @@ async function reviewAll(
       lists,
       spool,
       isSkipping,
+      restoreId,
       asOf,
       onRead,
       isExcepted: isExcepted(options, prefix),
@@ -221,6 +227,10 @@ async function finish(job: Job, planned: readonly Review[]): Promise<void> {
   if (options.keepPaused) {
     const next = "The skipping goes on: run this again without --keep-paused to end it.";
     return report.end({ verdict: `All lists agree with Folio. ${next}` });
+  }
+  if (!options.yes && !mayEnd) {
+    report.end({});
+    throw new CommandFailure(exitCode.conflict, NOT_ASKED);
   }
   const request = { reason: "all lists agree", client_id: options.clientId };
   await client.call("endSkipping", request, { repeatability: "idempotent" });

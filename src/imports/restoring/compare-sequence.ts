@@ -12,7 +12,7 @@ import type { MonthExport } from "../reconciling/period-numbers.js";
 import type { ApplicationLists, ListRow } from "./application-lists.js";
 import { type ComparedPart, compareInParts } from "./compare-in-parts.js";
 import { EXAMPLES_MAX } from "./differences.js";
-import { closedForGoodTest, findClosedEnd } from "./open-months.js";
+import { closedBeforeRestoreTest, findClosedEnd } from "./open-months.js";
 import type { Repaired } from "./repairs.js";
 import { Spool } from "./spool.js";
 
@@ -23,6 +23,8 @@ export interface CompareOptions {
   readonly lists: ApplicationLists;
   /** The lists need not have all of this sequence's numbers. */
   readonly isExcepted: boolean;
+  /** The message id of the restore that is being finished. */
+  readonly restoreId?: string | undefined;
   /** When the export began, in RFC 3339. */
   readonly asOf?: string | undefined;
   /** A sequence with more rows is compared in parts of about this size, and without its rows that are closed for good. */
@@ -40,12 +42,12 @@ interface Stretch {
 
 /** @returns the compared parts, and how many rows are left out because their period is closed for good */
 export async function compareSequence(client: Api, { target, closings }: Repaired, options: CompareOptions) {
-  const { lists, isExcepted, asOf, partRows, exportMonth, onRead } = options;
+  const { lists, isExcepted, restoreId, asOf, partRows, exportMonth, onRead } = options;
   const { prefix, version } = target.config;
   // The restore lost this tenant's sequence, and the import creates it again from the shared definition.
   const isNew = version === 0;
   const sequence = isNew ? target : await readFormats(client, prefix);
-  const isClosed = closedForGoodTest(closings);
+  const isClosed = await closedBeforeRestoreTest(client, { prefix, closings, restoreId });
   const total = lists.countOf(prefix);
   const skipsClosed = total > partRows && closings.some(({ mode }) => mode === "hard");
   function* openRows() {

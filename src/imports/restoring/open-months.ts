@@ -1,10 +1,10 @@
-// A period that is closed for good can't have lost anything. So a long history is only read from the first record of
-// its open months, and the time to recover doesn't grow with the books' age.
+// A period that was closed for good before the restore can't have lost anything. So a long history is only read from
+// the first record of its open months, and the time to recover doesn't grow with the books' age.
 
 import type { Api } from "../../api-calls/calls.js";
 import type { Closing } from "../../api-calls/closings.js";
-import { unless } from "../../api-calls/errors.js";
-import { first, items } from "../../api-calls/pages.js";
+import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import { collect, first, items } from "../../api-calls/pages.js";
 import { compareMessageIds } from "../../sequence/public/reports.js";
 import type { MonthExport } from "../reconciling/period-numbers.js";
 
@@ -14,6 +14,36 @@ const [MONTHS_BACK, MONTHS_AHEAD] = [120, 12];
 export function closedForGoodTest(closings: readonly Closing[]): (date: string) => boolean {
   const hard = closings.filter(({ mode }) => mode === "hard");
   return (date) => hard.some(({ first_day: firstDay, last_day: lastDay }) => firstDay <= date && date <= lastDay);
+}
+
+/** The message id of the latest restore or recovery; undefined if there was none, or the key may not see it. */
+export async function findRestore(client: Api): Promise<string | undefined> {
+  const records = items(client, "listAllRecords", { kind: "restoreNoted", order: "desc", limit: 1 });
+  return (await unless(FORBIDDEN, first(records)))?.message_id;
+}
+
+/**
+ * Like `closedForGoodTest`, but ignores the closes since the restore. One that was redone too early says nothing about
+ * what its period has lost.
+ */
+export async function closedBeforeRestoreTest(
+  client: Api,
+  { prefix, closings, restoreId }: { prefix: string; closings: readonly Closing[]; restoreId: string | undefined },
+): Promise<(date: string) => boolean> {
+  const isClosed = closedForGoodTest(closings);
+  if (restoreId === undefined || !closings.some(({ mode }) => mode === "hard")) return isClosed;
+  const { entries } = await collect(items(client, "listRecords", { prefix, kind: "periodClosed" }));
+  const wasClosed = closedForGoodTest(
+    entries
+      .filter(({ message_id: id }) => compareMessageIds(id, restoreId) < 0)
+      .map(({ mode = "", first_day = "", last_day = "", hard_until }) => ({
+        mode,
+        first_day,
+        last_day: hard_until || last_day,
+      })),
+  );
+  // The trail also has the closes of a deleted sequence with the same name.
+  return (date) => isClosed(date) && wasClosed(date);
 }
 
 interface Search {

@@ -71,6 +71,37 @@ t.test("numbers of a period that is closed for good need no list, unlike those o
   t.match(await finish([october], "--yes"), ENDED);
 });
 
+t.test("a period that was only closed for good after the restore still needs its list", async (t) => {
+  const { finish, draw, restore, folio } = await restoredOffice(t);
+  const [september, october] = [invoice(1, { date: "2026-09-30" }), invoice(2, { date: "2026-10-01" })];
+  draw([september, october]);
+  await folio("periods close INV 2026-09 --hard --reason audited");
+  await folio("periods close INV 2026-10 --reason booked");
+  restore();
+  await folio("periods close INV 2026 --hard --reason redone");
+  t.match(await finish([], "--yes"), { code: 4, stdout: /1 in use, but in no list.*\n {4}INV2026-0002/ });
+  t.match(await finish([october], "--yes"), ENDED, "September was closed before");
+  t.match(await finish([], "--dry-run"), { code: 0 }, "once the restore is finished, every close counts");
+});
+
+t.test("the skipping doesn't end if the question didn't say so", async (t) => {
+  const { atTerminal, file, isSkipping } = await restored(t);
+  // The preview rejects d5's new number, because it can't tell that the void frees that document.
+  const list = file([...invoices(1, 4), invoice(5, { document: "", status: "void" }), invoice(6, { document: "d5" })]);
+  t.match(await atTerminal(["finish-restore", list], "y\n"), {
+    code: 4,
+    stdout: "Imported: 1. Voided: 1.",
+    stderr: /^Import 1 number and void 1\? .*the lists agree now.*run this again/s,
+  });
+  t.equal(await isSkipping(), true);
+  t.match(await atTerminal(["finish-restore", list], "y\n"), ENDED);
+});
+
+t.test("a status may have capitals", async (t) => {
+  const rows = [invoice(1, { status: "VOID" }), ...invoices(2, 5, { status: "Valid" })];
+  t.match(await (await restored(t)).finish(rows, "--dry-run"), { code: 0, stdout: "INV: 5 rows: 1 to void\n" });
+});
+
 t.test("on a cluster that isn't skipping, only a dry run works, and any change is a difference", async (t) => {
   const { finish, draw, world, make } = await restoredOffice(t);
   draw(invoices(1, 3));

@@ -3,6 +3,7 @@ import type { Api } from "../../../../src/api-calls/calls.js";
 import { connect } from "../../../../src/cli/base/connection.js";
 import { monthExport } from "../../../../src/cli/import/list-options.js";
 import { ApplicationLists } from "../../../../src/imports/restoring/application-lists.js";
+import { findRestore } from "../../../../src/imports/restoring/open-months.js";
 import { type Repair, repair } from "../../../../src/imports/restoring/repairs.js";
 import { PART_ROWS, reviewSequence } from "../../../../src/imports/restoring/review.js";
 import { Spool } from "../../../../src/imports/restoring/spool.js";
@@ -27,7 +28,8 @@ async function office(t: Test) {
     const [lists, spool] = [new ApplicationLists({}), new Spool<Repair>()];
     await lists.add(user.file(rows), "list");
     read.records = 0;
-    const options = { lists, spool, partRows, isExcepted: false, isSkipping: true };
+    const restoreId = await findRestore(client);
+    const options = { lists, spool, partRows, restoreId, isExcepted: false, isSkipping: true };
     const found = await reviewSequence(client, "INV", { ...options, exportMonth: monthExport(connection, "INV") });
     const { repairs, differences, closedRows } = found;
     const kinds = differences.kinds.map(({ kind, count }) => [kind, count]);
@@ -114,4 +116,13 @@ t.test("a long sequence's months that are closed for good aren't read", async (t
     { ...agreeing, closedRows: 50, date: 1 },
     "a closed number with an open date isn't taken for a lost one",
   );
+});
+
+t.test("a long sequence's lost rows aren't passed over if their month was closed after the restore", async (t) => {
+  const { draw, folio, restore, review } = await office(t);
+  const rows = invoices(1, 8, { date: "2026-10-01" });
+  draw(rows.slice(0, 6));
+  restore();
+  await folio("periods close INV 2026-10 --hard --reason redone");
+  t.match((await review(rows, FEW)).summary, { import: 2, closedRows: 0, problems: [/import is rejected.*closed/] });
 });
