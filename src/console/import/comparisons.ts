@@ -23,12 +23,14 @@ let known = SAVED.read();
 
 /**
  * Sums up the figures that a verdict depends on. Confirmations, explanations and closings don't change it, and neither
- * do other periods' draws. Corrected dates count, because two of them can swap numbers and leave the totals equal.
+ * do other periods' draws. The totals can stay equal while numbers swap places, so corrected dates count, and so does
+ * the newest gap: if 2 is reused and 3 is released, there is still one gap.
  */
 export function stampOf(figures: PeriodReport): string {
-  const { total, in_use, void: voided, released, reserved, skipped, changes, after_close } = figures;
+  const { total, in_use, void: voided, released, reserved, skipped, gaps, changes, after_close } = figures;
   const corrections = [...changes, ...after_close].filter(({ kind }) => kind === "dateCorrected").length;
-  return [total, in_use, voided, released, reserved, skipped, corrections].join(" ");
+  const newestGap = gaps.reduce((newest, { record }) => Math.max(newest, record), 0);
+  return [total, in_use, voided, released, reserved, skipped, corrections, newestGap].join(" ");
 }
 
 function saved({ prefix, period }: PeriodReport): PeriodComparison | undefined {

@@ -429,6 +429,36 @@ t.test("a list is compared with the page's month, and closing warns of differenc
     await compare(1, 3);
     t.equal((await rows())[0], "acme:INV | 5 | – | 2 | Closed, but needs work");
   });
+
+  await t.test("a month that is closed permanently needs no work, but still shows the differences", async (t) => {
+    const body = { period: "2026-10", mode: "hard", reason: "audited" };
+    t.has(await callRest("POST", "/periods/acme:INV/close", body), { status: 200 });
+    t.match(await showAgain(), /Closed permanently.*1 missing/);
+    t.notMatch(await row.textContent(), /needs work/i);
+  });
+});
+
+t.test("a verdict is dropped if a reuse and a release leave the totals equal", { skip: noBrowser }, async (t) => {
+  const { callRest, make, page, signIn, press, rows, invoices } = await openConsole(t);
+  const change = async (path: string, body: object) => equal((await callRest("POST", path, body)).status, 200);
+  const release = (counter: number) => change("/release", { prefix: "acme:INV", counter, reason: "a draft" });
+  await change("/config/INV", { gap_policy: "reuse" });
+  await invoices("acme", 3, 0);
+  await release(2);
+  await signIn(await make("maria", "operator"), "month-end?month=2026-10");
+  await press("Compare a list with acme:INV");
+  const buffer = Buffer.from("number\nINV-0001\nINV-0003");
+  await page.getByLabel("Drop a list").setInputFiles({ name: "october.csv", mimeType: "text/csv", buffer });
+  const row = page.getByRole("row", { name: "acme:INV" });
+  await page.getByRole("dialog").getByText("no differences").waitFor();
+  await press("Close");
+  const before = await rows();
+
+  await change("/next", { prefix: "acme:INV", document_date: OCTOBER });
+  await release(3);
+  await page.reload();
+  t.match(await row.textContent(), "Changed since you compared a list");
+  t.same(await rows(), before, "the figures are the same");
 });
 
 t.test("an import of one month's list only reads that month", { skip: noBrowser }, async (t) => {
