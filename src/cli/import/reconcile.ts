@@ -27,7 +27,7 @@ import { NOT_SHARED, READ_CODES, TOO_NEW } from "../exit-codes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";
 import { formatCell, writeRows } from "../output/tables.js";
 import { addListOptions, columnsJson, monthExport, readList, warn, withFileName } from "./list-options.js";
-import { isForTenants, readTenantLists, TENANTS_AT_ONCE } from "./tenant-lists.js";
+import { isForTenants, readTenantLists, requireOwnNumbers, TENANTS_AT_ONCE } from "./tenant-lists.js";
 
 function declareReconcile() {
   const command = defineCommand("reconcile", {
@@ -90,6 +90,7 @@ async function reconcile(
   if (isForTenants(prefix, given)) return reconcileTenants(prefix, [path, ...more], given);
   const client = connect(given);
   const sequence = await readComparedSequence(client, prefix);
+  if (given.complete) await requireOwnNumbers(client, prefix);
   const { list, options } = await readList([path, ...more], sequence, given);
   const comparison = await compare(client, sequence, list, await resolveTimes(prefix, options));
   const { agrees, findings, nearMisses, omissions, recognised, counts, tally, verdict, isPartial, advice, warnings } =

@@ -1,8 +1,8 @@
 import type { Api } from "../../api-calls/calls.js";
-import { CommandFailure, unless } from "../../api-calls/errors.js";
+import { CommandFailure, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { formatKey, parseDefinition } from "../../api-calls/format-history.js";
-import { items } from "../../api-calls/pages.js";
+import { first, items } from "../../api-calls/pages.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { hasNumber } from "../../imports/match-numbers.js";
 import type { ListedNumber } from "../../imports/number-lists/number-list.js";
@@ -30,6 +30,21 @@ export function isForTenants(prefix: string, { tenantColumn }: ReadOptions): boo
   if (isPattern(prefix) ? isForAll && tenantColumn : !tenantColumn || tenantOf(prefix) !== "") return isForAll;
   const message = "to split a list by tenant, pass both a pattern such as '*:INV' and --tenant-column";
   throw new CommandFailure(exitCode.usage, message);
+}
+
+/**
+ * An export of INV has no rows if only tenants draw from it, and would agree with Folio without checking any of them.
+ * @throws CommandFailure if the prefix is a shared definition that tenants use, and that has issued nothing itself
+ */
+export async function requireOwnNumbers(client: Api, prefix: string): Promise<void> {
+  if (tenantOf(prefix) !== "") return;
+  const pattern = withTenant(ANY, prefix);
+  // A key that is restricted to this sequence may not list the tenants' copies.
+  const copy = await unless(FORBIDDEN, first(items(client, "listSequences", { prefix: pattern, limit: 1 })));
+  if (copy === undefined) return;
+  if ((await client.call("getStatus", { prefix })).total_generated > 0) return;
+  const remedy = `export all tenants' numbers, and compare '${pattern}' with --tenant-column`;
+  throw new CommandFailure(exitCode.usage, `only tenants have numbers of ${prefix}: ${remedy}`);
 }
 
 /**

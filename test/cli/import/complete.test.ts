@@ -49,3 +49,15 @@ t.test("with --complete, a header alone passes for a month without numbers in us
   t.match(await month("", "--complete"), { code: 2 }, "a failed export has no header");
   t.match(await month(HEADER, "--complete", "--period", "2099-11"), { code: 4, stdout: "hasn't begun" });
 });
+
+t.test("with --complete, a definition that only tenants draw from isn't compared in their place", async (t) => {
+  const { file, run, define, post } = await importFixture(t);
+  await define("T", "{PREFIX}-{SEQ}", { per_tenant: true });
+  const month = (prefix: string) => run("reconcile", prefix, file(HEADER), ...MONTH, "--complete");
+  t.match(await month("T"), { code: 0 }, "no tenant has the sequence yet");
+  await post("next", { prefix: "a:T", document_date: "2026-11-02" });
+  t.match(await month("T"), { code: 2, stderr: "compare '*:T' with --tenant-column" });
+  t.match(await month("a:T"), { code: 4 });
+  await post("next", { prefix: "T", document_date: "2026-10-30" });
+  t.match(await month("T"), { code: 0 }, "it has numbers of its own, but none in this month");
+});
