@@ -32,6 +32,7 @@
 #   firewalls       every node, each behind a firewall
 #   rest, grpc      a node's REST or gRPC port
 #   nobody          an address where nothing listens
+#   no-leader       a scripted node that rejects every draw with NOT_EXECUTED and "no leader"
 #   loses-first     a node that executes the first call, but whose connection is cut before the response
 #   loses-all       the same, with every response
 #   cuts-first      a node whose connection is cut after 30 000 bytes of the first response
@@ -607,6 +608,16 @@
         code: NOT_EXECUTED
         message: '/^No Folio node answers at 127.0.0.1:.*"npx folio-numbers cluster".\n127.0.0.1:/'
         request_id: /./
+
+- name: a node that is down doesn't hide why another one rejected the call
+  not_in: fetch
+  steps:
+    - client: { at: [no-leader, nobody], attempts_max: 3 }
+    # The attempts alternate, so one of these two calls ends at the node that is down.
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /no leader/ }
+    - next: { prefix: "${prefix}" }
+      fails: { code: NOT_EXECUTED, message: /no leader/ }
 
 - name: a draw whose response is lost is retried with its generated key, and draws one number
   steps:

@@ -61,6 +61,7 @@ type attempts struct {
 	attemptTime   time.Duration
 	count         int
 	unknown       *Error
+	refusal       *Error
 	reachedNode   bool
 	// shortest is the least time that a whole attempt gets.
 	shortest time.Duration
@@ -99,6 +100,9 @@ func (a *attempts) after(failure *Error, hasReachedNode bool) (pause time.Durati
 	if failure.Code == OutcomeUnknown {
 		a.unknown = failure
 	}
+	if failure.Code == NotExecuted && !failure.unreached {
+		a.refusal = failure
+	}
 	pause = a.pause(failure)
 	usedUp := a.count >= a.limits.AttemptsMax
 	if a.limits.AttemptsMax == 0 {
@@ -128,6 +132,12 @@ func (a *attempts) pause(failure *Error) time.Duration {
 // outcome picks the error that the call ends with. If an earlier attempt had an unknown outcome, the call's outcome
 // stays unknown even though the last attempt was rejected, because the earlier one may still be applied.
 func (a *attempts) outcome(last *Error) *Error {
+	if last.unreached && a.refusal != nil {
+		// A node that is down must not hide why another one refused, for example that draws are paused.
+		explained := *last
+		explained.Message += "; an earlier attempt was rejected: " + a.refusal.Message
+		last = &explained
+	}
 	if a.repeatability == read {
 		if last.Code != OutcomeUnknown {
 			return last

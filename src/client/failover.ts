@@ -109,6 +109,7 @@ export async function withFailover<Node, Result>(
   const endsAt = performance.now() + deadlineMs - waitedMs;
   const lastBeginsAt = endsAt - lastAttemptMs(deadlineMs);
   let unknown: FolioError | undefined;
+  let refusal: FolioError | undefined;
   let unreached = 0;
   for (let count = 1; ; count += 1) {
     const timeoutMs = Math.max(1, Math.min(endsAt - performance.now(), attemptMsOf(deadlineMs, rules)));
@@ -117,6 +118,7 @@ export async function withFailover<Node, Result>(
     if (outcome.ok) return outcome.result;
     const { error } = outcome;
     if (isInDoubt(error)) unknown = error;
+    if (isRefusal(error)) refusal = error;
     const delayMs = pauseBefore(count, balancer.size, limits, error);
     unreached = error.isUnreached ? unreached + 1 : 0;
     const isOver =
@@ -126,10 +128,23 @@ export async function withFailover<Node, Result>(
       count >= limits.attemptsMax ||
       performance.now() + delayMs >= lastBeginsAt;
     if (isOver || !mayRepeat(error, repeatability)) {
-      throw unreached === count ? unreachedError(error, balancer) : finalError(error, unknown, repeatability);
+      if (unreached === count) throw unreachedError(error, balancer);
+      throw finalError(withRefusal(error, refusal), unknown, repeatability);
     }
     if (delayMs > 0) await pause(delayMs);
   }
+}
+
+function isRefusal({ code, isUnreached, isUnanswered }: FolioError): boolean {
+  return code === "NOT_EXECUTED" && !isUnreached && !isUnanswered;
+}
+
+/** A node that is down must not hide why another one refused, for example that draws are paused after a restore. */
+function withRefusal(last: FolioError, refusal: FolioError | undefined): FolioError {
+  if (!last.isUnreached || refusal === undefined) return last;
+  const { code, message, requestId, cause } = last;
+  const text = `${message}; an earlier attempt was rejected: ${refusal.message}`;
+  return new FolioError(code, text, { requestId, isUnreached: true, cause });
 }
 
 /** How many connection failures in a row end a call. */

@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { deadAddress } from "../client/scripted-node.js";
+import { deadAddress, scriptedNode } from "../client/scripted-node.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
 import { fetch, until } from "../cluster/harness/wait.js";
 import {
@@ -195,6 +195,11 @@ export class Run {
     }
     if (place.includes(":")) return [place];
     if (place === "nobody") return [await deadAddress()];
+    if (place === "no-leader") {
+      const node = await scriptedNode(["refuse"]);
+      this.#t.teardown(() => node.stop());
+      return [node.address];
+    }
     const options = proxyOptions(certificate)[place];
     if (options === undefined) throw new Error(`unknown client target: ${place}`);
     const proxy = await (usesRest ? faultyRestProxyTo : faultyProxyTo)(nodes[0] ?? "", options);

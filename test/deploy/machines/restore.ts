@@ -114,6 +114,7 @@ export async function restore(
   const checkPause = await saveInvoices(t, callers);
   await site.machine(1).run(step(/--dry-run/));
   await site.machine(1).run(step(/--replace/).replace("--safety-distance auto", `--safety-distance ${distance}`));
+  await checkPause();
   await beforeOthers?.();
   const output = await finish(t, site, callers, 1, checkPause);
   t.match(output, /^Imported: [1-9]/m, "the restored cluster lacked the last numbers");
@@ -124,5 +125,6 @@ export async function recover(t: Test, site: Site, callers: Callers, survivor: n
   await stopNodes(t, site);
   const checkPause = await saveInvoices(t, callers);
   await site.machine(survivor).run(step(/folio recover/).replace("--new-cluster", "--new-cluster --yes"));
+  await checkPause();
   await finish(t, site, callers, survivor, checkPause);
 }

@@ -67,6 +67,7 @@ class Attempts:
         self.with_retry_ms = max(self.shortest_ms, deadline_ms / REPEATABLE_ATTEMPTS_IN_DEADLINE) + self.last_ms
         self._count = 0
         self._unknown: Optional[FolioError] = None
+        self._refusal: Optional[FolioError] = None
         self.reached_node = False
 
     def timeout_seconds(self) -> Optional[float]:
@@ -86,6 +87,8 @@ class Attempts:
         self._count += 1
         if error.code == "OUTCOME_UNKNOWN":
             self._unknown = error
+        if error.code == "NOT_EXECUTED" and not error.is_unreached:
+            self._refusal = error
         delay_ms = self._delay_ms(error)
         attempts_max = self._limits.attempts_max
         if attempts_max == sys.maxsize and not has_reached_node:
@@ -111,6 +114,10 @@ class Attempts:
         """Picks the error that the call ends with. If an earlier attempt had an unknown outcome, the call's outcome
         stays unknown even though the last attempt was rejected, because the earlier one may still be applied.
         """
+        if last.is_unreached and self._refusal is not None:
+            # A node that is down must not hide why another one refused, for example that draws are paused.
+            message = f"{last.message}; an earlier attempt was rejected: {self._refusal.message}"
+            last = FolioError(last.code, message, request_id=last.request_id, is_unreached=True)
         if self._repeatability == "read":
             if last.code != "OUTCOME_UNKNOWN":
                 return last
