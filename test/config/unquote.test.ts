@@ -22,6 +22,7 @@ t.test("quotes, spaces and carriage returns around any variable's value are stri
     MONITORING_KEYS: "k4",
     HOLD_LEVEL: "true",
     OTHER_PEERS: "folio-4:7070,folio-5:7070",
+    PAUSE_AFTER_RESTORE: "true",
     BACKUP_TO: "s3://backups/folio",
     BACKUP_KEEP_DAYS: "30",
     AWS_ACCESS_KEY_ID: "id",
