@@ -32,7 +32,7 @@
 #   firewalls       every node, each behind a firewall
 #   rest, grpc      a node's REST or gRPC port
 #   nobody          an address where nothing listens
-#   no-leader       a scripted node that rejects every draw with NOT_EXECUTED and "no leader"
+#   no-leader       a scripted node that rejects every status call with NOT_EXECUTED and "no leader"
 #   loses-first     a node that executes the first call, but whose connection is cut before the response
 #   loses-all       the same, with every response
 #   cuts-first      a node whose connection is cut after 30 000 bytes of the first response
@@ -614,9 +614,9 @@
   steps:
     - client: { at: [no-leader, nobody], attempts_max: 3 }
     # The attempts alternate, so one of these two calls ends at the node that is down.
-    - next: { prefix: "${prefix}" }
+    - status: { prefix: "${prefix}" }
       fails: { code: NOT_EXECUTED, message: /no leader/ }
-    - next: { prefix: "${prefix}" }
+    - status: { prefix: "${prefix}" }
       fails: { code: NOT_EXECUTED, message: /no leader/ }
 
 - name: a draw whose response is lost is retried with its generated key, and draws one number

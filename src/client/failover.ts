@@ -118,7 +118,7 @@ export async function withFailover<Node, Result>(
     if (outcome.ok) return outcome.result;
     const { error } = outcome;
     if (isInDoubt(error)) unknown = error;
-    if (isRefusal(error)) refusal = error;
+    refusal = asRefusal(error) ?? refusal;
     const delayMs = pauseBefore(count, balancer.size, limits, error);
     unreached = error.isUnreached ? unreached + 1 : 0;
     const isOver =
@@ -128,15 +128,16 @@ export async function withFailover<Node, Result>(
       count >= limits.attemptsMax ||
       performance.now() + delayMs >= lastBeginsAt;
     if (isOver || !mayRepeat(error, repeatability)) {
-      if (unreached === count) throw unreachedError(error, balancer);
-      throw finalError(withRefusal(error, refusal), unknown, repeatability);
+      const last = withRefusal(error, refusal);
+      throw unreached === count ? unreachedError(last, balancer) : finalError(last, unknown, repeatability);
     }
     if (delayMs > 0) await pause(delayMs);
   }
 }
 
-function isRefusal({ code, isUnreached, isUnanswered }: FolioError): boolean {
-  return code === "NOT_EXECUTED" && !isUnreached && !isUnanswered;
+/** @returns the error if it is a node's own NOT_EXECUTED */
+function asRefusal(error: FolioError): FolioError | undefined {
+  return error.code === "NOT_EXECUTED" && !error.isUnreached && !error.isUnanswered ? error : undefined;
 }
 
 /** A node that is down must not hide why another one refused, for example that draws are paused after a restore. */
