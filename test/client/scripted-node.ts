@@ -31,7 +31,7 @@ export interface ScriptedNode {
 }
 
 /** The trailer of an error, written independently of the server's code. */
-function errorInfo(reason: string, field: string): Metadata {
+function errorInfo(code: status, message: string, reason: string, field: string): Metadata {
   const info = new BinaryWriter();
   info.tag(1, WireType.LengthDelimited).string(reason);
   info.tag(2, WireType.LengthDelimited).string("folio");
@@ -40,6 +40,9 @@ function errorInfo(reason: string, field: string): Metadata {
   info.tag(2, WireType.LengthDelimited).string(field);
   info.join();
   const writer = new BinaryWriter();
+  // Go's gRPC takes the code and the message from here.
+  writer.tag(1, WireType.Varint).int32(code);
+  writer.tag(2, WireType.LengthDelimited).string(message);
   writer.tag(3, WireType.LengthDelimited).fork();
   writer.tag(1, WireType.LengthDelimited).string("type.googleapis.com/google.rpc.ErrorInfo");
   writer.tag(2, WireType.LengthDelimited).bytes(info.finish());
@@ -59,7 +62,7 @@ export async function scriptedNode(script: readonly Step[]): Promise<ScriptedNod
     else if (step === "drop") server.forceShutdown();
     else if (step !== "hang") {
       const [code, details, reason, field] = FAILURES[step];
-      answer({ code, details, metadata: errorInfo(reason, field) });
+      answer({ code, details, metadata: errorInfo(code, details, reason, field) });
     }
   };
   const next = (count: number): Step => script[Math.min(count, script.length) - 1] ?? "answer";
