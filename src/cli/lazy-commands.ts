@@ -33,11 +33,11 @@ const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: "import",
-    load: async () => (await import("./import/import.js")).importCommand(),
+    load: async () => (await import("./import/list-commands.js")).listCommands.importCommand(),
   },
   {
     name: "reconcile",
-    load: async () => (await import("./import/reconcile.js")).reconcileCommand(),
+    load: async () => (await import("./import/list-commands.js")).listCommands.reconcileCommand(),
   },
   {
     name: "number-rows",
@@ -53,7 +53,7 @@ const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: "finish-restore",
-    load: async () => (await import("./import/finish-restore.js")).finishRestoreCommand(),
+    load: async () => (await import("./import/list-commands.js")).listCommands.finishRestoreCommand(),
   },
   {
     name: "archive",
