@@ -83,7 +83,7 @@ t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) =
     t.match(body["records"], [{ kind: "drawn", site: "site-2", partition: "partition-b", document_type: "on-cycle" }]);
     for (const label of ["Off-cycle", "Simulated", "Suppressed"]) {
       const type = label.toLowerCase();
-      await page.getByText(label, { exact: true }).click();
+      await page.getByRole("group").getByText(label, { exact: true }).click();
       await page.getByRole("button", { name: "site-1 / partition-a" }).click();
       await page.getByText(`site-1 / partition-a, ${type}`).waitFor();
       const { body: latest } = await callRest("GET", "/audit/INVOICE?order=desc&limit=1");
