@@ -2,13 +2,20 @@ import { chmodSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import type { Test } from "tap";
-import { type PostgresqlAddress, postgresqlPrograms, startPostgresql } from "../../bench/systems/postgresql-server.js";
+import {
+  type PostgresqlAddress,
+  type PostgresqlServer,
+  postgresqlPrograms,
+  startPostgresql,
+} from "../../bench/systems/postgresql-server.js";
 import { ServerProcess } from "../../bench/systems/server-process.js";
 import { until } from "../cluster/harness/wait.js";
 import { skipUnless } from "./probes.js";
 import { temporaryFolder } from "./temporary-folder.js";
 
 const PGBOUNCER = "/usr/sbin/pgbouncer";
+/** How long a server that stops waits for connections to close. A test may have left one open. */
+const CLOSE_MAX_MS = 5000;
 
 /** The `skip` option for tests that need PostgreSQL. */
 export function withoutPostgres(): string | false {
@@ -28,8 +35,17 @@ export async function postgres(t: Test): Promise<PostgresqlAddress> {
 async function start(t: Test, primary?: PostgresqlAddress) {
   // The nodes use UTC, and the database's `current_date` must be their date too.
   const server = await startPostgresql(temporaryFolder(t), { fsync: "off", timezone: "UTC" }, primary);
-  t.teardown(() => server.stop());
+  t.teardown(() => stopAfterClients(server));
   return server;
+}
+
+/**
+ * Stops a server once its clients have disconnected. pg's `pool.end()` resolves before its connections have closed. A
+ * server that stopped immediately could still send them an error, which the pool throws as an uncaught exception.
+ */
+async function stopAfterClients(server: PostgresqlServer): Promise<void> {
+  const limit = setTimeout(() => server.stop(), CLOSE_MAX_MS);
+  await server.process.stop("SIGTERM").finally(() => clearTimeout(limit));
 }
 
 /** The variables that point pg, psql and libpq at a server. */
