@@ -102,3 +102,19 @@ export interface StatusBody {
 export function statusOf(cluster: LocalCluster, id: number, prefix: string): Promise<StatusBody> {
   return getJson<StatusBody>(`${cluster.rest(id)}/api/v1/status/${prefix}`);
 }
+
+/**
+ * Waits until the archive has every draw that the first node has seen of a sequence. Stopping all nodes isn't enough: a
+ * leader that hands over just after its election has written nothing yet, and its successor is stopping too.
+ * @param origins the REST origins of the running nodes
+ */
+export async function untilArchived(origins: readonly string[], prefix: string): Promise<void> {
+  const { applied_index: index } = await getJson<StatusBody>(`${origins[0]}/api/v1/status/${prefix}`);
+  const hasAll = async (origin: string) => {
+    const { archive } = await getJson<{ archive?: { last_index: number | null } }>(`${origin}/api/v1/cluster`);
+    return (archive?.last_index ?? 0) >= index;
+  };
+  await until(async () => (await Promise.all(origins.map(hasAll))).includes(true), {
+    what: `the archive to reach entry ${index}`,
+  });
+}

@@ -4,7 +4,7 @@ import t, { type Test } from "tap";
 import { shellWord } from "../../../src/lib/shell-word.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { deployment } from "../../cluster/harness/deployment.js";
-import { ADMIN_KEY, getJson } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, getJson, untilArchived } from "../../cluster/harness/real-cluster.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const ALL = [1, 2, 3];
@@ -31,6 +31,7 @@ async function loseMajority(t: Test, env: Record<string, string>, { missesDraws 
   if (missesDraws) {
     await nodes.stop(1);
     for (let count = 0; count < MISSED_DRAWS; count++) await nodes.draw(2);
+    await untilArchived([2, 3].map(nodes.origin), "INV");
   }
   await nodes.stop(2, 3);
   for (const id of [2, 3]) await nodes.wipe(id);

@@ -1,7 +1,7 @@
 import { cp, mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
+import { agreedLeader, realClusterIn, untilArchived } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { openClient } from "../../support/client.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
@@ -31,6 +31,10 @@ t.test(
     await startAll();
     for (let count = 6; count < 155; count++) await draw(1);
     t.equal((await draw(1)).counter, 155);
+    await untilArchived(
+      cluster.ids.map((id) => cluster.rest(id)),
+      "INV",
+    );
     await stopAll();
 
     await rm(dataDir, { recursive: true });

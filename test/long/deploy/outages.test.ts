@@ -9,7 +9,7 @@ import { commandEnvironment } from "../../cli/harness/in-process.js";
 import { deployment } from "../../cluster/harness/deployment.js";
 import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-version.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { ADMIN_KEY, agreedLeader, HOST, realCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, HOST, realCluster, untilArchived } from "../../cluster/harness/real-cluster.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
 import { type Phase, pages, pagesNobody, type Scrape, scrape, scrapeSettled } from "../../deploy/monitoring/paging.js";
 import { noPrometheus } from "../../deploy/monitoring/prometheus.js";
@@ -129,6 +129,7 @@ t.test(
     for (const id of ALL) await cp(nodes.folder(id), join(image, `${id}`), { recursive: true });
     await nodes.up(...ALL);
     for (let count = 0; count < 20; count++) await nodes.draw(1);
+    await untilArchived(origins, "INV");
     await nodes.stop(...ALL);
     for (const id of ALL) {
       await nodes.wipe(id);

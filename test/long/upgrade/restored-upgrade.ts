@@ -2,9 +2,8 @@ import type { Test } from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
-import { getJson, statusOf } from "../../cluster/harness/real-cluster.js";
+import { getJson, untilArchived } from "../../cluster/harness/real-cluster.js";
 import { restoreFirstNode, SAFETY_DISTANCE } from "../../cluster/harness/restore.js";
-import { until } from "../../cluster/harness/wait.js";
 import type { Choice } from "../../released/choice.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { clusterOfRelease, skipWithout } from "./release-cluster.js";
@@ -17,10 +16,11 @@ import { TENANTS } from "./stored/tenants.js";
 
 /** Waits until the archive has every draw so far. @returns each node's problem with the archive */
 async function archiveProblems(cluster: LocalCluster): Promise<unknown[]> {
-  const { applied_index: index } = await statusOf(cluster, 1, "BILL");
-  const archives = () => Promise.all(cluster.ids.map(async (id) => (await viewOf(cluster, id)).archive));
-  await until(async () => (await archives()).some((archive) => (archive?.last_index ?? 0) >= index));
-  return (await archives()).map((archive) => archive?.problem);
+  await untilArchived(
+    cluster.ids.map((id) => cluster.rest(id)),
+    "BILL",
+  );
+  return Promise.all(cluster.ids.map(async (id) => (await viewOf(cluster, id)).archive?.problem));
 }
 
 async function skipsOf(cluster: LocalCluster): Promise<object> {
