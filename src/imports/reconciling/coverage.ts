@@ -26,7 +26,7 @@ interface Dated {
   readonly isUndated?: boolean;
 }
 
-/** What the user says that a list covers. */
+/** The numbers that a list should have, according to the user's options. */
 export interface Extent {
   /** The list should have the numbers of these days, and needs no others. */
   readonly days?: Days | undefined;

@@ -97,7 +97,7 @@ export interface Repaired {
   readonly repairs: Repairs;
 }
 
-/** What a step has to say: why it failed, or what the user should know. */
+/** A step's messages for the user: why it failed, and its warnings. */
 export interface Remarks {
   readonly problems: string[];
   readonly warnings: string[];
