@@ -9,8 +9,9 @@ const senders = new WeakMap<object, string>();
 
 NodeConnection.prototype.attempt = new Proxy(NodeConnection.prototype.attempt, {
   async apply(attempt, node: NodeConnection, given) {
-    const response: object = await Reflect.apply(attempt, node, given);
-    senders.set(response, node.address);
+    const response: unknown = await Reflect.apply(attempt, node, given);
+    // This runs for every connection in the process, and an attempt can return any value.
+    if (typeof response === "object" && response !== null) senders.set(response, node.address);
     return response;
   },
 });
