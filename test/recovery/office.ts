@@ -93,6 +93,16 @@ export async function openOffice(t: Test) {
       await folio(`void ${prefix} ${number} --reason cancelled`);
       await sql("UPDATE invoices SET voided_at = now() WHERE prefix = $1 AND number = $2", [prefix, number]);
     },
+    /** Sends one draw, without the retries of a client. @returns the response's status and text */
+    async tryToDraw(prefix: string) {
+      const request = {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ prefix }),
+      };
+      const response = await fetch(`http://${server.FOLIO_SERVER}/api/v1/next`, request);
+      return { status: response.status, text: await response.text() };
+    },
     /** The end of each sequence's audit trail. */
     trail: async () => Promise.all(["INV", "acme:CN"].map((prefix) => latestRecord(server.FOLIO_SERVER, prefix))),
     archivedUntil: () => archivedUntil,

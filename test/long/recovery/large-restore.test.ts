@@ -19,6 +19,7 @@ const PRINT_USAGE = `process.on("exit", () => {
   const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
   console.error("usage: %d s of CPU time, %d MiB", Math.round((userCPUTime + systemCPUTime) / 1e6), maxRSS >> 10);
 });`;
+const PAUSED = { status: 503, text: /(?=.*NOT_EXECUTED).*Draws are paused/ };
 const skip = withoutPostgres();
 
 /** Two years of books. The archive lacks the last draws, an old number's void and a corrected date. */
@@ -86,7 +87,7 @@ t.test("a restore brings back all that a large and a quiet sequence lost", { ski
   t.equal(code, 0, "the lists agree", { output });
   t.match(output, /^INV: .*: 5 to import, 1 to void, 1 to redate$.*^acme:CN: .*: 2 to import$/ms);
   t.match(output, "Imported: 7. Voided: 1. Redated: 1.");
-  t.match(await office.shell("folio next INV --deadline 200"), { code: 6, output: /paused/ });
+  t.match(await office.tryToDraw("INV"), PAUSED);
 
   const trail = await office.trail();
   t.match(await timed("again", () => office.shell(`${FINISH} --yes`)), { code: 0, output: "The skipping has ended" });
@@ -105,7 +106,7 @@ t.test("with a distance of 1, a list without this year or a sequence keeps draws
     code: 4,
     output: new RegExp(`in no list \\(\\d+ of ${lastYear}\\)`),
   });
-  t.match(await office.shell("folio next INV --deadline 200"), { code: 6, output: /paused/ });
+  t.match(await office.tryToDraw("INV"), PAUSED);
   t.has(await finishAfter(EXPORT), { code: 0 });
   t.same((await office.folio("gaps INV --state skipped")).gaps, [], "a distance of 1 leaves no gap");
   await checkBooks(t, office, books);
