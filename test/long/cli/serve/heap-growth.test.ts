@@ -7,6 +7,9 @@ const HEAP_GROWTH = new URL("../../../../src/cli/serve/heap-growth.js", import.m
 /**
  * A program that allocates memory, and prints the old generation's peak size before each full collection. It runs in
  * its own process, because the V8 flags that it sets affect the whole process.
+ *
+ * It allocates nothing while V8 is marking. Whatever is allocated then survives the collection, so the peaks would
+ * depend on how much CPU time the marking gets.
  */
 const PROGRAM = `
   import { constants, PerformanceObserver } from "node:perf_hooks";
@@ -17,10 +20,15 @@ const PROGRAM = `
   const mebibyte = () => Array.from({ length: 1024 }, () => new Array(122).fill(0));
   const peaks = [];
   let peak = 0;
+  let isMarking = false;
   new PerformanceObserver((list) => {
-    if (!list.getEntries().some(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) return;
-    peaks.push(Math.round(peak / 2 ** 20));
-    peak = 0;
+    for (const { detail } of list.getEntries()) {
+      if (detail.kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) isMarking = true;
+      if (detail.kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue;
+      peaks.push(Math.round(peak / 2 ** 20));
+      peak = 0;
+      isMarking = false;
+    }
   }).observe({ entryTypes: ["gc"] });
   collectLessOften();
   // Each mebibyte lives long enough to reach the old generation, and is then replaced.
@@ -28,7 +36,8 @@ const PROGRAM = `
   for (let turn = 0; peaks.length < collections; turn++) {
     live[turn % liveMebibytes] = mebibyte();
     peak = Math.max(peak, getHeapSpaceStatistics().find((space) => space.space_name === "old_space").space_used_size);
-    await setImmediate();
+    do await setImmediate();
+    while (isMarking);
   }
   console.log(JSON.stringify(peaks));`;
 
@@ -41,9 +50,9 @@ async function peakMebibytes(liveMebibytes: number, collections: number): Promis
 }
 
 t.test("a heap with a steady 50 MiB of live data keeps growing to about 192 MiB between collections", async (t) => {
-  const peaks = (await peakMebibytes(50, 14)).slice(4);
-  // V8 also has its own reasons for a collection, especially on a busy machine.
-  const usual = peaks.filter((peak) => peak > 140 && peak < 280);
+  const peaks = (await peakMebibytes(50, 16)).slice(6);
+  // V8 also has its own reasons for a collection, especially on a busy machine. Its own limit is near 216 MiB.
+  const usual = peaks.filter((peak) => peak > 140 && peak < 210);
   t.ok(usual.length >= 8, `nearly all of ten collections start near 192 MiB: ${peaks}`);
 });
 
