@@ -113,6 +113,8 @@ t.test("one click has one effect, although the browser resends its request", { s
     await page.locator("dialog[open]").waitFor({ state: "detached" });
     await go(path);
     if (opener !== "") await button(opener).click();
+    // A dialog opens a frame after the click. Until then, "Revoke" would match the page's button, not the dialog's.
+    await page.locator("dialog:not([open])").waitFor({ state: "detached" });
     for (const [label, value] of Object.entries(fields)) {
       if (value === true) await form.getByLabel(label).check();
       else if (label === "file") {
