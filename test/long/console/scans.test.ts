@@ -172,6 +172,12 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
     });
   }
 
+  await step("a quick second Enter counts if text was inserted before it without keys", async (t) => {
+    await field.click();
+    await hit(...strokes("mug\r", 150), { text: "1", gapMs: 5 }, { text: "7", gapMs: 5 }, ...ENTER);
+    await cartHas(t, "1 Soap");
+  });
+
   await step("a dead key doesn't split a scan outside the fields", async (t) => {
     await hit(...strokes("CAF", 5), { key: "Dead", gapMs: 5 }, ...strokes("É-1\r", 5));
     await cartHas(t, "1 Coffee");

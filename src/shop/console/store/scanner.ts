@@ -60,8 +60,16 @@ export function listenForScans({ onScan, onSearch }: Listener): () => void {
     // Outside a field, a space would press the focused button, and a slash may open the browser's own search.
     else if (burst !== undefined && fieldOf(event) === undefined) event.preventDefault();
   };
+  // Pasted text comes without keys. An Enter that follows it is no second line break, however soon it comes.
+  const onInput = ({ isTrusted }: Event): void => {
+    if (isTrusted) reportedAtMs = Number.NEGATIVE_INFINITY;
+  };
   addEventListener("keydown", onKey, { capture: true });
-  return () => removeEventListener("keydown", onKey, { capture: true });
+  addEventListener("input", onInput, { capture: true });
+  return () => {
+    removeEventListener("keydown", onKey, { capture: true });
+    removeEventListener("input", onInput, { capture: true });
+  };
 }
 
 function fieldOf({ target }: KeyboardEvent): HTMLInputElement | undefined {
