@@ -25,6 +25,11 @@ export interface UnknownJump {
   readonly invoked: number;
 }
 
+interface UnknownCalls {
+  readonly draws: readonly UnknownDraw[];
+  readonly jumps: readonly UnknownJump[];
+}
+
 const SEARCH_STEPS_MAX = 200_000;
 
 export type Filling = "filled" | "open" | "undecided";
@@ -35,11 +40,7 @@ export type Filling = "filled" | "open" | "undecided";
  * later one, and the search only needs to track how many draws of each size it has used. With one size and one step
  * it never branches. `steps` are the values that the sequence's step may have had.
  */
-export function fillHoles(
-  holes: readonly Hole[],
-  steps: readonly number[],
-  unknown: { readonly draws: readonly UnknownDraw[]; readonly jumps: readonly UnknownJump[] },
-): Filling {
+export function fillHoles(holes: readonly Hole[], steps: readonly number[], unknown: UnknownCalls): Filling {
   const ordered = [...holes].sort((a, b) => a.deadline - b.deadline);
   const filling = new HoleSearch(ordered, steps, unknown).run();
   if (filling !== "undecided") return filling;
@@ -50,7 +51,18 @@ export function fillHoles(
     const { left, draws } = matchExactly(ordered, steps, { draws: unknown.draws, least });
     if (new HoleSearch(left, steps, { ...unknown, draws }).run() === "filled") return "filled";
   }
-  return "undecided";
+  const isFilled = new HoleSearch(shortestFirst(ordered, unknown), steps, unknown).run() === "filled";
+  return isFilled ? "filled" : "undecided";
+}
+
+/**
+ * Holes that the same calls can fill may be searched in any order. This puts the shortest of them first, so that a hole
+ * of 13 054 doesn't take all three draws of 4173 while a hole of 4189 needs one.
+ */
+function shortestFirst(holes: readonly Hole[], { draws, jumps }: UnknownCalls): Hole[] {
+  const starts = [...draws, ...jumps].map(({ invoked }) => invoked).sort((a, b) => a - b);
+  const callsFor = ({ deadline }: Hole) => countUpTo(starts, deadline);
+  return [...holes].sort((a, b) => callsFor(a) - callsFor(b) || a.to - a.from - (b.to - b.from));
 }
 
 /**
@@ -93,11 +105,7 @@ class HoleSearch {
   readonly #failed = new Set<string>();
   #steps = 0;
 
-  constructor(
-    holes: readonly Hole[],
-    steps: readonly number[],
-    { draws, jumps }: { readonly draws: readonly UnknownDraw[]; readonly jumps: readonly UnknownJump[] },
-  ) {
+  constructor(holes: readonly Hole[], steps: readonly number[], { draws, jumps }: UnknownCalls) {
     this.#holes = holes;
     this.#jumps = jumps;
     const bySize = new Map<number, number[]>();

@@ -277,3 +277,19 @@ t.test(
     t.end();
   },
 );
+
+t.test("the history checker keeps a large draw for a shorter gap that comes later (seed 675850)", (t) => {
+  const sizes = { 1: 390, 2: 8, 3: 3, 4: 7, 5: 6, 6: 3, 7: 13, 9: 17, 1619: 4, 2832: 1, 3561: 5, 3594: 3, 4173: 3 };
+  const draws: UnknownDraw[] = Object.entries(sizes).flatMap(([size, times]) =>
+    Array.from({ length: times }, (_, time) => ({ id: `${size}.${time}`, count: Number(size), invoked: 1 })),
+  );
+  const lengths = [7, 13_054, 1, 3, 4189, 4, 2, 14, 3601, 3564, 1, 2, 1, 10, 2, 9];
+  const holes: Hole[] = lengths.map((length, place) => {
+    return { epoch: 0, isAtLeast: false, from: 20_000 * place, to: 20_000 * place + length, deadline: 10 + place };
+  });
+  t.equal(fillHoles(holes, [1], { draws, jumps: [] }), "filled");
+  const early: Hole = { epoch: 0, isAtLeast: false, from: 900_000, to: 950_000, deadline: 2 };
+  const late: UnknownDraw = { id: "late", count: 50_000, invoked: 3 };
+  t.not(fillHoles([...holes, early], [1], { draws: [...draws, late], jumps: [] }), "filled");
+  t.end();
+});
