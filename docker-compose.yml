@@ -16,7 +16,6 @@ x-logging: &logging
   options: { max-size: 10m, max-file: "3" }
 
 x-env-file: &env-file
-  - { path: cluster/earlier-images.env, required: false }
   - { path: .env, required: false }
 
 x-node: &node
@@ -73,8 +72,23 @@ x-not-for-nodes: &not-for-nodes
   FOLIO_GRAFANA_PASSWORD: ""
   FOLIO_KEEP_BACKUPS: ""
 
+# These can also come from the shell or an --env-file. Backups and restores need them too.
+x-passed-on: &passed-on
+  FOLIO_API_KEYS:
+  FOLIO_ADMIN_API_KEYS:
+  FOLIO_MONITORING_KEYS:
+  FOLIO_TRUSTED_PROXIES:
+  FOLIO_LOG_LEVEL:
+  FOLIO_LOG_REQUESTS:
+  FOLIO_SHUTDOWN_DRAIN_MS:
+  FOLIO_HOLD_LEVEL:
+  FOLIO_ORDERS_ENABLED:
+  FOLIO_USERS_PORT:
+  FOLIO_ORDERS_PORT:
+  FOLIO_AUDIT_LOGS_PORT:
+
 x-common: &common
-  <<: *not-for-nodes
+  <<: [*not-for-nodes, *passed-on]
   # Advice then names cluster/compose.sh.
   FOLIO_COMPOSE: "true"
 
@@ -97,25 +111,16 @@ x-settings: &settings
   GRPC_PORT: "9090"
   PEER_PORT: "7070"
   DATA_DIR: /data
+  # Ports are only published on loopback, and the containers have their own network, so a trial needs neither keys nor
+  # certificates. These two never weaken API_KEYS or PEER_TLS_DIR. Set those before you publish a port on another address.
+  ALLOW_ANONYMOUS: ${ALLOW_ANONYMOUS:-true}
+  ALLOW_PLAIN_PEERS: ${ALLOW_PLAIN_PEERS:-true}
   SEQUENCES_FILE: /etc/folio/sequences.yaml
   SIGNING_KEY_FILE: ${SIGNING_KEY_FILE:+/signing-key.pem}
   FOLIO_SIGNING_KEY_FILE: ${FOLIO_SIGNING_KEY_FILE:+/signing-key.pem}
   AUTO_REJOIN: ${AUTO_REJOIN:-true}
   # The proxy checks /ready twice a second.
   SHUTDOWN_DRAIN_MS: ${FOLIO_SHUTDOWN_DRAIN_MS:-${SHUTDOWN_DRAIN_MS:-1000}}
-  # These can also come from the shell or an --env-file.
-  FOLIO_API_KEYS:
-  FOLIO_ADMIN_API_KEYS:
-  FOLIO_MONITORING_KEYS:
-  FOLIO_TRUSTED_PROXIES:
-  FOLIO_LOG_LEVEL:
-  FOLIO_LOG_REQUESTS:
-  FOLIO_SHUTDOWN_DRAIN_MS:
-  FOLIO_HOLD_LEVEL:
-  FOLIO_ORDERS_ENABLED:
-  FOLIO_USERS_PORT:
-  FOLIO_ORDERS_PORT:
-  FOLIO_AUDIT_LOGS_PORT:
 
 x-voter: &voter
   <<: *settings
@@ -123,14 +128,14 @@ x-voter: &voter
   LEAVE: "false"
   # These nodes create the cluster. The others join it.
   PEERS: ${FOLIO_PEERS:-1=folio-1:7070,2=folio-2:7070,3=folio-3:7070}
-  # Earlier images don't start with both PEERS and JOIN.
+  # Voters find each other through PEERS, whatever .env says.
   JOIN: ""
   # If the first three lose their volumes, they find these and don't create a second cluster.
   OTHER_PEERS: folio-4:7070,folio-5:7070
 
 x-later-voter: &later-voter
   <<: *voter
-  # Earlier images must find their own id here.
+  # These two find their own id in PEERS, and join the running cluster.
   PEERS: ${FOLIO_PEERS:-1=folio-1:7070,2=folio-2:7070,3=folio-3:7070,4=folio-4:7070,5=folio-5:7070}
 
 x-learner: &learner
@@ -297,7 +302,7 @@ services:
       start_period: 30m
     env_file: *env-file
     environment:
-      <<: *not-for-nodes
+      <<: [*not-for-nodes, *passed-on]
       FOLIO_SERVER: folio-1:8080,folio-2:8080,folio-3:8080
       # Default: the first of ADMIN_API_KEYS.
       FOLIO_API_KEY: ${FOLIO_BACKUP_KEY:-}

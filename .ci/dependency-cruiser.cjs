@@ -23,7 +23,7 @@ const builtIns = "^[a-z_:/0-9]+$";
 const pureBuiltIns = "^(node:)?(crypto|buffer|util|assert|events)$";
 /** Libraries that become part of folio itself, and so are installed for its build only. */
 const bundled =
-  "^node_modules/(@aws-sdk/client-s3|@commander-js/extra-typings|@fastify/[^/]+|@grpc/reflection|@peculiar/x509|@opentelemetry/[^/]+|@zip.js/zip.js|close-with-grace|opossum|csv-parse|fast-json-stringify|fastify|fflate|find-my-way|grpc-health-check|jose|pg|pino|prom-client|reflect-metadata|saxen|stream-chain|stream-json|string-width|typebox|yaml)/";
+  "^node_modules/(@aws-sdk/client-s3|@commander-js/extra-typings|@exodus/bytes|@fastify/[^/]+|@grpc/reflection|@peculiar/x509|@opentelemetry/[^/]+|@zip.js/zip.js|close-with-grace|opossum|csv-parse|dotenv|fast-json-stringify|fastify|fflate|find-my-way|grpc-health-check|jose|pg|pino|prom-client|reflect-metadata|saxen|stream-chain|stream-json|string-width|typebox|yaml)/";
 const wire = "^node_modules/@bufbuild/protobuf/";
 const raftTypes = "^src/raft/core/";
 /** How a configuration is written: the same in the log, in the state and between peers. */
@@ -150,7 +150,7 @@ module.exports = {
       [
         "^src/(shop/domain|generated/folio)/$1/",
         raftMachine,
-        "^src/lib/(assert|messages|sender)\\.ts$",
+        "^src/lib/(assert|messages|search-text|sender)\\.ts$",
         pureBuiltIns,
         wire,
       ],
@@ -282,22 +282,22 @@ module.exports = {
     ),
     only(
       "number-lists-see-the-domain",
-      "^src/(imports/(spreadsheet|number-lists)|shop/lists)/",
+      "^src/(lists/(spreadsheet|number-lists)|shop/lists)/",
       [
-        "^src/(imports/(spreadsheet|number-lists)|shop/lists)/",
+        "^src/(lists/(spreadsheet|number-lists)|shop/lists)/",
         "^src/api-calls/local-day\\.ts$",
-        "^src/lib/(csv-writer|shell-word|spreadsheet-formula|text-encoding|time)\\.ts$",
+        "^src/lib/(csv-writer|shell-word|spreadsheet-formula|time)\\.ts$",
         sequenceRules,
         productFields,
-        "^node_modules/(csv-parse|fflate|saxen)/",
+        "^node_modules/(@exodus/bytes|csv-parse|fflate|saxen)/",
         builtIns,
       ],
       "Imported lists are parsed with the domain's code, and without a server.",
     ),
     only(
       "import-needs-no-server",
-      "^src/imports/(?!spreadsheet/|number-lists/)",
-      ["^src/(api-calls|imports)/", sequenceRules, "^src/lib/(assert|csv-writer|shell-word|time)\\.ts$", builtIns],
+      "^src/lists/(?!spreadsheet/|number-lists/)",
+      ["^src/(api-calls|lists)/", sequenceRules, "^src/lib/(assert|csv-writer|shell-word|time)\\.ts$", builtIns],
       "An import is planned from lists and the numbering rules. Its caller supplies the connection.",
     ),
     only(
@@ -315,7 +315,7 @@ module.exports = {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
           "^src/(api/(auth|observability)|node/telemetry)/",
-          "^src/lib/(access-problem|administration|assert|errors|escape-invisible|properties|thrown)\\.ts$",
+          "^src/lib/(access-problem|administration|assert|errors|escape-invisible|net/loopback|properties|thrown)\\.ts$",
           "^src/config/parsers\\.ts$",
           "^src/sequence/public/(definitions|names|requests)\\.ts$",
           "^src/api/backend\\.ts$",
@@ -328,7 +328,7 @@ module.exports = {
       "^src/(shop/)?client/",
       [
         "^src/(shop/)?client/",
-        "^src/lib/(older-phrases|rejected-positions|similar-names)\\.ts$",
+        "^src/lib/(rejected-positions|similar-names)\\.ts$",
         "^src/generated/(sequentialid|folio_client)/",
         "^src/generated/routes\\.ts$",
         "^node_modules/",
@@ -358,7 +358,7 @@ module.exports = {
       [
         "^src/(console|sequence|shop/(console|lists))/",
         productFields,
-        "^src/(doctor/|imports/([^/]+|(importing|reconciling)/[^/]+|number-lists/question|spreadsheet/rows)\\.ts$)",
+        "^src/(doctor/|lists/([^/]+|(importing|reconciling)/[^/]+|number-lists/question|spreadsheet/rows)\\.ts$)",
         "^src/api-calls/(audit-reader|calls|counter-labels|format-history|pages|period-report|rate-limit|reset-warnings|responses|today|typed-counters|unconfirmed)\\.ts$",
         "^docs/operations/alerts\\.md$",
       ],
@@ -445,7 +445,7 @@ module.exports = {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
           "^src/(config|shop/settings)/",
-          "^src/lib/(access-problem|similar-names|text-encoding|thrown|net/loopback)\\.ts$",
+          "^src/lib/(access-problem|similar-names|thrown|net/loopback)\\.ts$",
           "^src/api/auth/(caller-name|roles|token-claims)\\.ts$",
           "^src/shop/api/users/token-issuer\\.ts$",
         ],

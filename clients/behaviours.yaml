@@ -41,7 +41,7 @@
 #   gathers         a node behind a proxy that holds all draws, unary or streamed, until 40 have arrived
 #   loses-streams   like gathers, but a stream's connection is cut at its first response
 #   hangs-streams   like gathers, but nothing on a stream gets through
-#   knows-no-streams  like gathers, but an older node that doesn't support streams
+#   knows-no-streams  like gathers, but behind a proxy that doesn't support streams
 #   stalls          a node behind a proxy that holds everything until 257 draws or other calls have arrived
 #   tls, mutual-tls a node behind TLS; the second one also asks for the client's certificate
 

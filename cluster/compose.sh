@@ -48,9 +48,9 @@ is_ready() {
 }
 
 # Whether a node reaches all voters. The command runs in that node's container, because the other containers may
-# already have new keys or certificates. Earlier images have no `folio` command, and always pass.
+# already have new keys or certificates.
 has_all_voters() {
-  members=$(compose exec -T "$1" sh -c '! command -v folio >/dev/null || folio members -o csv' </dev/null) || return 1
+  members=$(compose exec -T "$1" folio members -o csv </dev/null) || return 1
   ! echo "$members" | grep -q ',voter,false,'
 }
 
@@ -94,8 +94,28 @@ create_backups_volume() {
     docker volume create --label "com.docker.compose.project=$project" --label com.docker.compose.volume=backups "${project}_backups" >/dev/null
 }
 
+# Before 0.24.0, a node could draw although a restore was never finished. Upgraded, it would pause and still be ready.
+# Below level 17, a node that is upgraded alone never gets ready.
+require_rolling_upgrade() {
+  for voter in $(voters); do
+    is_healthy "$voter" || continue
+    status=$(compose exec -T "$voter" folio members -o json </dev/null) ||
+      fail "the status of $voter could not be read, so nothing was restarted"
+    case $status in
+      *'"draws_paused": true'*) ;;
+      *'"skipping": {'*)
+        fail "the cluster is still skipping after a restore, and the upgrade would pause all draws, so nothing was restarted. If the lost numbers are imported, run folio end-skipping: see docs/reference/versions.md#version-0240"
+        ;;
+    esac
+    level=$(echo "$status" | sed -n 's/^  "level": \([0-9]*\).*/\1/p')
+    [ "${level:-0}" -ge 17 ] ||
+      fail "the cluster is below level 17, so its nodes must restart together, and nothing was restarted: see docs/upgrades.md#below-level-17"
+  done
+}
+
 upgrade() {
   [ -n "$(services 'folio-[0-9]+')" ] || fail "there is no cluster to upgrade: run docker compose up -d --wait"
+  require_rolling_upgrade
   [ -z "$(compose ps --quiet proxy)" ] || run_in proxy 'haproxy -c -f /usr/local/etc/haproxy/haproxy.cfg' </dev/null ||
     fail "the proxy wouldn't start with these settings, so nothing was restarted"
   docker compose build
@@ -245,7 +265,7 @@ choose_survivor() {
   survivor=$(newest_log "$surveys")
   summarize folio "$surveys"
   # Damaged data is left out, but a volume that just couldn't be read may have the newest log.
-  examined=$(echo "$surveys" | sed -nE 's/^([0-9]) @(log|failed other).*/\1/p' | tr -d '\n')
+  examined=$(echo "$surveys" | sed -nE 's/^([0-9]) @(log|failed other proven=true).*/\1/p' | tr -d '\n')
   unread=$(echo "$surveys" | sed -n "/^[0$examined] /d; s/^\([0-9]\) .*/\1/p" | head -n 1)
   if [ -z "$unread" ] && [ -n "$survivor" ] && [ "$(clusters_in "$surveys" | wc -l)" -eq 1 ]; then return; fi
   if echo "$surveys" | grep -q '^[0-9] @failed archive'; then
@@ -287,7 +307,6 @@ recover() {
   stop_nodes
   trap 'give_up recovered 2' INT HUP TERM PIPE
   surveys=$(survey $candidates) || give_up recovered 2
-  surveys=$(with_data "$surveys") || give_up recovered 2
   choose_survivor
   confirm_survivor folio || give_up recovered 2
   trap - INT HUP TERM PIPE

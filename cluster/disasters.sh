@@ -57,49 +57,11 @@ SURVEY='
     shift 2
   done'
 
-# Images up to 0.14.0 print no data. These two definitions are the only ones that match their sentences, which can no
-# longer change. Don't update them when you reword a message.
-OLDER_DISTANCE_ADVICE='^(--safety-distance auto |If all nodes stopped |No safety distance )'
-# Adds the data to the surveys of such an image, and leaves other surveys as they are.
-with_data() {
-  printf '%s\n' "$1" | LC_ALL=C awk -v killed="$KILLED" '
-    /^[0-9] @/ { has_data[$1] = 1 }
-    !/^[0-9] / || ($1 in has_data) { print; next }
-    /pass --yes/ { next }
-    { print }
-    /^. node .* in cluster / {
-      print $1, "@summary", substr($0, 3)
-      cluster[$1] = $0; sub(/.* in cluster /, "", cluster[$1]); sub(/ .*/, "", cluster[$1])
-      kind[$1] = $4
-    }
-    /^. log ends at entry [0-9]+ of term [0-9]/ {
-      print $1, "@summary", substr($0, 3)
-      term = $9; sub(/[^0-9].*/, "", term)
-      log_end[$1] = "term=" term " index=" $6
-    }
-    /may issue duplicate numbers/ { suspect[$1] = 1 }
-    /^. - Members / { for (i = 4; i < NF; i++) if ($i ~ /^[0-9]+$/) others[$1] = others[$1] "," $i }
-    /^. folio: / { complained[$1] = 1 }
-    # What a killed command has printed was only a warning, and its data may be intact.
-    index($0, killed) { delete complained[$1] }
-    / is in use/ { failure[$1] = "in-use" }
-    /unset BACKUP_TO/ { failure[$1] = "archive" }
-    END {
-      for (id = 1; id <= 9; id++) {
-        if (id in has_data) continue
-        is_suspect = (id in suspect) ? "true" : "false"
-        if (id in log_end) print id, "@log cluster=" cluster[id], "kind=" kind[id], log_end[id], "suspect=" is_suspect, "others=" substr(others[id], 2)
-        if (id in failure) print id, "@failed", failure[id]
-        else if ((id in complained) && !(id in log_end)) print id, "@failed other"
-      }
-    }'
-}
-
 without_data() { printf '%s\n' "$1" | sed '/^[0-9] @/d'; }
 
 # The preview of a restore, without the rows and sentences about the proposed safety distance.
 without_distance() {
-  printf '%s\n' "$1" | grep -vE -e '^@distance |proposed_safety_distance|distance_if_stopped' -e "$OLDER_DISTANCE_ADVICE"
+  printf '%s\n' "$1" | grep -vE -e '^@distance |proposed_safety_distance|distance_if_stopped'
 }
 
 with_distance() { printf '%s\n' "$1" | sed 's/^@distance //'; }
@@ -145,10 +107,6 @@ confirm_survivor() {
   if has_majority; then
     echo "Warning: a majority of the voters still has its data. If they only can't start or reach each other, fix that instead: nothing is lost."
   fi
-  # Images up to 0.15.0 report a system error like damage.
-  for unproven in $(echo "$surveys" | sed -n 's/^\([0-9]\) @failed other$/\1/p'); do
-    echo "Warning: $1-$unproven is left out, but this image can't tell damage from a system error, such as a full disk or a missing permission. Read its error above: if its data is intact and newer, numbers may be issued twice."
-  done
   [ -z "${2:-}" ] || echo "Warning: $2"
   ask "This continues with only the data of $1-$survivor, and moves that of the other nodes aside."
   [ "$answer" = yes ]

@@ -12,6 +12,13 @@ sequences:
   PO:
     format_template: "%s%08d"
     description: "Purchase orders" # PO00000001
+  SO:
+    format_template: "%s%06d"
+    description: "Sales orders" # SO000001
   QUO:
     format_template: "%s%06d"
     description: "Quotations" # QUO000001
+  INVOICE:
+    format_template: "%s%06d"
+    gap_policy: reuse
+    description: "Invoices of several sites, and the demos" # INVOICE000001

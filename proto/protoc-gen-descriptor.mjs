@@ -1,9 +1,12 @@
 // A protoc plugin: writes the descriptor of every .proto file as a TypeScript module, because server
-// reflection needs it at run time and tsc copies nothing but TypeScript.
+// reflection needs it at run time and tsc copies nothing but TypeScript. The module also lists each RPC's fields, which
+// a starting node compares with its schemas: parsing the descriptor for that would slow down the start.
 //
 // Speaks google.protobuf.compiler (plugin.proto): CodeGeneratorRequest on stdin, CodeGeneratorResponse on stdout.
 import { readFileSync, writeFileSync } from "node:fs";
+import { fromBinary } from "@bufbuild/protobuf";
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 
 const FILE_TO_GENERATE = 1;
 const PROTO_FILE = 15;
@@ -26,6 +29,23 @@ function readDescriptor(bytes) {
   return { name, bytes: writer.finish() };
 }
 
+/** A line for each RPC of the file. The fields of a nested message follow its own name, as in `documents.site`. */
+function rpcFieldLines(descriptor) {
+  const file = fromBinary(FileDescriptorProtoSchema, descriptor.bytes);
+  const messages = new Map(file.messageType.map((message) => [`.${file.package}.${message.name}`, message.field]));
+  const pathsOf = (type) =>
+    (messages.get(type) ?? []).flatMap(({ name, typeName }) => [
+      name,
+      ...pathsOf(typeName).map((path) => `${name}.${path}`),
+    ]);
+  return file.service
+    .flatMap(({ method }) => method)
+    .map(({ name, inputType, outputType }) => {
+      const [request, response] = [inputType, outputType].map((type) => JSON.stringify(pathsOf(type)));
+      return `  ${name[0].toLowerCase()}${name.slice(1)}: { request: ${request}, response: ${response} },`;
+    });
+}
+
 function moduleText(descriptor) {
   const lines = Buffer.from(descriptor.bytes)
     .toString("base64")
@@ -39,6 +59,11 @@ function moduleText(descriptor) {
     "export const fileDescriptor: string = [",
     ...lines,
     '].join("");',
+    "",
+    "/** The fields of each RPC's messages, including nested ones. */",
+    "export const rpcFields = {",
+    ...rpcFieldLines(descriptor),
+    "};",
     "",
   ].join("\n");
 }

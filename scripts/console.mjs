@@ -35,7 +35,10 @@ const onDemand = {
   name: "on demand",
   setup(bundler) {
     bundler.onResolve(
-      { filter: /^\.\/(dashboard|findings|lists|plot|product-lists|report-text|samples|shop-views|zip)\.js$/ },
+      {
+        filter:
+          /^\.\/(dashboard|findings|lists|month-end-page|plot|product-lists|report-text|samples|shop-views|zip)\.js$/,
+      },
       ({ path, kind }) => (kind === "dynamic-import" ? { path, external: true } : undefined),
     );
   },
@@ -93,6 +96,7 @@ const options = {
 /** The pages that console.js loads on demand, and the folders whose code goes into their bundles. */
 const PAGE_BUNDLES = [
   { entry: "src/console/dashboard/dashboard.tsx", folder: "src/console/dashboard" },
+  { entry: "src/console/month-end/month-end-page.tsx", folder: "src/console/month-end" },
   { entry: "src/shop/console/shop-views.tsx", folder: "src/shop" },
 ];
 

@@ -26,8 +26,9 @@ const rules = [
   {
     folders: [
       "src/cli/",
+      "src/number-rows/",
       "src/api-calls/",
-      "src/imports/",
+      "src/lists/",
       "src/doctor/",
       "src/verify/",
       "src/console/",
@@ -41,8 +42,8 @@ const rules = [
 /** How often a file may read the local clock, and why. None of these resolves a day or an age for a running cluster. */
 const localUses = {
   "src/console/api/connection.ts": [1, "when the user sent a write, which may have reached no node"],
-  "src/imports/read-files.ts": [1, "an example of the format, in an error message"],
-  "src/imports/number-lists/date-column.ts": [1, "rules out two-digit years that are far in the future"],
+  "src/lists/read-files.ts": [1, "an example of the format, in an error message"],
+  "src/lists/number-lists/date-column.ts": [2, "rules out years that are far in the future"],
   "src/cli/backup/backup.ts": [2, "the names of files, and a log line"],
   "src/cli/backup/restore.ts": [1, "no cluster is running"],
   "src/cli/cluster/certs.ts": [1, "certificates are issued without a cluster"],
@@ -50,7 +51,8 @@ const localUses = {
   "src/cli/doctor/doctor.ts": [1, "a diagnosis can't rely on the clocks that it examines"],
   "src/cli/launcher/command.ts": [1, "certificates for nodes on this machine"],
   "src/cli/launcher/launcher.ts": [1, "the name of a folder"],
-  "src/cli/number-rows/numbering.ts": [1, "a metric's timestamp, which dates no number"],
+  "src/cli/number-rows/command.ts": [1, "rejects a --switched-at in the future, before any cluster is called"],
+  "src/number-rows/numbering.ts": [1, "a metric's timestamp, which dates no number"],
   "src/console/app.tsx": [1, "when the browser last heard from a node"],
   "src/console/cluster/cluster-page.tsx": [1, "when the browser saw an event"],
   "src/console/cluster/findings.ts": [1, "a diagnosis can't rely on the clocks that it examines"],

@@ -11,9 +11,10 @@ const layers = [
   "recovery",
   "node",
   "api-calls",
-  "imports",
+  "lists",
   "verify",
   "doctor",
+  "number-rows",
   "cli",
   "console",
 ];

@@ -27,10 +27,7 @@ function isLevel(node) {
   const text = (ts.isCallExpression(node) ? node.expression : node).getText();
   if (ts.isParenthesizedExpression(node)) return isLevel(node.expression);
   if (ts.isBinaryExpression(node)) return isLevel(node.left) || isLevel(node.right);
-  return (
-    /(level|level\.inForce|levelInForce|levelOf|levelFor)$|_LEVELS\./i.test(text) &&
-    !/(reorder|log)_?level$/i.test(text)
-  );
+  return /(level|level\.inForce|levelOf|levelFor)$|_LEVELS\./i.test(text) && !/(reorder|log)_?level$/i.test(text);
 }
 
 /** Whether the expression names a particular level. The first and the newest are only bounds, and 0 means none. */

@@ -107,12 +107,17 @@ function findPrintedLinks(source) {
 }
 
 /**
- * Collects the links to the manual that this version or any earlier release shows to users, since all must keep
- * working. Versions that git can't read are skipped: a shallow clone lacks the releases, and a source archive has no
+ * Collects the links to the manual that this version or the last release shows to users, since both must keep
+ * working. A version that git can't read is skipped: a shallow clone lacks the release, and a source archive has no
  * git data at all.
  */
 function readPrintedLinks() {
-  const versions = [[], ...readVersions().releases.map(({ commit }) => [commit])];
+  const versions = [
+    [],
+    ...readVersions()
+      .releases.slice(-1)
+      .map(({ commit }) => [commit]),
+  ];
   const found = versions
     .map((commit) =>
       spawnSync("git", ["grep", "-hI", "docs/", ...commit, "--", ...SHIPPED], { cwd: root, encoding: "utf8" }),

@@ -5,7 +5,7 @@ import { readVersions } from "../../scripts/releases.mjs";
 import { CheckFailure } from "./outcome.mjs";
 
 export const name = "version";
-export const about = "a new level has a new minor version, and the changelog and version notes cover both";
+export const about = "a new level has a new minor version, and the changelog and version notes cover it";
 
 /** Ignores the patch version. */
 function compareMinor(a, b) {
@@ -48,7 +48,7 @@ export function run() {
   if (problem !== undefined) throw new CheckFailure(`${problem}. See docs/releasing.md.`);
   for (const [path, heading] of [
     ["CHANGELOG.md", `## ${version}`],
-    ["docs/reference/versions.md", `### Level ${level}`],
+    ["docs/reference/versions.md", `## Version ${version}`],
   ]) {
     const lines = readFileSync(join(root, path), "utf8").split(/\r?\n/);
     if (!lines.includes(heading)) throw new CheckFailure(`${path} needs the heading "${heading}"`);

@@ -87,8 +87,6 @@ jobs:
       - run: docker compose --profile proxy --profile monitoring pull proxy prometheus
       - run: npm run test:containers
       - run: npm test -- --grep Compose test/deploy/earlier-images.ts
-      - run: npm test -- --grep Compose test/deploy/other-images.ts
-        if: github.event_name == 'schedule' || github.ref_type == 'tag'
       - uses: actions/upload-artifact@v7
         if: failure()
         with:

@@ -34,7 +34,7 @@ const RULES = [
   {
     rule: "events",
     kind: "safety",
-    text: "A reader of events got every acknowledged draw and change once, in order.",
+    text: "A reader of events got every acknowledged draw and change once, in order, and no call reserved twice.",
   },
   { rule: "power cut", kind: "safety", text: "A power cut lost no acknowledged number." },
   { rule: "same state", kind: "safety", text: "No node reported that its state differs from another's." },

@@ -6,6 +6,8 @@ export interface NumberEvent {
   readonly change?: Change;
   readonly sequence: string;
   readonly document: string;
+  /** Only for a reservation, which has no document yet: the `correlation_id` under which its caller sent the document. */
+  readonly reservedFor?: string;
   readonly first: number;
   readonly last: number;
 }
@@ -72,6 +74,35 @@ function checkDraws(sequence: string, events: readonly NumberEvent[], calls: rea
 }
 
 /**
+ * Checks that the audit trail has at most one reservation for each call. The history alone can't show that a call was
+ * executed twice, because any other call with an unknown outcome would explain the extra number.
+ */
+function checkReservations(
+  sequence: string,
+  events: readonly NumberEvent[],
+  calls: readonly Call[],
+): Violation | undefined {
+  // Callers never retry a reservation, so each of these documents has one call.
+  const causes = new Map(calls.filter(({ op }) => op === "reserve").map((call) => [call.document, call]));
+  const reserved = new Map<string, number>();
+  for (const { reservedFor, first } of events) {
+    if (reservedFor === undefined) continue;
+    const cause = causes.get(reservedFor);
+    const violation = (problem: string): Violation => ({
+      rule: "events",
+      message: `${sequence}: ${problem}`,
+      calls: cause === undefined ? [] : [cause],
+    });
+    if (cause === undefined || cause.outcome === "failed")
+      return violation(`the reader got the reservation of ${first} although no call can have made it`);
+    const earlier = reserved.get(reservedFor);
+    if (earlier !== undefined) return violation(`one call was executed twice, and reserved ${earlier} and ${first}`);
+    reserved.set(reservedFor, first);
+  }
+  return undefined;
+}
+
+/**
  * @param cause the call that asked for this change, unless it certainly failed
  * @param earlier the calls behind the number's changes so far; undefined before the event of its draw
  */
@@ -122,6 +153,11 @@ export function checkEvents(events: readonly NumberEvent[], calls: readonly Call
   return [...new Set(events.map(({ sequence }) => sequence))].flatMap((sequence) => {
     const ownEvents = events.filter((event) => event.sequence === sequence);
     const ownCalls = calls.filter((call) => call.sequence === sequence);
-    return checkDraws(sequence, ownEvents, ownCalls) ?? checkChanges(sequence, ownEvents, ownCalls) ?? [];
+    return (
+      checkDraws(sequence, ownEvents, ownCalls) ??
+      checkReservations(sequence, ownEvents, ownCalls) ??
+      checkChanges(sequence, ownEvents, ownCalls) ??
+      []
+    );
   });
 }

@@ -12,7 +12,7 @@ export interface Request {
   readonly document: string;
   /** How many numbers the call asks for; 0 for a read. */
   readonly count: number;
-  /** The number that a confirm, release or void changes. Histories of 0.17.0 lack it. */
+  /** The number that a confirm, release or void changes. */
   readonly number?: number;
   /** A change names its number by these two, or else by the id of its reservation. */
   readonly full_number?: string | undefined;

@@ -1,19 +1,17 @@
 import type { Change } from "./history.js";
 
-/** The calls that not every system has, each with the first version of Folio that has it and can list its results. */
-const FIRST_VERSIONS = {
-  reserve: "0.9.0",
-  confirm: "0.9.0",
-  release: "0.9.0",
-  void: "0.9.0",
-  "draw list": "0.18.0",
-  "confirm list": "0.17.0",
-  "release list": "0.18.0",
-  "void list": "0.18.0",
-} as const;
-
-export type OptionalCall = keyof typeof FIRST_VERSIONS;
-export const OPTIONAL_CALLS = Object.keys(FIRST_VERSIONS) as readonly OptionalCall[];
+/** The calls that not every system has. */
+export const OPTIONAL_CALLS = [
+  "reserve",
+  "confirm",
+  "release",
+  "void",
+  "draw list",
+  "confirm list",
+  "release list",
+  "void list",
+] as const;
+export type OptionalCall = (typeof OPTIONAL_CALLS)[number];
 
 /** A kind of call that the callers leave out. */
 export interface MissingCall {
@@ -25,12 +23,6 @@ export const MISSING_IN_ETCD: readonly MissingCall[] = OPTIONAL_CALLS.map((call)
   call,
   reason: "not possible with etcd",
 }));
-
-export function missingInFolio(version: string): MissingCall[] {
-  const isNewer = (first: string) => first.localeCompare(version, "en", { numeric: true }) > 0;
-  const reason = `not possible with Folio ${version}`;
-  return OPTIONAL_CALLS.filter((call) => isNewer(FIRST_VERSIONS[call])).map((call) => ({ call, reason }));
-}
 
 /**
  * What a caller does with a number. It only makes a change once the call before it has succeeded, so no change can be

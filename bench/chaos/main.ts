@@ -11,6 +11,7 @@ import { folioVersion } from "../lib/version.js";
 import { CHECKS } from "./checks.js";
 import { requireCpuQuota } from "./cpu-quota.js";
 import { plant } from "./history.js";
+import { MISSING_IN_ETCD } from "./lives.js";
 import { runMeasurements } from "./measure.js";
 import { type ChaosOptions, chaosHelp, parseChaosOptions } from "./options.js";
 import { runOrders } from "./orders.js";
@@ -23,7 +24,7 @@ import { describeSettings, ignoredVariables, listSettings } from "./settings.js"
 import type { System } from "./system.js";
 import { composeFolio } from "./systems/compose-folio.js";
 import { builtProgram } from "./systems/local-folio.js";
-import { localSystems, missingInComparison } from "./systems/local-systems.js";
+import { localSystems } from "./systems/local-systems.js";
 import { runningFolio } from "./systems/running-folio.js";
 import { describeLink } from "./wire.js";
 
@@ -78,7 +79,7 @@ async function runSystem(system: System, options: ChaosOptions, pace: Run | unde
       pace,
       interruption,
       progress,
-      missingCalls: missingInComparison(options),
+      missingCalls: options.againstEtcd ? MISSING_IN_ETCD : [],
     });
   } finally {
     // After an interruption, a node may be paused or restarting. The exit kills them all instead.

@@ -96,7 +96,7 @@ ${FAULT_KINDS.map((kind) => `                       ${kind.padEnd(10)} ${FAULTS[
 ${FIGURE_NAMES.map((name) => `                       ${name.padEnd(13)} ${FIGURES[name].about}`).join("\n")}
   --runs N           with --measure or overload, how often the systems take turns (default 1)
   --build FOLDER     run the Folio of another built checkout instead of this one
-  --baseline FOLDER  also run the Folio of another built checkout, such as an earlier release
+  --baseline FOLDER  also run the Folio of another built checkout, such as the last release
   --against etcd     also run etcd, which has the same election timeout
   --compose          run docker-compose.yml as a separate project; faults: ${COMPOSE_FAULTS.join(", ")}
   --image NAME       with --compose, use this image instead of building one

@@ -405,9 +405,7 @@ class Runner {
 
 /** Runs the schedule against a started system while callers use it. */
 export async function runSchedule(system: System, options: RunOptions): Promise<Run> {
-  const all = [...options.missingCalls, ...(await system.missingCalls())];
-  const missingCalls = all.filter(({ call }, position) => all.findIndex((one) => one.call === call) === position);
-  const runner = new Runner(system, { ...options, missingCalls });
+  const runner = new Runner(system, options);
   try {
     await Promise.race([runner.run(), once(options.interruption, "abort")]);
   } finally {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { decodeText } from "../../src/imports/spreadsheet/encoding.js";
 import { errorText } from "../../src/lib/thrown.js";
+import { decodeText } from "../../src/lists/spreadsheet/encoding.js";
 import { UsageError } from "../lib/usage.js";
 import { type Rule, unchecked } from "./checks.js";
 import { type Call, OPS } from "./history.js";
@@ -12,12 +12,9 @@ const NEWLINE = 0x0a;
 /** The checker visits each number of a call. */
 const CALL_NUMBERS_MAX = 10_000;
 
-/** What 0.17.0 didn't save. */
-type Added = "missingCalls" | "states" | "unasked";
-
 /** A history only has calls, for other checkers. The rest of its runs, such as faults and events, is saved beside it. */
 interface RunFile {
-  readonly runs: readonly (Omit<Run, "calls" | Added> & Partial<Pick<Run, Added>> & { readonly callCount: number })[];
+  readonly runs: readonly (Omit<Run, "calls"> & { readonly callCount: number })[];
   readonly sha256: string;
 }
 
@@ -90,11 +87,7 @@ function parseRuns(bytes: Buffer, systems: ReadonlyMap<string, readonly Call[]>)
   if (runs.length !== systems.size) throw new Error(`the history has other systems than the run. ${advice}`);
   return runs.map(({ callCount, ...run }) => {
     const calls = systems.get(run.system) ?? [];
-    if (calls.length === callCount) {
-      const older =
-        run.states === undefined && unchecked(["changes hold"], "left out", "an earlier version saved the history");
-      return { missingCalls: [], states: [], unasked: [], ...run, calls, unchecked: { ...run.unchecked, ...older } };
-    }
+    if (calls.length === callCount) return { ...run, calls };
     throw new Error(`${run.system} made ${callCount} calls, but the history has ${calls.length}. ${advice}`);
   });
 }

@@ -4,7 +4,6 @@ import type { LoadPlan } from "../drivers/load.js";
 import type { Rule } from "./checks.js";
 import type { FollowEvents } from "./events.js";
 import type { Request, Result, Violation } from "./history.js";
-import type { MissingCall } from "./lives.js";
 import type { Network } from "./network.js";
 import type { LinkState } from "./relay.js";
 import type { FaultKind, PlannedFault } from "./schedule.js";
@@ -76,8 +75,6 @@ export interface System {
   /** Absent for the usual names. */
   readonly sequences?: Sequences;
   readonly followEvents?: FollowEvents;
-  /** The calls that the started system lacks. */
-  missingCalls(): Promise<readonly MissingCall[]>;
   /** The numbers that aren't confirmed, by this node's own state. @throws Error if the node doesn't serve them */
   readStates?(node: number, sequence: string): Promise<readonly StateRange[]>;
   /** Only for a cluster whose addresses the user gave, once it has started. */

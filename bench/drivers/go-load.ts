@@ -49,7 +49,7 @@ export interface GoClient {
 }
 
 /** @returns the program's path; @throws Error with the reason why it can't be built */
-export async function buildGoProgram(system: GoSystem): Promise<string> {
+export async function buildGoProgram(system: GoSystem | "calls"): Promise<string> {
   const sources = join(FOLDER, "src/folio-numbers");
   rmSync(sources, { recursive: true, force: true });
   cpSync(join(ROOT, "clients/go"), join(sources, "folio"), { recursive: true });

@@ -22,6 +22,11 @@ export async function backupTo(file: string, origin: string): Promise<BackupRepo
   return (await folio("backup", file, "--server", origin, "--api-key", ADMIN_KEY)) as BackupReport;
 }
 
+/** Ends the pause after a restore without an import, so that only the safety distance protects the lost numbers. */
+export async function endSkipping(origin: string): Promise<void> {
+  await folio("end-skipping", "--reason", "benchmark", "--server", origin, "--api-key", ADMIN_KEY);
+}
+
 /** `folio restore`, for node 1 of a cluster on loopback. */
 export async function restoreFrom(
   file: string,

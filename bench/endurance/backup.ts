@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { type BackupReport, backupTo, restoreFrom } from "./backup-commands.js";
+import { type BackupReport, backupTo, endSkipping, restoreFrom } from "./backup-commands.js";
 import { type Callers, type Draw, faultsOf, startCallers } from "./callers.js";
 import { until } from "./rest-calls.js";
 import { compareStates } from "./same-state.js";
@@ -42,6 +42,7 @@ async function continueElsewhere(context: ScenarioContext, backup: Backup, safet
   const ports = await context.ports(3);
   await restoreFrom(backup.file, { dataDir: join(dataDir, "node-1"), peerPort: ports(1).peer, safetyDistance });
   const cluster = await context.cluster({ nodes: 1, nodesMax: 3, dataDir, ports });
+  await endSkipping(cluster.rest(1));
   const callers = startCallers(PREFIX, [cluster.grpc(1)], context.parameters);
   await moreDraws(callers, context.parameters);
   for (let joined = 0; joined < 2; joined++) {

@@ -11,6 +11,8 @@ import type { Findings, Scenario, ScenarioContext } from "./scenario.js";
 /** The store has one link to the cluster and another for its customers. */
 const CLUSTER = { name: "folio-c", here: "10.99.1.1", there: "10.99.1.2" } as const;
 const CUSTOMERS = { name: "folio-s", here: "10.99.2.1", there: "10.99.2.2" } as const;
+/** The links are in the scenario's own network namespaces, which nothing else reaches. */
+const PRIVATE_NETWORK = { HOST: "0.0.0.0", ALLOW_PLAIN_PEERS: "true", ALLOW_ANONYMOUS: "true" };
 const PRODUCT = "SKU-001";
 const DELIVERED = 100;
 const SHARE = 20;
@@ -69,7 +71,7 @@ async function found({ cluster, ports: ask, folder }: ScenarioContext): Promise<
     nodes: FOUNDERS,
     ports,
     env: (id) => ({
-      HOST: "0.0.0.0",
+      ...PRIVATE_NETWORK,
       PEERS: founders.join(","),
       ...(id === 1 ? { INVENTORY_PORT: String(stockPort) } : {}),
     }),
@@ -82,7 +84,7 @@ async function found({ cluster, ports: ask, folder }: ScenarioContext): Promise<
       ...foreignEnvironment(),
       NODE_ID: "auto",
       VOTER: "false",
-      HOST: "0.0.0.0",
+      ...PRIVATE_NETWORK,
       ADVERTISE_ADDRESS: CLUSTER.there,
       PORT: "8080",
       GRPC_PORT: String(grpc),

@@ -61,6 +61,7 @@ export async function runScenario(scenario: Scenario, { parameters, ports, say, 
         ports: shape.ports ?? (await ports(shape.nodesMax ?? shape.nodes)),
         env: (id) => ({
           ADMIN_API_KEYS: ADMIN_KEY,
+          AUTO_CREATE: "true",
           ...security?.env(id),
           ...(typeof shape.env === "function" ? shape.env(id) : shape.env),
         }),

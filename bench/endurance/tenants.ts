@@ -74,7 +74,11 @@ export const tenants: Scenario = {
     const dataDir = join(folder, "data");
     const cluster = await startCluster({ nodes: 3, dataDir });
     const definition = { format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: "yearly", time_zone: "Europe/Berlin" };
-    await change("POST", `${cluster.rest(1)}/api/v1/sequences/BILL`, { ...definition, per_tenant: true });
+    await change("POST", `${cluster.rest(1)}/api/v1/sequences/BILL`, {
+      ...definition,
+      per_tenant: true,
+      tenant_required: false,
+    });
     const faults: string[] = [];
     const rows: (string | number)[][] = [];
     for (const size of [FEW, count]) {

@@ -28,7 +28,8 @@ export function clearing(pool: pg.Pool, timer: Timer, target: Target, backlog: B
   const numbered = `SELECT count(DISTINCT number) FROM ${table} WHERE prefix = $1`;
   return {
     async run() {
-      await pool.query(`TRUNCATE ${table}; ALTER TABLE ${table} SET (autovacuum_enabled = off)`);
+      await pool.query(`SET LOCAL folio.allow = 'TRUNCATE'; TRUNCATE ${table};
+        ALTER TABLE ${table} SET (autovacuum_enabled = off)`);
       const connection = await pool.connect();
       const clear = async () => {
         await connection.query("BEGIN");

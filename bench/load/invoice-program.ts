@@ -1,4 +1,4 @@
-// The application that --invoices measures: it saves invoices in PostgreSQL, and numbers them in one of six ways.
+// The application that --invoices measures: it saves invoices in PostgreSQL, and numbers them in one of seven ways.
 
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -10,6 +10,8 @@ import { build } from "esbuild";
 import type pg from "pg";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import type { FolioClient, FolioTransactions } from "../../src/client/index.js";
+import type { Query } from "../../src/number-rows/database.js";
+import { planGuard } from "../../src/number-rows/plan-guard.js";
 import { WORK_MS } from "../drivers/load.js";
 import type { PostgresqlAddress } from "../systems/postgresql-server.js";
 import type { InvoiceWay } from "./options.js";
@@ -23,8 +25,6 @@ export interface Recipe {
   readonly folio: FolioClient;
   readonly db: pg.Pool;
   numberInvoice(id: string): Promise<string>;
-  /** Only up to 0.20.0. */
-  readonly runTimer?: (stop: AbortSignal, pauseMs: number) => Promise<void>;
   readonly transactions: FolioTransactions;
 }
 
@@ -76,13 +76,24 @@ const NOTE_NUMBERED_AT = `
 /** The table of the ways that have no timer. Each saves its invoices under its own prefix. */
 export const SHARED_TABLE = "public.invoices";
 
-/** Creates the manual's table in this schema. A baseline gets it too, so that both have the same indexes. */
-export async function createInvoices(pool: pg.Pool, schema: string): Promise<void> {
+export interface TableVariant {
+  /** It has the column updated_at. */
+  readonly isTouched?: boolean | undefined;
+  readonly isUnguarded?: boolean;
+}
+
+/** Creates the manual's table in this schema. A baseline gets it too, so that both have the same indexes and guard. */
+export async function createInvoices(pool: pg.Pool, schema: string, variant: TableVariant = {}): Promise<void> {
   const table = await readFile(resolve(ROOT, `${RECIPE}.sql`), "utf8");
   await inTransaction(pool, async (connection) => {
     await connection.query(`CREATE SCHEMA IF NOT EXISTS ${schema}; SET LOCAL search_path = ${schema}`);
     await connection.query(table);
     await connection.query(NOTE_NUMBERED_AT);
+    if (variant.isTouched) await connection.query("ALTER TABLE invoices ADD updated_at timestamptz DEFAULT now()");
+    const query: Query = async (sql, values = []) => (await connection.query(sql, [...values])).rows;
+    const layout = { name: "invoices", touch: variant.isTouched ? "updated_at" : undefined };
+    await connection.query((await planGuard(query, layout, { free: ["numbered_at"] })).sql);
+    if (variant.isUnguarded) await connection.query("DROP FUNCTION folio_guard_v1 CASCADE");
   });
 }
 
@@ -161,6 +172,7 @@ export const WAYS: Readonly<Record<InvoiceWay, Way>> = {
     save: async (pool, series, { numberInvoice }) => numberInvoice(await saveFinal(pool, series)),
   },
   timer: { usesFolio: true, save: saveFinal },
+  unguarded: { usesFolio: true, save: saveFinal },
   transactions: {
     usesFolio: true,
     save: (pool, series, { transactions }) =>

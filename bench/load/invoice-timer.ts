@@ -1,4 +1,4 @@
-// What numbers the invoices that workers only commit: `folio number-rows`, or the timer in an earlier release's recipe.
+// Runs `folio number-rows` for the invoices that workers only commit.
 
 import { setTimeout as pause } from "node:timers/promises";
 import type pg from "pg";
@@ -8,11 +8,9 @@ import { builtProgram } from "../chaos/systems/local-folio.js";
 
 import type { PostgresqlAddress } from "../systems/postgresql-server.js";
 import { ServerProcess } from "../systems/server-process.js";
-import { closeRecipe, createInvoices, loadRecipe, ROOT } from "./invoice-program.js";
+import { createInvoices, ROOT } from "./invoice-program.js";
 import { LoadFailure } from "./running-cluster.js";
 
-/** The pause that 0.20.0's manual recommends for a busy application. The command has the same. */
-const BUSY_PAUSE_MS = 50;
 const POLL_MS = 10;
 const SCRAPE_MS = 1000;
 /** How long the oldest waiting invoice may stay the same. */
@@ -26,7 +24,7 @@ export interface Build {
 
 type Address = PostgresqlAddress & { readonly options: string };
 
-/** One of the two programs, with a build's nodes. */
+/** The running command, with a build's nodes. */
 interface Program {
   /** Numbers invoices at least until the work ends. */
   during<Result>(work: () => Promise<Result>): Promise<Result>;
@@ -47,15 +45,17 @@ export class Timer {
     build: Build,
     database: PostgresqlAddress,
     schema: string,
-    touchAndMetrics = false,
+    { touchAndMetrics = false, isUnguarded = false } = {},
   ): Promise<Timer> {
-    await createInvoices(pool, schema);
     // A baseline's table has the column too, so that both write rows of the same size.
-    if (touchAndMetrics) await pool.query(`ALTER TABLE ${schema}.invoices ADD updated_at timestamptz DEFAULT now()`);
+    await createInvoices(pool, schema, { isTouched: touchAndMetrics, isUnguarded });
+    const flags = isUnguarded ? ["--unguarded"] : [];
     const address = { ...database, options: `-c search_path=${schema}` };
-    const program =
-      (await recipeTimer(build, address)) ??
-      (await (touchAndMetrics && build.checkout === undefined ? scrapedCommand : command)(build, address));
+    const program = await (touchAndMetrics && build.checkout === undefined ? scrapedCommand : command)(
+      build,
+      address,
+      flags,
+    );
     return new Timer(pool, `${schema}.invoices`, program);
   }
 
@@ -97,7 +97,7 @@ const STALLED = `numbered no invoice for ${STALL_MS / 1000} s`;
 function command(
   { cluster, checkout }: Build,
   { host, port, user, database, options }: Address,
-  flags: readonly string[] = [],
+  flags: readonly string[],
 ): Program {
   // It inherits no variables, because a DATABASE_URL would send it to another database.
   const env = {
@@ -115,11 +115,10 @@ function command(
       env,
     },
   );
-  const advice = checkout === undefined ? "" : "\nA baseline without that command needs its own docs/examples.";
   return {
     during: (work) => work(),
     check(isStalled) {
-      if (child.hasEnded) throw new LoadFailure(`folio number-rows exited: ${child.log.trim()}${advice}`);
+      if (child.hasEnded) throw new LoadFailure(`folio number-rows exited: ${child.log.trim()}`);
       if (isStalled) throw new LoadFailure(`folio number-rows ${STALLED}: ${child.log.trim()}`);
     },
     stop: () => child.stop(),
@@ -127,9 +126,9 @@ function command(
 }
 
 /** The command with --touch, and with metrics that are scraped. */
-async function scrapedCommand(build: Build, address: Address): Promise<Program> {
+async function scrapedCommand(build: Build, address: Address, flags: readonly string[]): Promise<Program> {
   const port = (await freePorts(1, "127.0.0.1"))(1).rest;
-  const program = command(build, address, ["--touch=updated_at", `--metrics-port=${port}`]);
+  const program = command(build, address, [...flags, "--touch=updated_at", `--metrics-port=${port}`]);
   const scrape = async () =>
     (await fetch(`http://127.0.0.1:${port}/metrics`, { signal: AbortSignal.timeout(STALL_MS) })).text();
   // The first scrapes can come before it listens.
@@ -146,29 +145,5 @@ async function scrapedCommand(build: Build, address: Address): Promise<Program> 
       clearInterval(scraper);
       return program.stop();
     },
-  };
-}
-
-/** @returns undefined if the build's recipe has no timer */
-async function recipeTimer({ cluster, checkout }: Build, address: Address): Promise<Program | undefined> {
-  if (checkout === undefined) return undefined;
-  const recipe = await loadRecipe(cluster, address, checkout);
-  const { runTimer } = recipe;
-  if (runTimer === undefined) return closeRecipe(recipe).then(() => undefined);
-  return {
-    async during(work) {
-      const stop = new AbortController();
-      const running = runTimer(stop.signal, BUSY_PAUSE_MS);
-      try {
-        return await work();
-      } finally {
-        stop.abort();
-        await running;
-      }
-    },
-    check(isStalled) {
-      if (isStalled) throw new LoadFailure(`the baseline's timer ${STALLED}`);
-    },
-    stop: () => closeRecipe(recipe),
   };
 }

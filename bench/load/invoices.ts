@@ -26,6 +26,8 @@ interface Loaded extends Build {
   readonly recipe: Recipe;
   /** undefined if that way isn't measured. */
   readonly timer: Timer | undefined;
+  /** Numbers a table without the guard. A baseline never has this timer. */
+  readonly unguarded: Timer | undefined;
 }
 
 interface Contender extends Loaded {
@@ -51,15 +53,19 @@ export async function measureInvoices(builds: readonly Build[], plan: Plan): Pro
   try {
     for (const [index, build] of builds.entries()) {
       const recipe = await loadRecipe(build.cluster, server.address, build.checkout);
-      const hasTimer = plan.invoices.includes("timer");
-      const timer = hasTimer
-        ? await Timer.start(pool, build, server.address, `timer_${index}`, plan.touchAndMetrics)
-        : undefined;
-      loaded.push({ ...build, recipe, timer });
+      const start = (way: InvoiceWay) => {
+        const variant = { touchAndMetrics: plan.touchAndMetrics ?? false, isUnguarded: way === "unguarded" };
+        if (!plan.invoices.includes(way)) return undefined;
+        return Timer.start(pool, build, server.address, `${way}_${index}`, variant);
+      };
+      const timer = await start("timer");
+      loaded.push({ ...build, recipe, timer, unguarded: index === 0 ? await start("unguarded") : undefined });
     }
     return await (plan.backlog > 0 ? measureBacklogs : measureWays)(pool, loaded, plan);
   } finally {
-    for (const { recipe, timer } of loaded) await Promise.all([closeRecipe(recipe), timer?.stop()]);
+    for (const { recipe, timer, unguarded } of loaded) {
+      await Promise.all([closeRecipe(recipe), timer?.stop(), unguarded?.stop()]);
+    }
     await pool.end();
     await server.stop();
   }
@@ -90,10 +96,10 @@ async function measureWays(pool: pg.Pool, loaded: readonly Loaded[], plan: Plan)
   await createInvoices(pool, "public");
   await pool.query(CREATE_COUNTERS);
   const contenders = plan.invoices.flatMap((way) =>
-    (WAYS[way].usesFolio ? loaded : own).map((build) => ({
+    (WAYS[way].usesFolio && way !== "unguarded" ? loaded : own).map((build) => ({
       ...build,
       way,
-      timer: way === "timer" ? build.timer : undefined,
+      timer: way === "timer" || way === "unguarded" ? build[way] : undefined,
     })),
   );
   plan.say("warming up ...");
@@ -118,9 +124,11 @@ async function measureWorkers(pool: pg.Pool, contenders: readonly Contender[], w
     label,
     plan,
   );
+  // A baseline's ratios compare it with this build, and those of unguarded with the guarded table.
+  const comparedWith = (way: InvoiceWay) => all.find((own) => own.way === (way === "unguarded" ? "timer" : way))?.runs;
   return Promise.all(
     all.map(async ({ way, series, runs }) => ({
-      ...(await runs.cost(`${way}, ${label}`, all.find((own) => own.way === way)?.runs)),
+      ...(await runs.cost(`${way}, ${label}`, comparedWith(way))),
       waitForNumberMs: await waitForNumberMs(pool, series),
     })),
   );

@@ -4,7 +4,7 @@ import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { httpCall } from "../chaos/http-call.js";
 import { leaderOf, pidsOf } from "../lib/measured-cluster.js";
 import { processorSeconds } from "../lib/processor-time.js";
-import { checkConfirmed, checkCount, drawOne, type Prepared, repeat, type Target } from "./workload.js";
+import { checkConfirmed, checkCount, type Prepared, repeat, type Target } from "./workload.js";
 
 const LIST_LENGTH = 1000;
 const TIMEOUT_MS = 60_000;
@@ -24,8 +24,7 @@ function newIds(): string[] {
 }
 
 /** One REST caller numbers lists, in turns with 64 REST callers that draw single numbers. */
-export async function numberLists(target: Target): Promise<Prepared | undefined> {
-  if (typeof target.client.numberDocuments !== "function") return undefined;
+export async function numberLists(target: Target): Promise<Prepared> {
   const post = await restCaller(target.cluster);
   const { prefix } = target;
   const numberList = () => post("/documents", { prefix, documents: newIds().map((id) => ({ document_ref: id })) });
@@ -46,19 +45,15 @@ export async function numberLists(target: Target): Promise<Prepared | undefined>
 }
 
 /** One caller numbers a list and confirms it over REST. Only the confirm is measured. */
-export async function confirmLists(target: Target): Promise<Prepared | undefined> {
+export async function confirmLists(target: Target): Promise<Prepared> {
   const { cluster, client, prefix } = target;
-  if (typeof client.confirmBatch !== "function") return undefined;
   const post = await restCaller(cluster);
   const pids = pidsOf(cluster);
-  // A release without that call gets the list's draws all at once, so they share log entries too.
   const numberList = () =>
-    typeof client.numberDocuments === "function"
-      ? client.numberDocuments(
-          prefix,
-          newIds().map((documentRef) => ({ documentRef })),
-        )
-      : Promise.all(Array.from({ length: LIST_LENGTH }, () => drawOne(target)));
+    client.numberDocuments(
+      prefix,
+      newIds().map((documentRef) => ({ documentRef })),
+    );
   const run = async (seconds: number) => {
     const total = { acknowledged: 0, failed: 0, seconds: 0, processorSeconds: 0 };
     while (total.seconds < seconds) {

@@ -16,6 +16,7 @@ import { http2Load } from "../drivers/http2-load.js";
 import { type LoadGenerator, medianRun, type Protocol, tooManyFailed, WORK_MS, withWork } from "../drivers/load.js";
 import { streamLoad } from "../drivers/stream-load.js";
 import { wrkLoad } from "../drivers/wrk-load.js";
+import { measureFeatures } from "../features/measure.js";
 import { isInstalled } from "../lib/child.js";
 import { generatedAt, leaderOf, pidsOf } from "../lib/measured-cluster.js";
 import { UsageError } from "../lib/usage.js";
@@ -210,7 +211,7 @@ async function startFolio(
   folder: string,
   { nodes }: BenchOptions,
   checkout?: string,
-  links?: DelayedLinks,
+  { links, env }: { readonly links?: DelayedLinks | undefined; readonly env?: NodeJS.ProcessEnv } = {},
 ): Promise<LocalCluster> {
   const ports = await freePorts(nodes, host);
   const peers: string[] = [];
@@ -225,7 +226,14 @@ async function startFolio(
     dataDir: join(folder, "data"),
     ports,
     command: nodeCommand(checkout && builtProgram(checkout)),
-    env: { LOG_LEVEL: "warn", ADMIN_API_KEYS: STOCK_KEY, BACKUP_TO: archive, PEERS: peers.join(",") },
+    env: {
+      LOG_LEVEL: "warn",
+      ADMIN_API_KEYS: STOCK_KEY,
+      AUTO_CREATE: "true",
+      BACKUP_TO: archive,
+      PEERS: peers.join(","),
+      ...env,
+    },
   });
   await cluster.start().catch(async (error: unknown) => {
     await cluster.stop();
@@ -320,7 +328,7 @@ async function measureWholeInvoices(options: BenchOptions): Promise<Results> {
     if (links !== undefined)
       say(`a round trip over a delayed link takes ${(await links.measureRoundTripMs()).toFixed(1)} ms`);
     for (const checkout of new Set([undefined, options.baseline])) {
-      const cluster = await startFolio(mkdtempSync(join(top, "cluster-")), options, checkout, links);
+      const cluster = await startFolio(mkdtempSync(join(top, "cluster-")), options, checkout, { links });
       builds.push({ checkout, cluster });
     }
     const workloads = await measureInvoices(builds, { ...options, warmUpSeconds: FIRST_WARM_UP_SECONDS, links, say });
@@ -332,7 +340,20 @@ async function measureWholeInvoices(options: BenchOptions): Promise<Results> {
   }
 }
 
+async function measureEveryFeature(options: BenchOptions, chosen: NonNullable<BenchOptions["features"]>) {
+  const top = mkdtempSync(join(tmpdir(), "folio-bench-"));
+  const start = (folder: string, checkout: string | undefined, env: NodeJS.ProcessEnv) =>
+    startFolio(folder, options, checkout, { env });
+  try {
+    const features = await measureFeatures({ ...options, ...chosen, apiKey: STOCK_KEY, top, start, say });
+    return { ...NO_RESULTS, features };
+  } finally {
+    rmSync(top, { recursive: true, force: true });
+  }
+}
+
 function measureChosen(options: BenchOptions): Promise<Results> {
+  if (options.features !== undefined) return measureEveryFeature(options, options.features);
   if (options.server !== undefined) return measureRunningCluster(options.server, options);
   if (options.invoices.length > 0) return measureWholeInvoices(options);
   return options.workloads.length > 0 ? measureWorkloads(options) : measureOwnCluster(options);
@@ -364,6 +385,7 @@ async function bench(options: BenchOptions): Promise<number> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
   const results = await measureChosen(options);
   show(results, options);
+  if (results.features !== undefined) return results.features.costs.some((cost) => "failure" in cost) ? 1 : 0;
   if (results.workloads !== undefined) return results.workloads.every((row) => row.disagreement === "") ? 0 : 1;
   const counted = [...results.compared, ...results.stock, ...results.kills];
   const failures = [...counted, ...results.spread].flatMap(({ outcome }) => tooManyFailed(outcome) || []);

@@ -2,6 +2,7 @@ import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { disagreement, type LoadGenerator, type LoadOutcome, type LoadPlan, warmUpInFlight } from "../drivers/load.js";
 import { generatedAt, leaderOf, pidsOf } from "../lib/measured-cluster.js";
 import { readMetrics, sharing, timeLine } from "../lib/metrics.js";
+import { mainThreadMs } from "../lib/processor-time.js";
 import { withProcessorTime } from "./comparison.js";
 import { EchoProcess } from "./echo-process.js";
 import type { BenchOptions } from "./options.js";
@@ -47,10 +48,12 @@ export async function measure(
   // wrk exits with requests still in flight, which would distort the metrics below. A status read waits for them.
   await generatedAt(cluster.rest(target), `${prefix}-WARM`);
   const before = await readMetrics(cluster.rest(leader));
+  const mainThreadBefore = mainThreadMs(cluster.pid(leader));
   const { outcome, processorUsPerNumber } = await withProcessorTime(
     () => pidsOf(cluster),
     () => generator.run(clusterPlan),
   );
+  const mainThreadUs = (mainThreadMs(cluster.pid(leader)) - mainThreadBefore) * 1000;
   const after = await readMetrics(cluster.rest(leader));
   const generated = await generatedAt(cluster.rest(target), prefix);
   return {
@@ -62,6 +65,7 @@ export async function measure(
     ...sharing(before, after),
     timeLine: target === leader ? timeLine(before, after, protocol === "rest" ? "http" : "grpc") : undefined,
     processorUsPerNumber,
+    mainThreadUsPerNumber: mainThreadUs / outcome.acknowledged,
     disagreement: disagreement(generated, outcome),
   };
 }

@@ -46,7 +46,9 @@ export interface BenchOptions {
   readonly backlog: number;
   /** Whether this build's `folio number-rows` runs with --touch and serves metrics. A baseline's never does. */
   readonly touchAndMetrics: boolean;
-  /** Another built checkout that runs the workloads or invoices too. */
+  /** If given, only the features are timed: the calls whose names match, on a state with this many documents. */
+  readonly features: { readonly calls: RegExp; readonly size: number } | undefined;
+  /** Another built checkout that runs the workloads, invoices or features too. */
   readonly baseline: string | undefined;
   /** Where to write the results as JSON. */
   readonly json: string | undefined;
@@ -62,6 +64,9 @@ export const SERVER_PREFIX = "FOLIO-BENCH";
 /** The options that can be combined with --server. All others concern servers that the benchmark starts itself. */
 const SERVER_OPTIONS = ["server", "quick", "seconds", "runs", "in-flight", "built-in", "no-documents", "page", "json"];
 const WORKLOAD_OPTIONS = ["workloads", "baseline", "quick", "seconds", "runs", "nodes", "against", "page", "json"];
+const FEATURE_OPTIONS = ["features", "calls", "size", "baseline", "quick", "runs", "page", "json"];
+/** A tenth of this is the smallest state on which every call has something to find. */
+const SIZE_MIN = 100;
 export const WORKLOAD_NAMES = [
   "draw",
   "confirm",
@@ -87,7 +92,15 @@ const INVOICE_OPTIONS = [
   "page",
   "json",
 ];
-export const INVOICE_WAYS = ["unnumbered", "row-first", "row-last", "afterwards", "timer", "transactions"] as const;
+export const INVOICE_WAYS = [
+  "unnumbered",
+  "row-first",
+  "row-last",
+  "afterwards",
+  "timer",
+  "unguarded",
+  "transactions",
+] as const;
 export type InvoiceWay = (typeof INVOICE_WAYS)[number];
 const LOADS = [...PROTOCOLS, "go"] as const;
 
@@ -99,19 +112,23 @@ installed. After each load, the count must agree with what was acknowledged. See
 
 Options:
   --server ADDRESS     measure a running cluster instead, at a node's REST port, such as http://10.0.0.1:8080.
-                       Draws from the sequence ${SERVER_PREFIX}, whose records stay; define it first if AUTO_CREATE
-                       is off. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
+                       Draws from the sequence ${SERVER_PREFIX}, which you must define first, and whose records
+                       stay. FOLIO_API_KEY holds a key, NODE_EXTRA_CA_CERTS names a private authority
   --workloads LIST     measure confirms, lists and status reads beside the plain draw instead:
                        ${WORKLOAD_NAMES.join(",")}, or all
   --invoices LIST      measure whole invoices in PostgreSQL instead, numbered in these ways:
                        ${INVOICE_WAYS.join(",")}, or all.
-                       With timer, folio number-rows numbers them
+                       With timer, folio number-rows numbers them, and with unguarded, in a table without triggers
   --standby            with --invoices: PostgreSQL has a synchronous standby. Its link and the links between Folio's
                        nodes take 1 to 2 ms for a round trip
   --backlog N          with --invoices timer: number N waiting invoices instead. A run lasts until all have a number
   --touch-and-metrics  with --invoices timer: this build's folio number-rows runs with --touch, and its metrics are
                        scraped every second. A baseline runs without them
-  --baseline FOLDER    with --workloads or --invoices: take turns with another built checkout, such as the last release
+  --features           time every endpoint, client method and command instead, on a large and a small state
+  --calls PATTERN      with --features: only the calls whose names match this regular expression, such as "^rest list"
+  --size N             with --features: the large state's documents (default 100000, and 10000 with --quick)
+  --baseline FOLDER    with --workloads, --invoices or --features: take turns with another built checkout, such as
+                       the last release
   --quick              one short run per load, and no draws from many sequences unless you ask for them
   --seconds N          seconds per run (default 10, and 30 for --rates)
   --runs N             runs per load, of which the median is reported (default 3)
@@ -148,14 +165,33 @@ function someOf<Name extends string>(
 
 /** Rejects options that would have no effect beside the others. */
 function requireOneMode(given: readonly string[]): void {
-  const modes = { server: SERVER_OPTIONS, workloads: WORKLOAD_OPTIONS, invoices: INVOICE_OPTIONS };
+  const modes = {
+    server: SERVER_OPTIONS,
+    workloads: WORKLOAD_OPTIONS,
+    invoices: INVOICE_OPTIONS,
+    features: FEATURE_OPTIONS,
+  };
   for (const [mode, allowed] of Object.entries(modes)) {
     const unused = given.includes(mode) ? given.find((name) => !allowed.includes(name)) : undefined;
     if (unused !== undefined) throw new UsageError(`--${unused} can't be combined with --${mode}`);
   }
-  if (given.includes("baseline") && !given.includes("workloads") && !given.includes("invoices"))
-    throw new UsageError("--baseline needs --workloads or --invoices");
+  if (given.includes("baseline") && !["workloads", "invoices", "features"].some((mode) => given.includes(mode)))
+    throw new UsageError("--baseline needs --workloads, --invoices or --features");
+  const forFeatures = ["calls", "size"].find((name) => given.includes(name));
+  if (forFeatures !== undefined && !given.includes("features"))
+    throw new UsageError(`--${forFeatures} needs --features`);
   if (given.includes("standby") && !given.includes("invoices")) throw new UsageError("--standby needs --invoices");
+}
+
+function featuresOf(values: ReturnType<typeof readParameters>["values"]): BenchOptions["features"] {
+  if (values.features !== true) return undefined;
+  const size = wholeNumber("size", values.size ?? (values.quick === true ? "10000" : "100000"), 10_000_000);
+  if (size < SIZE_MIN) throw new UsageError(`--size must be at least ${SIZE_MIN}`);
+  try {
+    return { calls: new RegExp(values.calls), size };
+  } catch (error) {
+    throw new UsageError(`--calls takes a regular expression: ${errorText(error)}`);
+  }
 }
 
 /** @returns undefined when only help was asked for; @throws UsageError */
@@ -197,6 +233,7 @@ export function parseOptions(parameters: readonly string[]): BenchOptions | unde
     standby: values.standby === true,
     backlog: values.backlog === undefined ? 0 : wholeNumber("backlog", values.backlog, 1_000_000),
     touchAndMetrics: values["touch-and-metrics"] === true,
+    features: featuresOf(values),
     baseline: values.baseline,
     json: values.json,
     page: values.page,
@@ -230,6 +267,9 @@ function readParameters(parameters: readonly string[]) {
         standby: { type: "boolean" },
         backlog: { type: "string" },
         "touch-and-metrics": { type: "boolean" },
+        features: { type: "boolean" },
+        calls: { type: "string", default: "" },
+        size: { type: "string" },
         baseline: { type: "string" },
         json: { type: "string" },
         page: { type: "string", default: "dist/bench.html" },

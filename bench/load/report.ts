@@ -1,5 +1,6 @@
 import Table from "cli-table3";
 import { type LoadOutcome, type Protocol, rate, withWork } from "../drivers/load.js";
+import type { FeatureCosts } from "../features/measure.js";
 import type { Sharing, TimeLine } from "../lib/metrics.js";
 import { machine, plainTable } from "../lib/printing.js";
 import { ETCD } from "../systems/etcd.js";
@@ -19,6 +20,8 @@ export interface Row extends Sharing {
   readonly echo: LoadOutcome;
   /** CPU time per number, summed over all nodes; NaN if unknown. */
   readonly processorUsPerNumber: number;
+  /** CPU time per number of the leader's main thread, which limits the rate; NaN if unknown. */
+  readonly mainThreadUsPerNumber: number;
   /** undefined: the load went to a follower. */
   readonly timeLine: TimeLine | undefined;
   /** How the sequence's status disagrees with what was acknowledged; "" when it agrees. */
@@ -53,6 +56,7 @@ export interface Results {
   readonly stock: readonly StockChanges[];
   readonly kills: readonly Kill[];
   readonly workloads?: readonly WorkloadCost[];
+  readonly features?: FeatureCosts;
 }
 
 export const GUARANTEE =
@@ -149,10 +153,10 @@ export function table(rows: readonly Row[]): string {
     // biome-ignore format: several to a line
     head: [
       "load", "in flight", "draws/s", "p50 ms", "p95", "p99", "max", "failed",
-      "commands/entry", "entries/sync", "bare/s", "ratio", "status",
+      "commands/entry", "entries/sync", "bare/s", "ratio", "main thread µs", "status",
     ],
     style: { head: [], border: [], compact: true },
-    colAligns: ["left", ...Array.from({ length: 11 }, () => "right" as const), "left"],
+    colAligns: ["left", ...Array.from({ length: 12 }, () => "right" as const), "left"],
   });
   for (const row of rows) {
     const { p50, p95, p99, max } = row.cluster.latencyMs;
@@ -166,6 +170,7 @@ export function table(rows: readonly Row[]): string {
       decimal(row.entriesPerSync, 2),
       Math.round(rate(row.echo)),
       decimal(rate(row.cluster) / rate(row.echo), 2),
+      decimal(row.mainThreadUsPerNumber, 0),
       row.disagreement === "" ? "agrees" : row.disagreement,
     ]);
   }
@@ -247,6 +252,22 @@ function waitRows(costs: readonly WorkloadCost[]): string[][] {
   );
 }
 
+function featureTable({ drawMs, costs, leftOut }: FeatureCosts): string {
+  const rows = costs.map((cost) => {
+    if ("failure" in cost) return [cost.call, "FAILED", "", "", "", "", ""];
+    const { call, nodesMs, callerMs, growth, ratio, blockMs } = cost;
+    const figures = [nodesMs / drawMs, nodesMs, callerMs, growth].map((value) => decimal(value, 1));
+    return [call, ...figures, blockMs || "", decimal(ratio, 2)];
+  });
+  const head = ["call", "draws", "nodes' CPU ms", "caller's CPU ms", "growth", "longest block ms", "÷ baseline"];
+  return [
+    plainTable(head, rows),
+    `One draw over REST takes ${decimal(drawMs, 2)} ms of the nodes' CPU time.`,
+    ...Object.entries(leftOut).map(([caller, names]) => `Left out of ${caller}: ${names.join(", ") || "nothing"}.`),
+    ...costs.flatMap((cost) => ("failure" in cost ? `${cost.call} FAILED ${cost.failure}` : [])),
+  ].join("\n");
+}
+
 /** The tables of what was measured. */
 export function formatTables({
   rows,
@@ -257,6 +278,7 @@ export function formatTables({
   stock,
   kills,
   workloads = [],
+  features,
 }: Results): string[] {
   const shown = <One>(list: readonly One[], write: (list: readonly One[]) => string) =>
     list.length > 0 ? [write(list)] : [];
@@ -273,6 +295,7 @@ export function formatTables({
     shown(kills, killTable),
     shown(workloads, workloadTable),
     shown(waitRows(workloads), (waits) => plainTable(["from commit to number", "system", "p50 ms", "p99 ms"], waits)),
+    features === undefined ? [] : [featureTable(features)],
   ].flat();
 }
 

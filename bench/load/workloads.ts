@@ -37,8 +37,7 @@ async function followerOf(cluster: LocalCluster): Promise<number> {
   return cluster.ids.find((id) => id !== leader) ?? leader;
 }
 
-/** Returns undefined for a release that lacks the workload's calls. */
-type Workload = (target: Target) => Prepared | undefined | Promise<Prepared | undefined>;
+type Workload = (target: Target) => Prepared | Promise<Prepared>;
 
 export const WORKLOADS: Readonly<Record<WorkloadName, Workload>> = {
   draw: (target) => ({
@@ -47,8 +46,6 @@ export const WORKLOADS: Readonly<Record<WorkloadName, Workload>> = {
   }),
   confirm: (target) => confirming(target, async () => target.client.confirm(await drawOne(target))),
   "confirm-batch": (target) => {
-    // A release without this call has to confirm each number.
-    if (typeof target.client.confirmBatch !== "function") return WORKLOADS.confirm(target);
     const drawn: DrawnNumber[] = [];
     const confirmAll = () => drawn.length > 0 && target.client.confirmBatch(drawn.splice(0));
     const issue = async () => drawn.push(await drawOne(target)) === CONFIRMS_PER_CALL && confirmAll();

@@ -26,12 +26,10 @@ function pathOf(relative: string): string {
 }
 
 /** Debian's Python comes first, because another one on the PATH doesn't see Debian's packages. */
-function findPython(): string {
+export function pythonWithGrpc(): string | undefined {
   const hasGrpc = (program: string) =>
     spawnSync(program, ["-c", "import grpc.aio, google.protobuf"], { timeout: GRACE_MS }).status === 0;
-  const python = ["/usr/bin/python3", "python3"].find(hasGrpc);
-  if (python === undefined) throw new UsageError("--through python needs Python with grpcio and protobuf");
-  return python;
+  return ["/usr/bin/python3", "python3"].find(hasGrpc);
 }
 
 /** etcd is called through its Go client for "go", and otherwise over unary gRPC. @throws UsageError */
@@ -45,7 +43,9 @@ export async function prepareGenerator(system: GoSystem, through: Interface): Pr
   }
   if (system === "etcd") return { command: inNode("etcd"), calls: "the leader's gRPC" };
   if (through === "python") {
-    return { command: [findPython(), "-B", pathOf("../../../bench/python/generator.py")], calls: "all nodes" };
+    const python = pythonWithGrpc();
+    if (python === undefined) throw new UsageError("--through python needs Python with grpcio and protobuf");
+    return { command: [python, "-B", pathOf("../../../bench/python/generator.py")], calls: "all nodes" };
   }
   const calls = { typescript: "all nodes", grpc: "the leader's gRPC", rest: "the leader's REST" } as const;
   return { command: inNode(through), calls: calls[through] };

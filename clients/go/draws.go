@@ -28,7 +28,7 @@ const (
 	drawBytesMax       = 4096
 	// The client ends a stream after this time, well before the node would (45 s).
 	streamLifetime = 30 * time.Second
-	// If streams don't seem to work (an older node, a proxy), draws use unary calls for this long.
+	// If streams don't seem to work, as behind some proxies, draws use unary calls for this long.
 	streamBackoff = time.Minute
 )
 

@@ -26,7 +26,7 @@ const (
 	// A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown. A deadline
 	// shorter than two of these is still halved.
 	attemptMin = time.Second
-	// Nodes before 0.16.0 misread a timeout of over 24 days.
+	// The other clients have the same limit, because their timers overflow.
 	attemptMax = 24 * time.Hour
 	// No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter.
 	lastAttemptMin = time.Second

@@ -45,15 +45,3 @@ func toGrantedRanges(ranges []GrantedRange) *sequentialid.GrantedRanges {
 		return &sequentialid.GrantedRange{Start: one.Start, Maximum: one.Maximum, ValidFrom: one.ValidFrom, ValidUntil: one.ValidUntil}
 	})}
 }
-
-func toListedDocument(one ListedDocument) *sequentialid.ListedDocument {
-	return &sequentialid.ListedDocument{
-		DocumentRef: one.DocumentRef, DocumentDate: one.DocumentDate,
-		Site: one.Site, Partition: one.Partition, DocumentType: one.DocumentType,
-		ClientId: one.ClientID, CorrelationId: one.CorrelationID, GeneratedBy: one.GeneratedBy,
-	}
-}
-
-func toIssuedNumber(one IssuedNumber) *sequentialid.IssuedNumber {
-	return &sequentialid.IssuedNumber{Prefix: one.Prefix, FullNumber: one.FullNumber, MessageId: one.MessageID}
-}

@@ -43,13 +43,23 @@ func failureOf(err error, sent bool, address, requestID string) *Error {
 	}
 	failure.Message = address + ": " + answer.Message()
 	failure.Code = OutcomeUnknown
-	if code, known := codeOfStatus[answer.Code()]; known {
+	if code, known := codeOfStatus[answer.Code()]; known && !mayBeReset(answer) {
 		failure.Code = code
 	} else if !sent || strings.Contains(answer.Message(), "REFUSED_STREAM") {
 		failure.Code = NotExecuted
 		failure.unreached = !sent && answer.Code() != codes.Canceled
 	}
 	return failure
+}
+
+// mayBeReset is true for the statuses that gRPC makes up for a stream that was reset, perhaps after the node executed
+// the call: ResourceExhausted for ENHANCE_YOUR_CALM, and PermissionDenied for INADEQUATE_SECURITY. Only the text tells
+// them from a rejection.
+func mayBeReset(answer *status.Status) bool {
+	if answer.Code() == codes.ResourceExhausted {
+		return !strings.HasPrefix(answer.Message(), "Received message larger than max")
+	}
+	return strings.Contains(answer.Message(), "RST_STREAM")
 }
 
 // readDetails reads Folio's error details. It is false if they are missing or unreadable.

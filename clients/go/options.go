@@ -93,8 +93,8 @@ type ReserveOptions struct {
 	ClientID      string
 	CorrelationID string
 	GeneratedBy   string
-	// A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients never
-	// generate one, and don't retry by themselves after an unknown outcome.
+	// A retry with the same key gets the same reservation. Clients never generate one, and don't retry by themselves after
+	// an unknown outcome.
 	IdempotencyKey string
 }
 
@@ -200,7 +200,7 @@ type UnconfirmedOptions struct {
 	Limit *int64
 	// Also list the shop's invoices and credit notes, which need no confirmation.
 	WithOwned bool
-	// Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this.
+	// Only list the numbers that were drawn in a transaction, with an `attempt:` id.
 	OnlyAttempts *bool
 }
 
@@ -355,7 +355,7 @@ type EventsOptions struct {
 	// List every number of each event.
 	Expand bool
 	// Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let
-	// them match the filters that it matches. Nodes before 0.17.0 ignore this.
+	// them match the filters that it matches.
 	WithDraw bool
 }
 
@@ -399,9 +399,10 @@ type ConfigChange struct {
 	Description *string
 	// Reject draws without a document_ref.
 	DocumentRequired *bool
-	// Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
+	// Give each tenant its own copy of this definition, as TENANT:PREFIX.
 	PerTenant *bool
-	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. True by default if a
+	// sequence is created with per_tenant.
 	TenantRequired *bool
 	// The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span.
 	// An update replaces the whole list.

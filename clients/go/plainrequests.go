@@ -425,3 +425,24 @@ func exportRecordsRequest(prefix string, options ExportOptions) *sequentialid.Ex
 		Period:   options.Period,
 	}
 }
+
+func toListedDocument(item ListedDocument) *sequentialid.ListedDocument {
+	return &sequentialid.ListedDocument{
+		DocumentRef:   item.DocumentRef,
+		DocumentDate:  item.DocumentDate,
+		Site:          item.Site,
+		Partition:     item.Partition,
+		DocumentType:  item.DocumentType,
+		ClientId:      item.ClientID,
+		CorrelationId: item.CorrelationID,
+		GeneratedBy:   item.GeneratedBy,
+	}
+}
+
+func toIssuedNumber(item IssuedNumber) *sequentialid.IssuedNumber {
+	return &sequentialid.IssuedNumber{
+		Prefix:     item.Prefix,
+		FullNumber: item.FullNumber,
+		MessageId:  item.MessageID,
+	}
+}

@@ -24,7 +24,7 @@ type DrawnNumber struct {
 	Created bool
 	// Only set if a retry names a different date than its number has: the number's date, counting corrections.
 	DocumentDate string
-	// The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it.
+	// The date under which reports list the number, YYYY-MM-DD, counting corrections.
 	Dated string
 }
 
@@ -80,8 +80,7 @@ type DrawnBatch struct {
 	Created bool
 	// Only set if a retry names a different date than one of its numbers has: the first such date.
 	DocumentDate string
-	// Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is
-	// unconfirmed, and then "confirmed".
+	// Only set when a document is looked up: "issued" while any of the numbers is unconfirmed, and then "confirmed".
 	State string
 	// Only set together with `state`: another system issued the numbers, so they are in use whatever their state.
 	Imported bool
@@ -168,9 +167,10 @@ type SequenceConfig struct {
 	Version int64
 	// Reject draws without a document_ref.
 	DocumentRequired bool
-	// Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
+	// Give each tenant its own copy of this definition, as TENANT:PREFIX.
 	PerTenant bool
-	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. True by default if a
+	// sequence is created with per_tenant.
 	TenantRequired bool
 	// The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span.
 	// An update replaces the whole list.

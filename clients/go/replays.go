@@ -3,7 +3,6 @@ package folio
 import (
 	"context"
 	"fmt"
-	"time"
 )
 
 // ReplayReason says why NextFor didn't return the number that a document already has.
@@ -81,21 +80,5 @@ func (t *Transactions) isConfirmed(ctx context.Context, number DrawnNumber, docu
 		message := number.FullNumber + " was voided or released while the document " + documentRef + " drew it: try again"
 		return false, &Error{Code: Conflict, Field: "document_ref", Message: message}
 	}
-	if found.State != "" {
-		return found.State == "confirmed" || found.Imported, nil
-	}
-	// Nodes before 0.18.0 don't send the state, so look among the unconfirmed draws of that millisecond.
-	drawnAt, err := time.Parse(time.RFC3339, number.GeneratedAt)
-	if err != nil {
-		return false, &Error{Code: InternalError, Field: "generated_at", Message: "the response has no valid generated_at", cause: err}
-	}
-	span := UnconfirmedOptions{DrawnSince: number.GeneratedAt, DrawnBefore: timestampOf(drawnAt.Add(time.Millisecond))}
-	entries, err := t.unconfirmed(ctx, number.Prefix, span, func(entry UnconfirmedNumbers) bool {
-		return entry.MessageID == number.MessageID
-	})
-	return len(entries) == 0, err
-}
-
-func timestampOf(moment time.Time) string {
-	return moment.UTC().Format("2006-01-02T15:04:05.000Z")
+	return found.State != "issued" || found.Imported, nil
 }

@@ -63,7 +63,7 @@ type Settlement struct {
 func (t *Transactions) Settle(ctx context.Context, prefix string, lookUp LookUp, options SettleOptions) (Settlement, error) {
 	span := UnconfirmedOptions{DrawnBefore: options.DrawnBefore, DrawnSince: options.DrawnSince}
 	if span.DrawnBefore == "" {
-		span.DrawnBefore = timestampOf(time.Now().Add(-defaultSettlingAge))
+		span.DrawnBefore = time.Now().Add(-defaultSettlingAge).UTC().Format("2006-01-02T15:04:05.000Z")
 	}
 	// Another system's number is in none of this database's rows, and would look abandoned.
 	own, err := t.unconfirmed(ctx, prefix, span, func(entry UnconfirmedNumbers) bool { return entry.ClientID == t.options.ClientID })

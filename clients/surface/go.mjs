@@ -1,4 +1,4 @@
-import { calls, camel, options, records, requestFields, wrapped } from "./model.mjs";
+import { calls, camel, listItems, options, records, requestFields, wrapped } from "./model.mjs";
 
 const TYPES = { text: "string", flag: "bool", int32: "int32", int64: "int64", enum: "bool", map: "map[string]string" };
 
@@ -154,6 +154,18 @@ function requestFunction(call) {
   ];
 }
 
+/** Converts an item of a list to its message. */
+function itemFunction({ name, fields }) {
+  return [
+    "",
+    `func to${name}(item ${name}) *sequentialid.${name} {`,
+    `\treturn &sequentialid.${name}{`,
+    ...requestRows(fields, "\t\t"),
+    "\t}",
+    "}",
+  ];
+}
+
 const SENDING = {
   keyed: "options.drawing(&request.IdempotencyKey)",
   all_keyed: "drawingAll(documents)",
@@ -204,7 +216,13 @@ export function go() {
       "",
     ],
     "clients/go/options.go": ["package folio", ...[...options("go").values()].flatMap(optionLines), ""],
-    "clients/go/plainrequests.go": ["package folio", ...wire, ...all.flatMap(requestFunction), ""],
+    "clients/go/plainrequests.go": [
+      "package folio",
+      ...wire,
+      ...all.flatMap(requestFunction),
+      ...listItems().flatMap(itemFunction),
+      "",
+    ],
     "clients/go/plaincalls.go": [
       "package folio",
       "",

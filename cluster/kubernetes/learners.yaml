@@ -13,7 +13,7 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: folio, app.kubernetes.io/component: learner }
       # Nodes read the ConfigMap at startup, so this checksum triggers a rolling restart when it changes.
-      annotations: { checksum/config: 5d51c3e410ade5bfaa47939f74cf13fa7908bfca9de282a17a18de8c5cd4c205 }
+      annotations: { checksum/config: 62df3f577c3e91dbfbb7b37414a1e9e62cddf68544adad7c0c2f53a8fe723de3 }
     spec:
       # A learner leaves the cluster when it is stopped.
       terminationGracePeriodSeconds: 30
@@ -69,7 +69,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             # Advice then names the commands for Kubernetes.
             - { name: FOLIO_STATEFULSET, value: "$(POD_NAMESPACE)/folio" }
-            # Required, so that open access is a choice: "" lets any client draw.
+            # Required, so that a missing secret is noticed. With "", clients need keys from `folio keys create`, or ALLOW_ANONYMOUS.
             - name: API_KEYS
               valueFrom: { secretKeyRef: { name: folio, key: API_KEYS } }
             - { name: NODE_ID, value: auto }

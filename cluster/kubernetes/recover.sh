@@ -189,12 +189,11 @@ survey() {
   surveys=''
   for id in $ids; do
     found=$(on_volume "$id" sh -c "$SURVEY" sh "$id" /data)
-    found=$(with_data "$found")
     said=$(without_data "$found")
     case $found in
       *"$id @failed archive"*) fail "the archive can't be read. Fix that, or upgrade with --no-hooks --set backups.to= to recover without it. Node $said" 2 ;;
       *"$id @failed in-use"*) fail "a process still uses data-$release-$id, perhaps from a pod that was force-deleted. Stop it, and run this again" 2 ;;
-      '' | *"$id @log "* | *"$id @failed other"*) ;;
+      '' | *"$id @log "* | *"$id @failed other proven=true"*) ;;
       # An operator who names another pod has decided to go on without this volume.
       *) [ "${named:-$id}" != "$id" ] || refuse_unread "$id" "$said" ;;
     esac

@@ -4,10 +4,9 @@ groups:
   - name: folio
     rules:
       # Fires when none of a cluster's targets can draw. It considers all targets of the last hour, so nodes that are
-      # down or no longer discovered count too. Nodes before 0.12.0 have no draws_possible metric, so being ready is
-      # enough. The second `unless on` ignores targets that only seem to be gone because they have just been given a
-      # cluster or namespace label. `for: 90s` leaves 30 s for scraping and evaluation, so the alert fires within two
-      # minutes.
+      # down or no longer discovered count too. The second `unless on` ignores targets that only seem to be gone
+      # because they have just been given a cluster or namespace label. `for: 90s` leaves 30 s for scraping and
+      # evaluation, so the alert fires within two minutes.
       - alert: FolioDrawsStopped
         expr: >-
           count by (cluster, namespace) (last_over_time(up{job="folio"}[1h]))
@@ -23,6 +22,16 @@ groups:
           summary: No node is ready to issue numbers
           description: Run folio doctor for the cause and what to do.
           runbook: docs/operations/alerts.md#foliodrawsstopped
+
+      # A paused node is ready and healthy. FolioDrawsStopped pages, and this alert names the cause.
+      - alert: FolioDrawsPaused
+        expr: max by (cluster, namespace) (draws_paused{job="folio"}) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Draws are paused after a restore or recovery
+          description: Run folio finish-restore with your applications' lists.
+          runbook: docs/operations/alerts.md#foliodrawspaused
 
       # The last part finds a cluster whose nodes are all down while another cluster keeps `absent` from firing.
       - alert: FolioNoLeader

@@ -5,7 +5,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 
-public record DrawnNumber(string FullNumber, string? Dated);
+public record DrawnNumber(string FullNumber, string Dated);
 
 public static class Invoices
 {
@@ -30,10 +30,6 @@ public static class Invoices
         }
         DateOnly? date = args.Length == 2 ? DateOnly.ParseExact(args[1], "yyyy-MM-dd", CultureInfo.InvariantCulture) : null;
         var number = await DrawAsync(args[0], date);
-        if (number.Dated is null)
-        {
-            throw new InvalidOperationException("Folio returned no date: every node needs version 0.20.0 or later");
-        }
         // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
         Console.WriteLine($"{number.FullNumber} {number.Dated}");
     }

@@ -32,9 +32,6 @@ public class Invoices {
             throw new IllegalArgumentException("expected: INVOICE_UUID [YYYY-MM-DD]");
         }
         JsonObject number = draw(args[0], args.length == 2 ? LocalDate.parse(args[1]) : null);
-        if (!number.has("dated")) {
-            throw new IOException("Folio returned no date: every node needs version 0.20.0 or later");
-        }
         // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
         System.out.println(number.get("full_number").getAsString() + " " + number.get("dated").getAsString());
     }

@@ -68,8 +68,5 @@ if (!$isValidDate || $argc < 2 || $argc > 3) {
     throw new InvalidArgumentException("expected: INVOICE_UUID [YYYY-MM-DD]");
 }
 $number = draw($argv[1], $date);
-if (!isset($number["dated"])) {
-    throw new RuntimeException("Folio returned no date: every node needs version 0.20.0 or later");
-}
 // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
 echo $number["full_number"], " ", $number["dated"], "\n";

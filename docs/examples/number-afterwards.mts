@@ -28,7 +28,6 @@ export async function numberInvoice(id: string): Promise<string> {
     partition: invoice.partition ?? undefined,
     documentType: invoice.document_type ?? undefined,
   });
-  if (drawn.dated === undefined) throw new Error("Folio returned no date: every node needs version 0.20.0 or later");
   const { fullNumber: number, dated } = drawn;
 
   // The timeout only applies to this statement, so it also works behind PgBouncer.

@@ -6,7 +6,6 @@ package invoices
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"log"
 	"time"
@@ -44,9 +43,6 @@ func (n Numbering) NumberInvoice(ctx context.Context, id string) (string, error)
 	drawn, err := n.Folio.Next(ctx, prefix, folio.DrawOptions{DocumentRef: storedID, DocumentDate: date})
 	if err != nil {
 		return "", err
-	}
-	if drawn.Dated == "" {
-		return "", errors.New("Folio returned no date: every node needs version 0.20.0 or later")
 	}
 
 	const update = `UPDATE invoices SET number = $3, dated = $4

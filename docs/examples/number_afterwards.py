@@ -1,7 +1,8 @@
 """Commit first, number afterwards, with Django 3.2 or later on PostgreSQL. docs/documents.md has the rules.
 
-Put it in your app's models.py, and add the index invoices_waiting and the triggers of number-afterwards.sql to its
-migration. Give the database `"OPTIONS": {"connect_timeout": 10}` in your settings.
+Put it in your app's models.py. Add the index invoices_waiting of number-afterwards.sql to its migration, and the SQL
+that `folio table guard invoices --free ''` prints to the next one.
+Give the database `"OPTIONS": {"connect_timeout": 10}` in your settings.
 This timer numbers one invoice at a time. `folio number-rows` is faster: docs/number-rows.md.
 """
 
@@ -68,8 +69,6 @@ def number_invoice(invoice_id):
 
     # Every call for this id gets the same number and date. Folio chooses the date, unless the invoice has one.
     drawn = folio.next(invoice.prefix, document_ref=invoice.id, document_date=invoice.dated)
-    if not drawn.dated:
-        raise RuntimeError("Folio returned no date: every node needs version 0.20.0 or later")
     number, date = drawn.full_number, drawn.dated
 
     row = Invoice.objects.filter(id=invoice.id, prefix=invoice.prefix)

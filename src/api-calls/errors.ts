@@ -1,4 +1,3 @@
-import { causeInError } from "../lib/older-phrases.js";
 import { propertiesOf } from "../lib/properties.js";
 import type { ExitCode } from "./exit-code.js";
 
@@ -21,17 +20,17 @@ export function errorCode(error: unknown): string {
 /** The `cause` of a node's error response, which tells errors with the same code apart; undefined if it has none. */
 export function errorCause(error: unknown): string | undefined {
   // The console wraps the client's error, which has the response's body.
-  const { body, cause: wrapped, message = "" } = propertiesOf(error);
+  const { body, cause: wrapped } = propertiesOf(error);
   const { cause } = propertiesOf(body ?? propertiesOf(wrapped)["body"]);
-  return typeof cause === "string" ? cause : causeInError(String(message));
+  return typeof cause === "string" ? cause : undefined;
 }
 
 /**
- * Whether a node didn't execute a call because it can't take an idempotency key: it is too old to support one there, or
- * remembers too many. If this was the key's first use, the call can be sent again without it.
+ * Whether a node didn't execute a call because the cluster remembers too many idempotency keys. If this was the key's
+ * first use, the call can be sent again without it.
  */
-export function rejectsKey(error: unknown, field = "idempotency-key"): boolean {
-  return propertiesOf(error)["field"] === field && ["VALIDATION_ERROR", "NOT_EXECUTED"].includes(errorCode(error));
+export function rejectsKey(error: unknown): boolean {
+  return propertiesOf(error)["field"] === "idempotency-key" && errorCode(error) === "NOT_EXECUTED";
 }
 
 /** The call's result, or undefined if it fails with one of these error codes. */

@@ -10,7 +10,6 @@ import {
 import { readNotation, readTemplate } from "../sequence/public/formats.js";
 import { tenantOf } from "../sequence/public/names.js";
 import { isRefused } from "../sequence/public/requests.js";
-import { orShared } from "./audit-reader.js";
 import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";
@@ -30,7 +29,7 @@ export interface SequenceFormats {
 
 /** The definition that an import or a reset uses. A tenant's sequence that doesn't exist yet has the shared one. */
 export function readConfig(client: Api, prefix: string): Promise<Body<"getDefinition">> {
-  return client.call("getDefinition", orShared(prefix));
+  return client.call("getDefinition", { prefix, or_shared: true });
 }
 
 export async function readFormats(client: Api, prefix: string): Promise<SequenceFormats> {
@@ -71,7 +70,7 @@ function tooNew(prefix: string): CommandFailure {
 /**
  * Fetches the earlier definitions of a tenant's sequence, oldest first. They can't be rebuilt from the audit trail,
  * which lacks the settings that the sequence first copied from the shared definition. So each version is requested by
- * its number. Older nodes can't do that, but they have no tenants either.
+ * its number.
  */
 async function earlierVersions(client: Api, prefix: string, current: number): Promise<Definition[]> {
   const definitions: Definition[] = [];

@@ -3,7 +3,6 @@ import type { SnakeCase } from "../sequence/public/definitions.js";
 import type { AUDIT_FIELDS, AuditValues } from "../sequence/public/reports.js";
 
 // The command line and the console get the API's types here, and import nothing else of the server.
-// These are the types of this version: an older node may lack a newer field.
 
 export interface CounterRange {
   readonly first_counter: number;
@@ -55,7 +54,7 @@ type Sendable<Value> = Value extends readonly (infer Item)[]
   ? readonly Sendable<Item>[]
   : { readonly [Key in keyof Value]: Sendable<Value[Key]> | (object extends Pick<Value, Key> ? undefined : never) };
 
-export type Field<Name extends RouteName> = Name extends unknown ? keyof Requests[Name] : never;
+type Field<Name extends RouteName> = Name extends unknown ? keyof Requests[Name] : never;
 /** Rejects unknown fields in variables and spreads too. TypeScript itself only does so in literals. */
 export type Exact<Name extends RouteName, Given> = Given & Record<Exclude<keyof Given, Field<Name>>, never>;
 

@@ -1,8 +1,7 @@
 import { isPattern } from "../sequence/public/names.js";
 import { orShared } from "./audit-reader.js";
 import type { Api } from "./calls.js";
-import { CommandFailure, unless } from "./errors.js";
-import { exitCode } from "./exit-code.js";
+import { unless } from "./errors.js";
 import { localDayReader } from "./local-day.js";
 
 export interface Today {
@@ -21,11 +20,7 @@ export interface Today {
 export async function readToday(client: Api, sequence?: string | { readonly time_zone: string }): Promise<Today> {
   const zoned = typeof sequence === "string" ? await findDefinition(client, sequence) : sequence;
   const cluster = await client.call("getCluster", {});
-  // An older node only reports its time in the Date header, which a browser can't read across origins. In that case,
-  // use the time of a freshly signed checkpoint.
-  const time = cluster.time ?? (await client.call("listCheckpoints", { limit: 1 })).journal?.time;
-  if (time === undefined) throw new CommandFailure(exitCode.unexpected, "the node doesn't report its time: upgrade it");
-  const now = Date.parse(time);
+  const now = Date.parse(cluster.time);
   const timeZone = zoned?.time_zone || cluster.time_zone || "UTC";
   return { now, timeZone, day: localDayReader(timeZone)(now) };
 }

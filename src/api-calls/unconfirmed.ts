@@ -38,11 +38,10 @@ function listDraws(client: Api, prefix: string, before: string, since?: string) 
 }
 
 function needsWork({ owner }: Unconfirmed): boolean {
-  // Older nodes send no owner.
   return !owner;
 }
 
-export function isAttempt({ document_ref: id }: Unconfirmed): boolean {
+function isAttempt({ document_ref: id }: Unconfirmed): boolean {
   return isAttemptId(id);
 }
 
@@ -99,8 +98,7 @@ async function readAttempts(client: Api, report: PeriodReport, most: number): Pr
   const entries: Unconfirmed[] = [];
   let [count, draws] = [0, 0];
   for await (const entry of items(client, "listUnconfirmed", request)) {
-    // Nodes before 0.19.0 list the other draws too.
-    if (!isAttempt(entry) || !isDatedIn(report, entry)) continue;
+    if (!isDatedIn(report, entry)) continue;
     count += entry.count;
     draws++;
     if (draws <= most) entries.push(entry);
@@ -214,8 +212,7 @@ export async function readUnsettled(reader: Api, prefix: string, readReport: Rep
   const before = new Date(now - AGE_MS).toISOString();
   // The shop's draws count towards the limit, or this would read through all of its orders.
   const all = await collect(listDraws(reader, prefix, before), SHOWN);
-  // Nodes of 0.10.0 send no date.
-  const monthOf = (entry: Partial<Unconfirmed>) => entry.document_date?.slice(0, "2026-11".length) ?? "";
+  const monthOf = (entry: Unconfirmed) => entry.document_date.slice(0, "2026-11".length);
   const months = new Set([...all.entries.map(monthOf), ...(all.isComplete ? [] : recentMonths(day, 0))]);
   const { closings } = await reader.call("listClosings", { prefix });
   // Skip months that are closed permanently. Comparing with day 31 can miss a shorter month, which is harmless: its

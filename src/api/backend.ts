@@ -24,6 +24,8 @@ export interface QueryResult<Kind extends QueryKind = QueryKind> {
   /** How many committed entries this node knows of but hasn't applied. */
   readonly lag: number;
   readonly clusterHealthy: boolean;
+  /** The node would reject a draw that the answer predicts, because the cluster is skipping. */
+  readonly areDrawsPaused?: boolean;
 }
 
 export interface MemberView {
@@ -102,9 +104,7 @@ export interface ClusterView {
   readonly archive?: ArchiveView | undefined;
   /** Present while new series skip the safety distance of a restore. */
   readonly skipping?: { readonly time: number; readonly distance: number } | undefined;
-  /** Whether this node has PAUSE_AFTER_RESTORE=true. */
-  readonly pausesAfterRestore?: boolean;
-  /** Whether this node rejects draws because of that setting. It is still ready and healthy. */
+  /** Whether this node rejects draws because the cluster is skipping. It is still ready and healthy. */
   readonly areDrawsPaused?: boolean;
   readonly isRestoredFromArchive?: boolean;
   readonly ignoredSettings?: readonly IgnoredSetting[] | undefined;

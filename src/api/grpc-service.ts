@@ -1,3 +1,4 @@
+import { rpcFields } from "../generated/sequentialid/sequential_id.descriptor.js";
 import { exportRpc } from "./audit/export.js";
 import { LIST_RECORDS_RPC } from "./audit/list-rpc.js";
 import type { Backend, CheckpointSigner } from "./backend.js";
@@ -8,7 +9,8 @@ import type { EventFeed } from "./events/feed.js";
 import { watchRpc } from "./events/rpc.js";
 import { endpointRpc } from "./grpc/endpoint-rpc.js";
 import { healthMessage } from "./grpc/health-message.js";
-import { drawRpcs } from "./numbers/draw.js";
+import { requireSameFields } from "./grpc/same-fields.js";
+import { DRAW_RPC_REQUESTS, drawRpcs } from "./numbers/draw.js";
 import { withRetryDates } from "./numbers/retry-date.js";
 
 /** An RPC of the .proto file without a handler is a compile error. */
@@ -36,6 +38,8 @@ export function sequenceRpcs({ backend, feed, signer, version, leaving, closing 
   const declared = Object.fromEntries(
     DECLARED.flatMap((one) => (one.rpc === undefined ? [] : [[one.rpc, endpointRpc(one.rpc, one, dependencies)]])),
   ) as unknown as Pick<SequenceRpcs, NonNullable<(typeof DECLARED)[number]["rpc"]>>;
+  for (const name of ["getNext", "getNextBatch"] as const)
+    requireSameFields(`the request of ${name}`, rpcFields[name].request, DRAW_RPC_REQUESTS[name]);
   const draws = drawRpcs(withRetryDates(backend));
   const health: RpcNamed<"health"> = { access: "open", run: async () => healthMessage(backend.cluster(), version) };
   return {

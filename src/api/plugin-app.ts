@@ -74,21 +74,19 @@ interface Description {
   readonly title: string;
   readonly version: string;
   readonly description?: string;
-  /** Whether this port takes API keys. */
-  readonly hasKeys: boolean;
   /** The body of any error that a route doesn't list itself. */
   readonly fault: object;
 }
 
 /** Adds /openapi.json and /swagger, which describe all routes that are added afterwards, and redirects / there. */
-export async function describe(app: RestApp, { hasKeys, fault, ...about }: Description): Promise<void> {
+export async function describe(app: RestApp, { fault, ...about }: Description): Promise<void> {
   const key = { type: "apiKey", in: "header", name: "X-API-Key" } as const;
   const keys = { components: { securitySchemes: { key } }, security: [{ key: [] }] };
   await app.register(swagger, {
     openapi: {
       openapi: "3.1.0",
       info: { ...about, license: { name: "MIT", identifier: "MIT" } },
-      ...(hasKeys ? keys : {}),
+      ...keys,
     },
     transform: ({ schema, url }) => {
       const listed = schema?.response ?? { 200: { description: "Success", type: "null" } };

@@ -18,7 +18,8 @@ Everyday commands:
   doctor     diagnose problems
 
 More commands:
-  Numbers    number-rows, preview, reserve, confirm, release, void, unconfirmed
+  Numbers    preview, reserve, confirm, release, void, unconfirmed
+  Databases  number-rows, table
   Sequences  apply, tenants, reset, import, give-up-import, reconcile
   Closing    report, close, periods, summary, correct-date
   Auditing   audit, events, validate, export, checkpoints, verify

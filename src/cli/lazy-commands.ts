@@ -44,6 +44,10 @@ const lazyCommands: readonly LazyCommand[] = [
     load: async () => (await import("./number-rows/command.js")).numberRowsCommand(),
   },
   {
+    name: "table",
+    load: async () => (await import("./number-rows/table-command.js")).tableCommand(),
+  },
+  {
     name: "backup",
     load: async () => (await import("./backup/backup.js")).backupCommand(),
   },
@@ -76,7 +80,9 @@ const lazyCommands: readonly LazyCommand[] = [
 /** Loads the named commands; the rest are stubs, whose names can be suggested for a typo. Shell completion loads them all. */
 export function loadLazyCommands(args: readonly string[], version: string): Promise<readonly CommandUnknownOpts[]> {
   const loadsAll = args[0] === "completion";
+  // `-o table` names no command.
+  const words = args.filter((_, position) => !["-o", "--output"].includes(args[position - 1] ?? ""));
   return Promise.all(
-    lazyCommands.map(({ name, load }) => (loadsAll || args.includes(name) ? load(version) : new Command(name))),
+    lazyCommands.map(({ name, load }) => (loadsAll || words.includes(name) ? load(version) : new Command(name))),
   );
 }

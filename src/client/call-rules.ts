@@ -33,8 +33,8 @@ export function idempotentCall(options: CallOptions): Call {
 }
 
 /**
- * A change that must not run twice, so it is retried only if it certainly wasn't executed. That includes a reservation
- * with a key, which older nodes ignore.
+ * A change that must not run twice, so it is retried only if it certainly wasn't executed. That includes a reservation,
+ * with or without a key.
  */
 export function onceCall(options: CallOptions & Pick<DrawOptions, "idempotencyKey">): Call {
   checkIdentifier(options.idempotencyKey, "idempotencyKey");

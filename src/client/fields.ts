@@ -1,7 +1,7 @@
 import type { GrantedRanges } from "../generated/sequentialid/sequential_id.js";
 import { checkList, invalid, snakeCase } from "./arguments.js";
 import { FolioError } from "./error.js";
-import type { GivenGrantedRange, IssuedNumber, ListedDocument } from "./generated/options.js";
+import type { GivenGrantedRange } from "./generated/options.js";
 import { shapes } from "./generated/shapes.js";
 
 // Converts between bigint on the wire and the callers' safe integers. A value that doesn't fit is an error, in either
@@ -52,15 +52,6 @@ export function toGrantedRanges(ranges: readonly GivenGrantedRange[] | undefined
       ...integers(optionalInt64, range, "start", "maximum"),
     })),
   }) as GrantedRanges | undefined;
-}
-
-export function toIssuedNumber(number: IssuedNumber): Required<IssuedNumber> {
-  return { messageId: "", ...number };
-}
-
-export function toListedDocument(document: ListedDocument): Required<ListedDocument> {
-  const where = { site: "", partition: "", documentType: "" };
-  return { documentDate: "", ...where, clientId: "", correlationId: "", generatedBy: "", ...document };
 }
 
 /** Converts the named integer fields of `source` to their wire type, keeping their names. */

@@ -23,7 +23,7 @@ import {
   quoted,
 } from "./parsers.js";
 import { defaultPeers, requireAlone } from "./single-node-check.js";
-import { tokenConfig, tokenVariables } from "./token-settings.js";
+import { tokenConfig, tokenSecret, tokenVariables } from "./token-settings.js";
 import { findMisspelt, type Misspelt } from "./unknown-variables.js";
 import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";
 
@@ -142,6 +142,8 @@ export interface Config extends ShopConfig {
   readonly dataDir: string;
   /** Holds tls.crt, tls.key and ca.crt for the peer port; "": peers don't use TLS. */
   readonly peerTlsDir: string;
+  /** The network is private, so the node may start with a peer port that needs no certificate. */
+  readonly allowPlainPeers: boolean;
   /** Holds tls.crt and tls.key for REST and gRPC; "": no TLS. */
   readonly tlsDir: string;
   /** Ports with TLS also accept plain connections, while nodes and clients switch over. */
@@ -163,6 +165,8 @@ export interface Config extends ShopConfig {
   readonly adminApiKeys: readonly (string | NamedKey)[];
   /** Keys for metrics and health; []: no key is needed. */
   readonly monitoringKeys: readonly (string | NamedKey)[];
+  /** If no client keys are set, callers on other machines need no key either. */
+  readonly allowAnonymous: boolean;
   /** The lists of keys that come from files, or have problems. */
   readonly keySources: readonly KeySource[];
   readonly rateLimitEnabled: boolean;
@@ -199,8 +203,6 @@ export interface Config extends ShopConfig {
   /** undefined: no continuous backup. */
   readonly archive: ArchiveLocation | undefined;
   readonly archiveKeepDays: number;
-  /** After a restore or recovery, the node draws no numbers until the skipping has ended. */
-  readonly pauseAfterRestore: boolean;
   readonly autoCreate: boolean;
   /** The default for sequences without a time zone; "": none was chosen, so UTC. */
   readonly timeZone: string;
@@ -249,6 +251,7 @@ const environmentSchema = Type.Object({
   LEARNER_EXPIRY_MS: integer(0, 365 * 24 * millisecondsMax, 900_000),
   DATA_DIR: optional("\\S", "a folder"),
   PEER_TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt, tls.key and ca.crt"),
+  ALLOW_PLAIN_PEERS: flag(false),
   TLS_DIR: described(Type.String({ default: "" }), "a folder with tls.crt and tls.key"),
   TLS_OPTIONAL: flag(false),
   SIGNING_KEY_FILE: described(Type.String({ default: "" }), "a file with a PEM-encoded Ed25519 private key"),
@@ -263,6 +266,7 @@ const environmentSchema = Type.Object({
   API_KEYS: described(Type.String({ default: "" }), "comma-separated keys"),
   ADMIN_API_KEYS: described(Type.String({ default: "" }), "comma-separated keys"),
   MONITORING_KEYS: described(Type.String({ default: "" }), "comma-separated keys"),
+  ALLOW_ANONYMOUS: flag(false),
   RATE_LIMIT_ENABLED: flag(false),
   RATE_LIMIT_MAX: integer(1, 1_000_000_000, 1000),
   RATE_LIMIT_WINDOW_MS: integer(1, 24 * millisecondsMax, 1000),
@@ -296,7 +300,6 @@ const environmentSchema = Type.Object({
   SCRUB_INTERVAL_HOURS: integer(0, 500, 24),
   BACKUP_TO: optional("\\S", "a folder, or s3://bucket/path"),
   BACKUP_KEEP_DAYS: integer(1, 36_600, 7),
-  PAUSE_AFTER_RESTORE: flag(false),
   // Other programs read these too, so they are only checked if BACKUP_TO needs them.
   AWS_ACCESS_KEY_ID: optional("", "an access key's id"),
   AWS_SECRET_ACCESS_KEY: optional("", "an access key"),
@@ -304,7 +307,7 @@ const environmentSchema = Type.Object({
   AWS_REGION: optional("", "a region"),
   AWS_ENDPOINT_URL: optional("", "a URL"),
   HOLD_LEVEL: flag(false),
-  AUTO_CREATE: flag(true),
+  AUTO_CREATE: flag(false),
   TIME_ZONE: described(
     Type.String({ default: "", pattern: "^[A-Za-z0-9_+/-]{0,64}$" }),
     "the name of a time zone, such as Europe/Berlin",
@@ -343,6 +346,9 @@ export function misspeltVariables(env: NodeJS.ProcessEnv): readonly Misspelt[] {
   return findMisspelt(env, [...variableNames, ...secretFileVariables], shopSettings.formerNames);
 }
 
+/** The settings of earlier releases that a node ignores, each with the reason. */
+export const RETIRED_VARIABLES = { PAUSE_AFTER_RESTORE: "draws always pause after a restore" };
+
 /** What a node and `folio cluster` say about variables that they ignore. It has no values, since one may be a key. */
 export function variableNotices(env: NodeJS.ProcessEnv): readonly { variable: string; message: string }[] {
   const { names, why } = shopSettings.obsolete;
@@ -352,6 +358,9 @@ export function variableNotices(env: NodeJS.ProcessEnv): readonly { variable: st
       notice(given, `is not a known setting: did you mean ${meant}?`),
     ),
     ...names.filter((name) => env[name]).map((name) => notice(name, `has no effect: ${why}`)),
+    ...Object.entries(RETIRED_VARIABLES).flatMap(([name, reason]) =>
+      env[name] ? [notice(name, `has no effect: ${reason}`)] : [],
+    ),
   ];
 }
 
@@ -508,6 +517,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     learnerExpiryMs: variables.LEARNER_EXPIRY_MS,
     dataDir: variables.DATA_DIR ?? defaultDataDir(variables.NODE_ID),
     peerTlsDir: variables.PEER_TLS_DIR,
+    allowPlainPeers: variables.ALLOW_PLAIN_PEERS,
     tlsDir: variables.TLS_DIR,
     tlsOptional: variables.TLS_OPTIONAL,
     signingKeyFile: variables.SIGNING_KEY_FILE,
@@ -520,6 +530,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     ),
     demoEnabled: variables.DEMO_ENABLED,
     ...readKeyLists(env),
+    allowAnonymous: variables.ALLOW_ANONYMOUS,
     rateLimitEnabled: variables.RATE_LIMIT_ENABLED,
     rateLimitMax: variables.RATE_LIMIT_MAX,
     rateLimitWindowMs: variables.RATE_LIMIT_WINDOW_MS,
@@ -541,7 +552,6 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     scrubIntervalHours: variables.SCRUB_INTERVAL_HOURS,
     archive: variables.BACKUP_TO === undefined ? undefined : parseArchive("BACKUP_TO", variables.BACKUP_TO, env),
     archiveKeepDays: variables.BACKUP_KEEP_DAYS,
-    pauseAfterRestore: variables.PAUSE_AFTER_RESTORE,
     autoCreate: variables.AUTO_CREATE,
     timeZone: variables.TIME_ZONE,
     idempotencyRetentionHours: variables.IDEMPOTENCY_RETENTION_HOURS,
@@ -549,7 +559,7 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     explicitSeeds: SEED_VARIABLES.filter((name) => (env[name] ?? "") !== ""),
     ...shopSettings.read(variables),
     tokens: tokenConfig(variables),
-    tokenSecret: variables.TOKEN_SECRET,
+    tokenSecret: tokenSecret(variables),
   };
   if (config.join.length > 0) checkJoiner(config, variables);
   else checkFounder(config, variables, env);

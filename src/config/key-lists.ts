@@ -1,7 +1,7 @@
 // Parses API keys from variables and files. Messages give a key's position but never its text: they end up in logs.
 import { CALLER_NAME_EXPECTED, isCallerName, type NamedKey, NO_SECRET } from "../api/auth/caller-name.js";
 import type { AccessProblem } from "../lib/access-problem.js";
-import { ConfigError, plainList, plainText } from "./parsers.js";
+import { ConfigError, isPlaceholder, plainList, plainText } from "./parsers.js";
 import { readSecretText, secretFileOf } from "./read-secret.js";
 import { splitLines } from "./small-file.js";
 
@@ -27,19 +27,8 @@ const KEY = /^[\x21-\x7e]{1,256}$/;
 const NAMED_KEY = /^(?<name>[^\s:]+):\s+(?<key>.*)$/;
 /** What is left of `erp: $UNSET`, `erp: "$UNSET"` or `$UNSET: $UNSET`. */
 const ONLY_NAME = /^(?:[A-Za-z0-9][\w.-]{0,62})?:[\s"'“”‘’]*$/;
-/** Password generators also use #, so such a line may be a key that is in use. A key has no comma. */
-const KEY_LIKE_COMMENT = /^#(?=[^,]*[A-Za-z])[^\s,]{15}\S*$/;
-/** Also matches what is left of `erp: $UNSET #production`, which can't be told from a key that is in use. */
-const UNQUOTED_HASH = /^(?:[\w.-]+:\s+)?#/;
-/** What a deployment tool leaves behind if it doesn't fill in a secret. Generated keys may contain the same symbols. */
-const PLACEHOLDERS = [
-  // Shells, Compose, Kubernetes and CI systems.
-  /^\$+(?:\(.+\)|\{.+\}|[A-Z_][A-Z\d_]*|[a-z_]+|env:\w+)$/,
-  // Templates, Windows and examples in manuals.
-  /^(?:\{\{.+\}\}|#\{.+\}#?|%\w+%|__\w+__|<[\w:/#.-]+>)$/,
-  // A missing value, as programs print it.
-  /^(?:null|undefined|none|nil|~)$/i,
-];
+/** A name and a comment, as `erp: $UNSET #production` leaves. A key that starts with # needs quotes. */
+const NAME_AND_COMMENT = /^[\w.-]+:\s+#/;
 const KEYS_EXPECTED =
   "keys of 1 to 256 printable ASCII characters, each optionally after a client name, as in erp: KEY";
 /** A wrong file, such as a certificate, has a problem on every line. */
@@ -96,29 +85,24 @@ function parseVariable(variable: KeyVariable, value: string): KeyList {
 }
 
 function parseLine(line: string, position: string): KeyList {
-  if (isComment(line)) return concat([]);
+  if (line.startsWith("#")) return concat([]);
+  if (line.includes("\0")) return ignored(`${position} contains null bytes`, "save the file as UTF-8");
   const unquoted = plainText(line);
   const parts = unquoted.split(",").map((part) => part.trim());
   // A comment may also follow a comma, as in `erp: KEY, #production`.
-  const commentAt = parts.findIndex((part, index) => index > 0 && isComment(part));
+  const commentAt = parts.findIndex((part, index) => index > 0 && part.startsWith("#"));
   const listed = commentAt < 0 ? parts : parts.slice(0, commentAt);
   const entries = listed
     .map(plainText)
     .filter((text) => text !== "")
     .map((text) => parseEntry(text, position));
+  const hasComment = line === unquoted && listed.some((part) => NAME_AND_COMMENT.test(part));
   // The whole line is left out, or "staging" in `erp: KEY # production, staging` would become a key.
-  if (!entries.every((entry) => entry !== undefined)) {
-    return ignored(`${position} is invalid`, `write ${KEYS_EXPECTED}, and put comments on their own lines`);
+  if (hasComment || !entries.every((entry) => entry !== undefined)) {
+    const remedy = `write ${KEYS_EXPECTED}, put comments on their own lines, and quote a key that starts with #`;
+    return ignored(`${position} is invalid`, remedy);
   }
-  const mayBeComment = line === unquoted && listed.some((part) => UNQUOTED_HASH.test(part));
-  if (!mayBeComment) return concat(entries);
-  const problem = `a key in ${position} starts with #, and is accepted although it may be a comment`;
-  const remedy = "add a space after the # if it is a comment, or put it in quotes if it is a key";
-  return concat([...entries, { keys: [], problems: [{ cause: "key_like_comment", problem, remedy }] }]);
-}
-
-function isComment(text: string): boolean {
-  return text.startsWith("#") && !KEY_LIKE_COMMENT.test(text);
+  return concat(entries);
 }
 
 /** @returns undefined if the text is invalid */
@@ -132,17 +116,14 @@ function parseEntry(text: string, position: string): KeyList | undefined {
   }
   const { name, key = text } = NAMED_KEY.exec(text)?.groups ?? {};
   if (!KEY.test(key) || (name !== undefined && !isCallerName(name))) return undefined;
-  const problems = placeholderProblems(plainText(key), position);
-  if (name === undefined) return { keys: [key], problems };
-  // Earlier versions took the quotes in `erp: "KEY"` as part of the key, so a caller may be sending them.
-  return { keys: [...new Set([plainText(key), key])].map((secret) => ({ name, key: secret })), problems };
-}
-
-/** The key stays valid, because its caller may have been deployed with the same mistake. */
-function placeholderProblems(key: string, position: string): readonly AccessProblem[] {
-  if (!PLACEHOLDERS.some((pattern) => pattern.test(key))) return [];
-  const problem = `${position} looks like an unresolved placeholder, and that text is accepted as a key`;
-  return [{ cause: "key_placeholder", problem, remedy: "make your deployment fill in the secret, or remove the key" }];
+  if (isPlaceholder(plainText(key))) {
+    return ignored(
+      `${position} is an unresolved placeholder`,
+      "make your deployment fill in the secret, or remove the key",
+    );
+  }
+  if (name === undefined) return { keys: [key], problems: [] };
+  return { keys: [{ name, key: plainText(key) }], problems: [] };
 }
 
 function ignored(what: string, remedy: string): KeyList {

@@ -131,6 +131,20 @@ export function plainList(written: string): readonly string[] {
   return written === "" ? [] : written.split(",").map(plainText);
 }
 
+/** The texts that deployment tools leave in place of a missing secret. Generated keys may contain the same symbols. */
+const PLACEHOLDERS = [
+  // Shells, Compose, Kubernetes and CI systems.
+  /^\$+(?:\(.+\)|\{.+\}|[A-Z_][A-Z\d_]*|[a-z_]+|env:\w+)$/,
+  // Templates, Windows and examples in manuals.
+  /^(?:\{\{.+\}\}|#\{.+\}#?|%\w+%|__\w+__|<[\w:/#.-]+>)$/,
+  // A missing value, as programs print it.
+  /^(?:null|undefined|none|nil|~)$/i,
+];
+
+export function isPlaceholder(secret: string): boolean {
+  return PLACEHOLDERS.some((pattern) => pattern.test(secret));
+}
+
 /** Kubernetes sets X_PORT to such an address for every service named x. */
 export const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
 

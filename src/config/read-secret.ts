@@ -1,6 +1,6 @@
 import { errorText } from "../lib/thrown.js";
 import { ConfigError, plainText, quoted } from "./parsers.js";
-import { decodeFile, readSmallFile } from "./small-file.js";
+import { readSmallFile } from "./small-file.js";
 
 const BYTES_MAX = 65_536;
 
@@ -13,9 +13,9 @@ export function secretFileOf(name: string, env: NodeJS.ProcessEnv): string {
 }
 
 /** @throws ConfigError, which never shows the contents */
-export function readSecretText(variable: string, path: string, decode = decodeFile): string {
+export function readSecretText(variable: string, path: string): string {
   try {
-    return decode(readSmallFile(path, BYTES_MAX));
+    return readSmallFile(path, BYTES_MAX);
   } catch (error) {
     throw new ConfigError(variable, `${variable} is ${quoted(path)}, which cannot be read: ${errorText(error)}.`);
   }

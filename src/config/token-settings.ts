@@ -1,7 +1,7 @@
 import { type Static, Type } from "typebox";
 import { isRole, ROLES, type Role } from "../api/auth/roles.js";
 import type { TokenSettings } from "../api/auth/token-claims.js";
-import { ConfigError, plainList, plainText, quoted } from "./parsers.js";
+import { ConfigError, isPlaceholder, plainList, plainText, quoted } from "./parsers.js";
 import { described } from "./variable-schemas.js";
 
 const ROLES_EXPECTED = `name=role, comma-separated, such as folio-admins=administrator,billing=drawer, with the roles ${ROLES.join(", ")}`;
@@ -31,17 +31,29 @@ export const tokenVariables = {
 
 const tokenSchema = Type.Object(tokenVariables);
 
+/** @throws ConfigError if anyone who has seen the deployment's files could sign tokens */
+export function tokenSecret({ TOKEN_SECRET: secret }: Static<typeof tokenSchema>): string {
+  if (!isPlaceholder(secret)) return secret;
+  throw new ConfigError("TOKEN_SECRET", "TOKEN_SECRET is an unresolved placeholder; expected the secret itself.");
+}
+
 /** undefined: no identity provider is configured. */
 export function tokenConfig(variables: Static<typeof tokenSchema>): TokenSettings | undefined {
   const { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl, JWT_ROLES_CLAIM: rolesClaim } = variables;
   const needed = { JWT_ISSUER: issuer, JWT_AUDIENCE: audience, JWT_KEYS_URL: keysUrl };
   const absent = Object.entries(needed).flatMap(([name, value]) => (value === "" ? [name] : []));
   const [first] = absent;
-  const { JWT_TENANT_CLAIM: tenantClaim, JWT_ROLES: roles } = variables;
-  const optional = { ...(tenantClaim !== "" && { tenantClaim }), ...(roles !== "" && { roles: parseRoles(roles) }) };
-  if (first === undefined) return { issuer, audience, keysUrl, rolesClaim, ...optional };
+  const { JWT_TENANT_CLAIM: tenantClaim } = variables;
+  const roles = parseRoles(variables.JWT_ROLES);
   if (absent.length === Object.keys(needed).length) return undefined;
-  throw new ConfigError(first, `${first} is empty; expected all of ${Object.keys(needed).join(", ")}, or none.`);
+  if (first !== undefined) {
+    throw new ConfigError(first, `${first} is empty; expected all of ${Object.keys(needed).join(", ")}, or none.`);
+  }
+  // A provider serves many applications, and another one's `administrator` must not administer Folio.
+  if (roles.size === 0) {
+    throw new ConfigError("JWT_ROLES", `JWT_ROLES is empty, but JWT_ISSUER is set; expected ${ROLES_EXPECTED}.`);
+  }
+  return { issuer, audience, keysUrl, rolesClaim, roles, ...(tenantClaim !== "" && { tenantClaim }) };
 }
 
 /** @throws ConfigError */

@@ -2,14 +2,15 @@ import { useCallback, useEffect, useRef, useState } from "preact/hooks";
 import type { Cluster } from "../api-calls/responses.js";
 import { SHOP_PAGES } from "../shop/console/pages.js";
 import { accessOf } from "./access.js";
-import { CallFailure, type Connection } from "./api/connection.js";
+import { CallFailure, type Connection, isAboutAddress } from "./api/connection.js";
 import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";
 import { conditionOf, isOutage } from "./cluster/condition.js";
 import { Health, OutageNotice } from "./cluster/health.js";
 import { Empty } from "./components/feedback.js";
 import { KeyDialog } from "./components/key-dialog.js";
 import { DashboardOnDemand } from "./dashboard/on-demand.js";
-import { MonthEndPage } from "./month-end/month-end-page.js";
+import { forgetComparisons } from "./import/comparisons.js";
+import { MonthEndOnDemand } from "./month-end/on-demand.js";
 import { NumbersPage } from "./numbers/numbers-page.js";
 import type { Page } from "./page.js";
 import { type Address, linkTo, useAddress } from "./router.js";
@@ -37,7 +38,7 @@ const PAGES: readonly Page[] = [
     },
   },
   { name: "numbers", title: "Numbers", view: ({ query }) => <NumbersPage query={query} /> },
-  { name: "month-end", title: "Month-end", view: ({ query }) => <MonthEndPage query={query} /> },
+  { name: "month-end", title: "Month-end", view: ({ query }) => <MonthEndOnDemand query={query} /> },
   ...SHOP_PAGES,
   {
     name: "dashboard",
@@ -95,7 +96,8 @@ function useKeys(connection: Connection) {
 
 /** The text for the sign-in dialog. The API's message for a missing key names an HTTP header, so it is replaced. */
 function signInReason(failure: CallFailure, connection: Connection): string {
-  return failure.status === 401 && !connection.hasKey ? "Sign in to do this." : failure.message;
+  const lacksKey = failure.status === 401 && !connection.hasKey && !isAboutAddress(failure.message);
+  return lacksKey ? "Sign in to do this." : failure.message;
 }
 
 function useToast() {
@@ -111,8 +113,7 @@ function useToast() {
 
 function useCluster(connection: Connection) {
   const load = async (signal: AbortSignal) => ({ cluster: await connection.readCluster(signal), heardAt: new Date() });
-  const { value, error, reload } = useLoaded(load, "cluster", CLUSTER_EVERY_MS);
-  useEffect(() => connection.onKey(reload), [connection, reload]);
+  const { value, error } = useLoaded(load, "cluster", CLUSTER_EVERY_MS);
   return { cluster: value?.cluster, heardAt: value?.heardAt, error, condition: conditionOf(value?.cluster, error) };
 }
 
@@ -125,7 +126,7 @@ export function App({ connection }: { readonly connection: Connection }) {
   const clusterEvents = useClusterEvents(cluster);
   const access = accessOf(cluster, address.tenant);
   // `listed` is the chosen tenant, or else the first one. If there is any, the header shows the tenant switcher.
-  const { value: listed, reload: reloadTenant } = useTenant(connection, access.tenant, cluster?.caller.principal);
+  const { value: listed } = useTenant(connection, access.tenant, cluster?.caller.principal);
   const isSuspended = listed?.tenant === access.tenant && listed.suspended;
   const { name: current = "", title } = pageAt(address) ?? {};
   const [, item] = address.path;
@@ -148,7 +149,6 @@ export function App({ connection }: { readonly connection: Connection }) {
     clusterEvents,
     pages: served,
     isSuspended,
-    reloadTenant,
     reloadPage: () => setPageRound((before) => before + 1),
     withKey,
     showToast,
@@ -182,7 +182,7 @@ export function App({ connection }: { readonly connection: Connection }) {
           </nav>
           <div class="session">
             <Health error={error} />
-            <SignedIn />
+            <SignedIn error={error} />
           </div>
         </div>
       </header>
@@ -201,17 +201,21 @@ export function App({ connection }: { readonly connection: Connection }) {
 }
 
 /** Shows who is signed in, according to the cluster. */
-function SignedIn() {
+function SignedIn({ error }: { readonly error: Error | undefined }) {
   const { connection, cluster } = useShared();
   if (!connection.hasKey) return null;
   const signOut = (): void => {
     connection.setKey("");
+    forgetComparisons();
     // Reload, so that nothing that was read with the key stays on the page.
     location.reload();
   };
+  // `cluster` is then the last status from before the key expired or was revoked.
+  const isRejected = error instanceof CallFailure && error.status === 401;
+  const text = isRejected ? "Unknown key" : callerText(cluster?.caller);
   return (
     <p class="signed-in">
-      <span title={callerText(cluster?.caller)}>{callerText(cluster?.caller)}</span>
+      <span title={text}>{text}</span>
       <button type="button" class="quiet" onClick={signOut}>
         Sign out
       </button>

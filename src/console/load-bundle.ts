@@ -1,5 +1,5 @@
 /** The bundles without which a page can't be shown. The large ones, for lists and charts, only load on demand. */
-const PAGE_BUNDLES = ["findings", "dashboard", "report-text", "samples", "shop-views"];
+const PAGE_BUNDLES = ["findings", "dashboard", "month-end-page", "report-text", "samples", "shop-views"];
 /** Leaves the network to the first page. */
 const PRELOAD_AFTER_MS = 2000;
 

@@ -10,9 +10,10 @@ import { render } from "preact";
 import { Connection, isLocal } from "./api/connection.js";
 import { App } from "./app.js";
 import { escapeInvisibleText } from "./escape-invisible.js";
-import { ignoreHeldEnter } from "./held-enter.js";
+import { countGesturesOnce } from "./gestures.js";
 import { keepFocus } from "./keep-focus.js";
 import { preloadBundles } from "./load-bundle.js";
+import { readAgain, readAgainOnReturn } from "./read-again.js";
 
 /**
  * The sessionStorage entry for the API key. Its name includes the path, because clusters behind one proxy share an
@@ -76,11 +77,13 @@ function takePageFromQuery(): void {
 
 escapeInvisibleText();
 keepFocus();
-ignoreHeldEnter();
+countGesturesOnce();
+readAgainOnReturn();
 removeKeyFromQuery();
 takePageFromQuery();
 // The page is at …/console/ and the API is next to it, under whatever path a proxy mounts the node.
 const connection = new Connection(new URL("..", location.href).href);
 keepKeyForTab(connection);
+connection.onKey(readAgain);
 render(<App connection={connection} />, document.body);
 preloadBundles();

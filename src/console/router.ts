@@ -1,5 +1,6 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 import { ANY, tenantOf } from "../sequence/public/names.js";
+import { readAgain } from "./read-again.js";
 
 /** The current route, kept in the URL fragment so that every view can be linked to under any base path. */
 export interface Address {
@@ -57,4 +58,10 @@ export function linkTo(path: readonly string[], query: Readonly<Record<string, s
   const given = Object.entries({ tenant, ...query }).filter((entry): entry is [string, string] => Boolean(entry[1]));
   const search = given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
   return `#/${path.map(encodeURIComponent).join("/")}${search}`;
+}
+
+/** Opens the link of a search or a filter. Results that are already shown are read again. */
+export function showResults(link: string): void {
+  readAgain();
+  location.hash = link;
 }

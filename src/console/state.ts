@@ -8,6 +8,7 @@ import type { Connection, Download } from "./api/connection.js";
 import { type Condition, isOutage } from "./cluster/condition.js";
 import { count } from "./format.js";
 import type { Page } from "./page.js";
+import { useReadAgain } from "./read-again.js";
 import { isOutcomeUnknown } from "./writes/write-state.js";
 
 export interface ClusterEvent {
@@ -28,7 +29,6 @@ export interface Shared extends Access {
   readonly pages: readonly Page[];
   /** The chosen tenant is suspended. */
   readonly isSuspended: boolean;
-  readonly reloadTenant: () => void;
   /** Discards everything that the page shows, and loads it again. */
   readonly reloadPage: () => void;
   /** Runs an action. If it is rejected for lack of a key, prompts for one and retries. */
@@ -77,17 +77,26 @@ export interface Loaded<Value> {
   readonly reload: () => void;
 }
 
+export interface Reloadable<Value> extends Loaded<Value> {
+  readonly isReloading: boolean;
+  /** Reads the data for an action that rests on it. It resolves once the page shows the result, and rejects on failure. */
+  readonly readNow: () => Promise<Value>;
+}
+
 /**
- * Loads data and polls while the page is visible, one call at a time. A load that an outage has held up is repeated
- * when the cluster is back.
+ * Loads data, and again after each `readAgain`. It polls while the page is visible, one call at a time. A load that an
+ * outage has held up is repeated when the cluster is back.
+ * @param load `isPoll` says that only the interval has passed, so a costly read may return its last result
  * @param subject identifies the data; changing it discards the old value
- * @param everyMs the polling interval; omit it to load once
+ * @param every the polling interval in ms. "once" ignores `readAgain` unless the load has failed, for a preview that
+ * must stay as it was approved
  */
 export function useLoaded<Value>(
-  load: (signal: AbortSignal) => Promise<Value>,
+  load: (signal: AbortSignal, isPoll: boolean) => Promise<Value>,
   subject: string,
-  everyMs?: number,
-): Loaded<Value> & { readonly isReloading: boolean } {
+  every?: number | "once",
+): Reloadable<Value> {
+  const everyMs = every === "once" ? undefined : every;
   const [state, setState] = useState<{ subject: string; round: number; value?: Value; error?: Error }>({
     subject,
     round: 0,
@@ -96,14 +105,16 @@ export function useLoaded<Value>(
   const [round, setRound] = useState(0);
   const latest = useRef(load);
   latest.current = load;
+  const running = useRef<AbortController>(undefined);
 
   useEffect(() => {
     const controller = new AbortController();
+    if (everyMs === undefined) running.current = controller;
     const { signal } = controller;
-    const loadOnce = async (): Promise<void> => {
+    const loadOnce = async (isPoll: boolean): Promise<void> => {
       if (document.hidden && everyMs !== undefined) return;
       try {
-        const value = await latest.current(signal);
+        const value = await latest.current(signal, isPoll);
         if (!signal.aborted) setState({ subject, round, value });
       } catch (failure) {
         const error = asError(failure);
@@ -119,12 +130,46 @@ export function useLoaded<Value>(
   const isCurrent = state.subject === subject;
   const isLoaded = isCurrent && state.round === round && state.value !== undefined && state.error === undefined;
   useAfterOutage(() => isLoaded || reload());
+  const hasResult = isCurrent && ("value" in state || "error" in state);
+  useReloadAfterResult(subject, hasResult, () => (every === "once" && isLoaded) || reload());
+  const shown = useRef({ subject, round });
+  shown.current = { subject, round };
+  const readNow = async (): Promise<Value> => {
+    const value = await latest.current(new AbortController().signal, false);
+    if (shown.current.subject !== subject) throw new Error("Nothing was done, because the page has changed.");
+    // A reload that is under way must not replace what the action rests on.
+    running.current?.abort();
+    setState({ ...shown.current, value });
+    // Preact renders in a microtask, which runs before this timer.
+    await new Promise((resolve) => setTimeout(resolve));
+    return value;
+  };
   return {
     value: isCurrent ? state.value : undefined,
     error: isCurrent ? state.error : undefined,
     reload,
+    readNow,
     isReloading: state.round !== round,
   };
+}
+
+/** Reloads for each `readAgain`, but lets a first load finish. It may take minutes, which the user spends in other tabs. */
+function useReloadAfterResult(subject: string, hasResult: boolean, reload: () => unknown): void {
+  const isDue = useRef(false);
+  const reloadIfDue = (): void => {
+    if (!isDue.current || !hasResult) return;
+    isDue.current = false;
+    reload();
+  };
+  useReadAgain(() => {
+    isDue.current = true;
+    reloadIfDue();
+  });
+  // A new subject's first load starts now, so it has every earlier change.
+  useEffect(() => {
+    isDue.current = false;
+  }, [subject]);
+  useEffect(reloadIfDue, [hasResult]);
 }
 
 function useAfterOutage(action: () => unknown): void {
@@ -143,11 +188,13 @@ export function useToday(prefix?: string): Loaded<Today> {
   return useLoaded((signal) => readToday(connection.until(signal), prefix), prefix ?? "");
 }
 
-async function repeat(action: () => Promise<void>, everyMs: number | undefined, signal: AbortSignal): Promise<void> {
-  do {
-    await action();
-    await new Promise((resolve) => setTimeout(resolve, everyMs ?? 0));
-  } while (everyMs !== undefined && !signal.aborted);
+async function repeat(action: (isPoll: boolean) => Promise<void>, everyMs: number | undefined, signal: AbortSignal) {
+  await action(false);
+  while (everyMs !== undefined) {
+    await new Promise((resolve) => setTimeout(resolve, everyMs));
+    if (signal.aborted) return;
+    await action(true);
+  }
 }
 
 /** Debounces a value, such as the text of a search field. */

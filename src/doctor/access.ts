@@ -1,5 +1,4 @@
 import type { Cluster } from "../api-calls/responses.js";
-import { isGuessableKey } from "../lib/access-problem.js";
 import type { Finding } from "./finding.js";
 import { describeNode, hasCluster, type NodeReport } from "./node-report.js";
 import { mergeNodes } from "./outage.js";
@@ -9,7 +8,7 @@ const NOTE = "tenant_administrator";
 
 /** What the nodes report about their keys, identity provider and certificates. */
 export function accessFindings(reports: readonly NodeReport[]): readonly Finding[] {
-  return withCause(reports, (cause) => cause !== NOTE && !isGuessableKey(cause));
+  return withCause(reports, (cause) => cause !== NOTE);
 }
 
 export function accessNotes(reports: readonly NodeReport[]): readonly Finding[] {

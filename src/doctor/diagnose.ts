@@ -68,7 +68,7 @@ function diagnoseCluster(reports: readonly NodeReport[], now: number): readonly 
   if (!isServing) return [...first, ...diagnoseOutage(responding, best, silent, reports), ...pairs];
   const findings = [
     ...first,
-    ...checkRestore(cluster, responding),
+    ...checkRestore(cluster),
     ...pairs,
     ...mergeNodes(responding.flatMap(checkReadiness)),
     ...responding.flatMap(checkWarning),
@@ -185,6 +185,7 @@ const UNREACHABLE_REMEDIES: readonly (readonly [RegExp, string])[] = [
     "use a host name from the node's certificate, or add this address to the certificate by running folio certs with all names in --hosts",
   ],
   [/wrong version number|packet length too long/, "use http:// instead of https://"],
+  [/bad port/, "fetch and browsers block this port, so run the node on another one"],
   [/./, "start the node, or pass the node addresses with --server"],
 ];
 
@@ -375,8 +376,8 @@ export function archiveNotes(reports: readonly NodeReport[]): readonly string[] 
 
 function checkBackup(cluster: Cluster, now: number): readonly Finding[] {
   const time = cluster.last_backup?.time;
-  // Older nodes don't report backups. A cluster with an archive is backed up continuously, which `checkArchive` covers.
-  if (cluster.last_backup === undefined || cluster.archive !== undefined) return [];
+  // A cluster with an archive is backed up continuously, which `checkArchive` covers.
+  if (cluster.archive !== undefined) return [];
   const remedy = "schedule daily backups with folio backup FOLDER --every 24h --keep 7";
   const alert = "FolioBackupOld";
   if (typeof time !== "string")

@@ -38,14 +38,8 @@ export class LinkSurvey {
    * Reports the pairs of running members whose link is down. Pairs of learners are ignored, because they need no link.
    */
   brokenPairs(): readonly Finding[] {
-    // An older node reports no links, but still shows whom it is connected to.
-    const connections = new Topology(this.voters, (node) => {
-      const links =
-        this.#reportOf(node)?.links ?? this.#viewOf(node)?.nodes.map(({ id, reachable }) => ({ id, up: reachable }));
-      return links?.map(({ id, up }) => ({ nodeId: id, isUp: up, roundTripMs: undefined }));
-    });
     const addressOf = (node: number) => this.#cluster.nodes.find(({ id }) => id === node)?.address;
-    const pairs = connections.brokenPairs(this.running).filter((pair) => pair.some((id) => this.voters.includes(id)));
+    const pairs = this.topology.brokenPairs(this.running).filter((pair) => pair.some((id) => this.voters.includes(id)));
     return pairs.slice(0, PAIRS_SHOWN_MAX).map(([a, b]) => ({
       about: `nodes ${a} and ${b}`,
       problem: "both are running, but the link between them is down",

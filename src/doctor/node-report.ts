@@ -1,5 +1,4 @@
 import type { Cluster } from "../api-calls/responses.js";
-import { causesInReason, causesInRemedy } from "../lib/older-phrases.js";
 
 /** What one node reports about itself and the cluster. */
 export interface NodeReport {
@@ -42,16 +41,6 @@ export function reasonOf({ refusal, reason, remedy = "" }: Cluster): string {
 }
 
 /** The kinds of the causes in `reasonOf`. */
-export function causesOf(cluster: Cluster): readonly string[] {
-  const { causes } = cluster;
-  // During an upgrade, a follower may pass on the sentence of a leader that sends no kind.
-  return causes === undefined || causes.includes("olderLeaderBlocked") ? causesInReason(reasonOf(cluster)) : causes;
-}
-
-export function remedyCausesOf({ remedy = "", remedy_causes: causes }: Cluster): readonly string[] {
-  return causes ?? causesInRemedy(remedy);
-}
-
-export function archiveCausesOf({ archive }: Cluster): readonly string[] {
-  return archive?.causes ?? causesInReason(archive?.problem ?? "");
+export function causesOf({ causes = [] }: Cluster): readonly string[] {
+  return causes;
 }

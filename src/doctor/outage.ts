@@ -1,15 +1,6 @@
 import type { Cluster } from "../api-calls/responses.js";
 import type { Finding } from "./finding.js";
-import {
-  archiveCausesOf,
-  causesOf,
-  describeNode,
-  type FullReport,
-  hasCluster,
-  type NodeReport,
-  reasonOf,
-  remedyCausesOf,
-} from "./node-report.js";
+import { causesOf, describeNode, type FullReport, hasCluster, type NodeReport, reasonOf } from "./node-report.js";
 
 // Tells `folio doctor` whether draws have stopped, and why. Each node diagnoses itself, and this file merges their
 // reports.
@@ -30,12 +21,7 @@ export function readyAddresses(reports: readonly NodeReport[]): readonly string[
 
 /** Whether any node can issue numbers, according to those that responded. */
 export function issuesNumbers(reports: readonly NodeReport[]): boolean {
-  const responding = reports.filter(hasCluster);
-  // Nodes before 0.12.0, which have no `refusal`, report `healthy` whenever there is a leader. We only trust that if
-  // the node is ready itself, or reaches a member that didn't respond to us and so may be serving.
-  const isBelieved = (cluster: Cluster) =>
-    cluster.refusal !== undefined || cluster.ready || hasUnheardMember(cluster, responding);
-  return responding.some(({ cluster }) => cluster.healthy && isBelieved(cluster));
+  return reports.some(({ cluster }) => cluster?.healthy);
 }
 
 /** Whether the node reaches a member from which we have no report. */
@@ -120,11 +106,11 @@ function reportStopped(report: FullReport): Finding {
 
 /** Whether the problem of this node's archive only repeats what `explainOutage` says. */
 export function isArchiveExplained({ cluster }: FullReport, reports: readonly FullReport[]): boolean {
-  const causes = archiveCausesOf(cluster);
+  const causes = cluster.archive?.causes ?? [];
   if (hasAny(causes, ROLLBACK) && reports.some((report) => hasAny(causesOf(report.cluster), ROLLBACK))) return true;
   // After a majority was lost, the remedy may already say that the archive has more entries than the surviving node.
   const adviser = chooseAdviser(memberViews(reports));
-  return adviser !== undefined && causes.includes("archiveAhead") && remedyCausesOf(adviser).includes("archiveAhead");
+  return causes.includes("archiveAhead") && adviser?.remedy_causes?.includes("archiveAhead") === true;
 }
 
 /**
@@ -144,14 +130,6 @@ export function mergeNodes(
   return [...merged.values()];
 }
 
-/**
- * Whether the node has a working leader. An older node, which has no `refusal`, still names a leader that has stopped
- * responding, so it must report `healthy` too.
- */
-function hasLeader({ leader_id: leader, refusal, healthy }: Cluster): boolean {
-  return typeof leader === "number" && (refusal !== undefined || healthy);
-}
-
 function memberViews(reports: readonly FullReport[]): readonly Cluster[] {
   return reports.map(({ cluster }) => cluster).filter((view) => !isRemoved(view));
 }
@@ -168,14 +146,16 @@ function hasMajority(view: Cluster): boolean {
 function chooseAdviser(views: readonly Cluster[]): Cluster | undefined {
   if (views.some(hasMajority)) return undefined;
   const advisers = views.filter(({ remedy }) => remedy);
-  return advisers.find((view) => remedyCausesOf(view).includes("newestSurvivor")) ?? advisers[0];
+  return advisers.find((view) => view.remedy_causes?.includes("newestSurvivor")) ?? advisers[0];
 }
 
 function checkMajority(reports: readonly FullReport[]): readonly Finding[] {
   const views = memberViews(reports);
+  // Members that need an upgrade count as unreachable, although they run. The node's own reason says what to do.
+  if (views.some((view) => causesOf(view).includes("peersOutdated"))) return [];
   const finding = (problem: string, remedy: string) => [{ about: CLUSTER, problem, remedy, alert: "FolioNoLeader" }];
   if (views.some(hasMajority)) {
-    if (views.some(hasLeader)) return [];
+    if (views.some(({ leader_id: leader }) => typeof leader === "number")) return [];
     const problem = "a majority of nodes is up, but there is no leader, so all draws fail";
     return finding(problem, "check that the voters respond, and that they can reach each other");
   }

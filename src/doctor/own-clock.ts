@@ -11,8 +11,7 @@ export const THIS_MACHINE = "this machine";
  * @param now ms since the epoch
  */
 export function checkOwnClock(reports: readonly FullReport[], now: number): readonly Finding[] {
-  // Older nodes report no time.
-  const times = reports.map(({ cluster }) => Date.parse(cluster.time ?? "")).filter(Number.isFinite);
+  const times = reports.map(({ cluster }) => Date.parse(cluster.time)).filter(Number.isFinite);
   const [nearest = now] = times.toSorted((left, right) => Math.abs(left - now) - Math.abs(right - now));
   if (Math.abs(nearest - now) <= DAY_MS) return [];
   const [own, clusters] = [now, nearest].map((time) => new Date(time).toISOString().slice(0, 10));

@@ -1,4 +1,4 @@
-import { type Api, isUnsupported } from "../api-calls/calls.js";
+import type { Api } from "../api-calls/calls.js";
 import { errorCode, FORBIDDEN } from "../api-calls/errors.js";
 import { items } from "../api-calls/pages.js";
 import { portalOf } from "../sequence/public/advice.js";
@@ -23,8 +23,7 @@ export async function portalNotes(api: Api): Promise<readonly string[]> {
     }
   } catch (error) {
     // A key that can't read is reported by the check for numbers issued twice.
-    if (!isUnsupported(error) && !FORBIDDEN.includes(errorCode(error)))
-      remarks.push(unchecked("what tax portals accept", error).problem);
+    if (!FORBIDDEN.includes(errorCode(error))) remarks.push(unchecked("what tax portals accept", error).problem);
   }
   if (notices.length > SHOWN_MAX) {
     remarks.push(`${notices.length - SHOWN_MAX} more sequences have a warning about their tax portal: ${LIST_ALL}`);

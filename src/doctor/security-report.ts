@@ -10,7 +10,7 @@ export interface SecurityWarning {
   readonly is_exposed: boolean;
 }
 
-/** Merges the nodes' security warnings. @returns undefined if all nodes are too old to report any */
+/** Merges the nodes' security warnings. @returns undefined if no node reports any, as for a tenant's key */
 export function securityReport(reports: readonly NodeReport[]): readonly SecurityWarning[] | undefined {
   const reporting = reports.filter(hasCluster).filter(({ cluster }) => Array.isArray(cluster.safety));
   if (reporting.length === 0) return undefined;

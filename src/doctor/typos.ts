@@ -1,4 +1,4 @@
-import { type Api, isUnsupported } from "../api-calls/calls.js";
+import type { Api } from "../api-calls/calls.js";
 import { errorCode } from "../api-calls/errors.js";
 import { items } from "../api-calls/pages.js";
 import { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typosAmong } from "../sequence/public/advice.js";
@@ -27,7 +27,7 @@ export async function readTypos(reader: Api, planned?: string): Promise<readonly
  */
 export function readOverlaps(reader: Api, reported: readonly string[] = []): Promise<readonly Finding[]> {
   return findOverlaps(reader).catch((error: unknown) =>
-    isUnsupported(error) || reported.includes(errorCode(error)) ? [] : [unchecked("for overlaps", error)],
+    reported.includes(errorCode(error)) ? [] : [unchecked("for overlaps", error)],
   );
 }
 

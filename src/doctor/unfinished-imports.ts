@@ -1,6 +1,6 @@
 import type { Api } from "../api-calls/calls.js";
 import { errorCode } from "../api-calls/errors.js";
-import { describeUnfinished, readUnfinished, unfinishedRemedy } from "../imports/unfinished.js";
+import { describeUnfinished, readUnfinished, unfinishedRemedy } from "../lists/unfinished.js";
 import { type Finding, unchecked } from "./finding.js";
 
 const FINDINGS_MAX = 100;

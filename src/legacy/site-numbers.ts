@@ -2,15 +2,9 @@ import type { Backend, QueryResult } from "../api/backend.js";
 import { noticeOr, trackCommits } from "../api/endpoint/after-commit.js";
 import { expectResult } from "../api/endpoint/results.js";
 import { KEY_HEADER } from "../api/rest/request-context.js";
-import { SITES_SEQUENCE } from "../api/schema/sites.js";
+import { noSitesSequence, SITES_SEQUENCE } from "../api/schema/sites.js";
 import { defaultDefinition, type ScopeValues } from "../sequence/public/definitions.js";
-import {
-  type CommandResult,
-  type Found,
-  type Provenance,
-  RESERVED_MS_MAX,
-  rulesAt,
-} from "../sequence/public/requests.js";
+import { type CommandResult, type Found, type Provenance, RESERVED_MS_MAX } from "../sequence/public/requests.js";
 
 /**
  * The invoice type for bills that may never be sent. Their numbers are reserved instead of drawn, so they can expire.
@@ -70,10 +64,10 @@ export class SiteNumbers {
     const heldMs = await this.#heldMs(request.prefix);
     const result = await this.#propose(request, provenance, heldMs);
     const isMismatch = result.kind === "refused" && result.code === "IDEMPOTENCY_MISMATCH";
-    if (!isMismatch || !rulesAt(this.#backend.cluster().level).heldKeys) return result;
+    if (!isMismatch) return result;
     // If `suppressed_seconds` changed from or to 0 since the first attempt, that attempt was a draw instead of a
-    // reservation, or the reverse. Retry as the other command. The first attempt's time limit is unknown here, so this
-    // needs the rule `heldKeys` (level 6), under which apply ignores the limit when it matches a retry.
+    // reservation, or the reverse. Retry as the other command. The first attempt's time limit is unknown here, but
+    // apply ignores it when it matches a retry.
     return this.#propose(request, provenance, heldMs === 0 ? RESERVED_MS_MAX : 0);
   }
 
@@ -90,9 +84,7 @@ export class SiteNumbers {
         idempotencyKey,
       });
     }
-    // At older levels, a reservation can't have an idempotency key.
-    const key = rulesAt(this.#backend.cluster().level).keyPerCall ? { idempotencyKey } : {};
-    return this.#backend.propose({ kind: "reserve", ...request, limitMs: heldMs, late: false, ...key });
+    return this.#backend.propose({ kind: "reserve", ...request, limitMs: heldMs, late: false, idempotencyKey });
   }
 
   /** How long the number of a suppressed bill is reserved. 0: it is drawn instead, and never expires. */
@@ -145,12 +137,12 @@ export class SiteNumbers {
 
   /**
    * Creates the sites' shared sequence with reuse of released numbers, as the legacy service's callers expect. It does
-   * nothing if the sequence exists, if it was deleted (the draw then recreates it like any other), or if AUTO_CREATE is
-   * off (the draw is then rejected).
+   * nothing if the sequence exists, or if it was deleted (the draw then recreates it like any other).
+   * @throws Problem NOT_FOUND if it is missing and AUTO_CREATE is off
    */
   async #create(provenance: Provenance): Promise<void> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
-    if (answer.kind === "absent" && answer.needsDefinition === true) return;
+    if (answer.kind === "absent" && answer.needsDefinition === true) throw noSitesSequence();
     if (answer.kind !== "absent" || answer.wasDeleted === true) {
       this.#exists = true;
       return;

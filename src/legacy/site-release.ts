@@ -50,7 +50,7 @@ export async function releaseForSite(
       {
         kind: "release",
         ...toNumberRef(holder),
-        ...drawnSiteOf(holder, backend),
+        ...drawnSiteOf(holder),
         ...details,
         reservation: "",
         provenance,

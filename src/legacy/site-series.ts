@@ -2,7 +2,7 @@ import type { Backend } from "../api/backend.js";
 import { invalidField } from "../api/schema/problem.js";
 import { type ScopeValues, scopeKeyOf, scopeValuesOf, seriesFields } from "../sequence/public/definitions.js";
 import { normalForms, normalizedScope } from "../sequence/public/names.js";
-import { rulesAt } from "../sequence/public/requests.js";
+import { NEWEST_RULES } from "../sequence/public/requests.js";
 import type { SiteStatistics } from "./site-statistics.js";
 
 /** Reads cover at most this many series of a sequence. A reset of more is rejected. */
@@ -33,11 +33,8 @@ export async function findSeries(
   const { scope } = answer.definition;
   if (scope === "global") return { series: [scopeValues], scopeKey: undefined };
   if (seriesFields(scope).every((field) => scopeValues[field] !== "")) {
-    const rules = rulesAt(backend.cluster().level);
-    return {
-      series: [scopeValues],
-      scopeKey: scopeKeyOf(scope, normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") }, rules)),
-    };
+    const normalized = normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") }, NEWEST_RULES);
+    return { series: [scopeValues], scopeKey: scopeKeyOf(scope, normalized) };
   }
   await statistics.read();
   const series = [...statistics.scopeKeys].slice(0, SERIES_MAX).flatMap((key) => scopeValuesOf(scope, key) ?? []);

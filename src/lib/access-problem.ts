@@ -3,8 +3,6 @@ export interface AccessProblem {
   /** What programs compare, so that the wording can change. */
   readonly cause:
     | "key_ignored"
-    | "key_like_comment"
-    | "key_placeholder"
     | "no_keys"
     | "key_file_unreadable"
     | "signing_key"
@@ -19,11 +17,6 @@ export interface AccessProblem {
   readonly remedy: string;
   /** The other node of a failed handshake, if it is known. */
   readonly peerId?: number | undefined;
-}
-
-/** Whether the problem is a key that works, but that others could guess. The security report lists these. */
-export function isGuessableKey(cause: string): boolean {
-  return cause === "key_like_comment" || cause === "key_placeholder";
 }
 
 /** Replaces the current problems of one source, such as a file. An empty list says that the source is fine again. */

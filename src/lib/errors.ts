@@ -1,3 +1,5 @@
+import { DRAWS_PAUSED } from "./restore-rule.js";
+
 /**
  * The codes of operating errors: the request failed because of where and when it arrived, not because of its content.
  * Domain rejections are replicated values (src/sequence/result.ts), not errors.
@@ -32,6 +34,13 @@ export class OperatingFailure extends ResponseError {
     readonly retryAfterMs?: number,
   ) {
     super(code, message);
+  }
+}
+
+/** A draw's failure while the cluster is skipping. It lasts until an administrator acts. */
+export class DrawsPaused extends OperatingFailure {
+  constructor() {
+    super("NOT_EXECUTED", DRAWS_PAUSED, 1000);
   }
 }
 

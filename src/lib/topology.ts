@@ -54,7 +54,7 @@ export class Topology {
     return roundTrips.sort((a, b) => a - b)[Math.floor(this.#voters.length / 2)];
   }
 
-  /** A link that isn't reported counts as up, since versions before 0.13.0 report none. */
+  /** A link counts as up until one of its ends reports otherwise. */
   #isLinked(a: number, b: number): boolean {
     return this.#link(a, b)?.isUp !== false && this.#link(b, a)?.isUp !== false;
   }

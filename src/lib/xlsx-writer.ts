@@ -1,4 +1,5 @@
-import { strToU8, Zip, ZipDeflate } from "fflate";
+import { constants, crc32, deflateRawSync } from "node:zlib";
+import { Zip, type ZipInputFile } from "fflate";
 
 /** An .xlsx file is a ZIP archive of XML files. These are its namespaces and content types (ECMA-376). */
 const MAIN = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
@@ -9,6 +10,10 @@ const HEAD = '<?xml version="1.0" encoding="UTF-8" standalone="yes"?>\n';
 /** Excel's limits. It rounds numbers of more than 15 digits. */
 const SHEET_ROWS_MAX = 1_048_576;
 const NUMBER_MAX = 1e15 - 1;
+/** The characters that are compressed at once, which takes about a millisecond. */
+const SLICE_LENGTH = 128 * 1024;
+/** ZIP's number for the compression method. */
+const DEFLATE = 8;
 
 type Row = readonly unknown[];
 
@@ -22,7 +27,7 @@ export class WorkbookWriter {
     this.#written.push(bytes);
   });
   readonly #sheets: number[] = [];
-  #sheet: ZipDeflate;
+  #sheet: Part;
   #rows = 0;
 
   /** @param names the column names. A full sheet continues on a new one with the same header. */
@@ -37,7 +42,7 @@ export class WorkbookWriter {
       this.#endSheet();
       this.#sheet = this.#beginSheet();
     }
-    this.#sheet.push(strToU8(rowOf(row)));
+    this.#sheet.write(rowOf(row));
     this.#rows++;
   }
 
@@ -55,7 +60,7 @@ export class WorkbookWriter {
         this.#sheets.map((id) => `sheet${id}.xml`),
       ),
     };
-    for (const [name, xml] of Object.entries(parts)) this.#part(name).push(strToU8(HEAD + xml), true);
+    for (const [name, xml] of Object.entries(parts)) this.#part(name).end(HEAD + xml);
     this.#zip.end();
   }
 
@@ -64,22 +69,57 @@ export class WorkbookWriter {
     return Buffer.concat(this.#written.splice(0));
   }
 
-  #beginSheet(): ZipDeflate {
+  #beginSheet(): Part {
     this.#sheets.push(this.#sheets.length + 1);
     const sheet = this.#part(`xl/sheet${this.#sheets.length}.xml`);
-    sheet.push(strToU8(`${HEAD}<worksheet xmlns="${MAIN}"><sheetData>${rowOf(this.#names)}`));
+    sheet.write(`${HEAD}<worksheet xmlns="${MAIN}"><sheetData>${rowOf(this.#names)}`);
     this.#rows = 1;
     return sheet;
   }
 
   #endSheet(): void {
-    this.#sheet.push(strToU8("</sheetData></worksheet>"), true);
+    this.#sheet.end("</sheetData></worksheet>");
   }
 
-  #part(name: string): ZipDeflate {
-    const part = new ZipDeflate(name, { level: 1 });
+  #part(name: string): Part {
+    const part = new Part(name);
     this.#zip.add(part);
     return part;
+  }
+}
+
+/** One file of the archive. It is compressed by zlib, which is seven times as fast as fflate's JavaScript. */
+class Part implements ZipInputFile {
+  readonly filename: string;
+  readonly compression = DEFLATE;
+  size = 0;
+  crc = 0;
+  /** Set by the archive. */
+  ondata?: NonNullable<ZipInputFile["ondata"]>;
+  #text = "";
+
+  constructor(filename: string) {
+    this.filename = filename;
+  }
+
+  write(text: string): void {
+    this.#text += text;
+    if (this.#text.length >= SLICE_LENGTH) this.#compress({ isLast: false });
+  }
+
+  end(text: string): void {
+    this.#text += text;
+    this.#compress({ isLast: true });
+  }
+
+  #compress({ isLast }: { readonly isLast: boolean }): void {
+    const bytes = Buffer.from(this.#text);
+    this.#text = "";
+    this.size += bytes.length;
+    this.crc = crc32(bytes, this.crc);
+    // A sync flush ends on a whole byte and leaves the stream open, so the slices form one stream (RFC 1951).
+    const finishFlush = isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH;
+    this.ondata?.(null, deflateRawSync(bytes, { level: 1, finishFlush }), isLast);
   }
 }
 
@@ -112,7 +152,11 @@ function cellOf(value: unknown): string {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: XML has no way to write them
 const CONTROLS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/gu;
 
+/** Printable ASCII without & < > and _. Most texts are like that. */
+const PLAIN = /^[ -%'-;=?-^`-~]*$/;
+
 function escaped(text: string): string {
+  if (PLAIN.test(text)) return text;
   return (
     text
       .replace(CONTROLS, "?")

@@ -1,17 +1,25 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { CallerLimit } from "../api/auth/caller-limit.js";
 import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
+import { hasPlaceholder, placeholderRefusal } from "../api/numbers/placeholders.js";
 import { FutureDateAdvice } from "../api/sequences/future-date.js";
 import type { Consistency } from "../lib/administration.js";
 import { OperatingFailure } from "../lib/errors.js";
 import { WireWriter } from "../lib/protobuf-writer.js";
-import { caughtUp, type MemberReport, propose, type Replica, STOPPING } from "../raft/host.js";
+import { type MemberReport, propose, type Replica, STOPPING } from "../raft/host.js";
 import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceQueries } from "../sequence/public/host.js";
 import { isOneSequence } from "../sequence/public/names.js";
-import type { Command, CommandResult, Query, QueryKind, SeedSettings } from "../sequence/public/requests.js";
+import {
+  type Command,
+  type CommandResult,
+  levelOf,
+  type Query,
+  type QueryKind,
+  type SeedSettings,
+} from "../sequence/public/requests.js";
 import type { DrawPause } from "./draw-pause.js";
 import { ReadTurns } from "./read-turns.js";
-import { commandAtLevel } from "./replica-calls.js";
+import { caughtUpAndLive, commandFailure, isLive, requireLevel } from "./replica-calls.js";
 
 /** How many long reads one caller may have pending. They queue behind each other, so further ones would time out. */
 const LONG_READS_PER_CALLER_MAX = 64;
@@ -26,11 +34,14 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   definition: false,
   definitions: false,
   tenants: false,
+  hasCounter: false,
+  scopeSpellings: true,
   unfinishedImports: false,
   // `folio end-skipping` needs this query, and must not queue behind the caller's reports.
   pendingSkips: false,
   keyHolders: false,
   document: false,
+  keyInUse: false,
   otherDate: false,
   futureDate: false,
   number: false,
@@ -41,6 +52,7 @@ const IS_LONG: { readonly [Kind in QueryKind]: boolean } = {
   closings: false,
   period: false,
   periodEntries: true,
+  monthCounts: true,
   periodReport: true,
   audit: true,
   export: true,
@@ -78,7 +90,7 @@ export class NodeBackend implements Backend {
   readonly #seed: { readonly command: SeedSettings; readonly isApplied: () => boolean };
   readonly #seedIsAwaited: boolean;
   readonly #clusterFacts: ClusterFacts;
-  readonly #drawPause: DrawPause | undefined;
+  readonly #drawPause: DrawPause;
   readonly #archive: (() => ClusterView["archive"]) | undefined;
   readonly #isJoining: (() => boolean) | undefined;
   readonly #isDiskFull: (() => boolean) | undefined;
@@ -106,8 +118,7 @@ export class NodeBackend implements Backend {
      */
     readonly seedIsAwaited?: boolean;
     readonly clusterFacts?: ClusterFacts;
-    /** Undefined without PAUSE_AFTER_RESTORE. */
-    readonly drawPause?: DrawPause | undefined;
+    readonly drawPause: DrawPause;
     readonly archive?: () => ClusterView["archive"];
     readonly isJoining?: () => boolean;
     readonly isDiskFull?: () => boolean;
@@ -147,13 +158,29 @@ export class NodeBackend implements Backend {
    */
   admit<Result>(command: Command, deadlineMs: number, propose: (restMs: number) => Promise<Result>): Promise<Result> {
     if (this.#isSeeding) return Promise.reject(this.#unseededFailure());
+    if (!isLive(this.#replica)) return this.#admitOnceLive(command, deadlineMs, propose);
     const proposeSeeded = (restMs: number) => {
       this.#seedFirst();
       return propose(restMs);
     };
     const pause = this.#drawPause;
-    if (pause === undefined || pause.letsPass(command)) return proposeSeeded(deadlineMs);
+    if (pause.letsPass(command)) return proposeSeeded(deadlineMs);
     return pause.proposeUnlessPaused(command, deadlineMs, proposeSeeded);
+  }
+
+  /** An empty node is at the first level, so a command that arrives during its start waits until it has caught up. */
+  async #admitOnceLive<Result>(
+    command: Command,
+    deadlineMs: number,
+    propose: (restMs: number) => Promise<Result>,
+  ): Promise<Result> {
+    const endsAt = performance.now() + deadlineMs;
+    try {
+      await this.#caughtUp(deadlineMs);
+    } catch (error) {
+      throw commandFailure(this.#replica, error);
+    }
+    return this.admit(command, Math.max(1, endsAt - performance.now()), propose);
   }
 
   /** Proposes an internal command, without waiting for seeding. */
@@ -161,7 +188,7 @@ export class NodeBackend implements Backend {
     return this.#own(this.#submit(command, this.#requestDeadlineMs));
   }
 
-  /** Resolves when this node has applied everything that was committed before the call. */
+  /** Resolves when this node is live, and has applied everything that was committed before the call. */
   caughtUp(): Promise<void> {
     return this.#own(this.#caughtUp());
   }
@@ -193,6 +220,11 @@ export class NodeBackend implements Backend {
   }
 
   propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
+    if (!hasPlaceholder(command)) return this.#propose(command, options);
+    return placeholderRefusal(this, command, options).then((refusal) => refusal ?? this.#propose(command, options));
+  }
+
+  #propose(command: Command, options?: ProposeOptions): Promise<CommandResult> {
     // Only a draw may be dropped when its caller disconnects. If a confirmation were dropped, its number could be
     // released and reused, although a document carries it.
     const isAborted = command.kind === "draw" ? options?.isAborted : undefined;
@@ -204,7 +236,8 @@ export class NodeBackend implements Backend {
 
   #submit(command: Command, deadlineMs: number, caller?: ProposeOptions): Promise<CommandResult> {
     try {
-      const payload = encodeCommand(commandAtLevel(this.#replica, command), this.#writer);
+      requireLevel(this.#replica, levelOf(command));
+      const payload = encodeCommand(command, this.#writer);
       // The cast is safe, because the replica returns the sequence machine's result unchanged.
       const proposed = propose(this.#replica, { machine: SEQUENCE_MACHINE_ID, payload }, deadlineMs, caller);
       return proposed as Promise<CommandResult>;
@@ -225,6 +258,15 @@ export class NodeBackend implements Backend {
     const freeSlot = isLong ? this.#longReads.take(callerKey) : undefined;
     try {
       if (consistency === "linearizable") await this.#caughtUp(Math.min(deadlineMs, this.#requestDeadlineMs));
+      requireLevel(this.#replica);
+      // The answer for a missing definition says whether a draw may create it, which depends on the seed.
+      if (
+        consistency === "linearizable" &&
+        query.kind === "definition" &&
+        !this.#seedIsAwaited &&
+        !this.#seed.isApplied()
+      )
+        await this.proposeInternal(this.#seed.command);
       // Reads of events are queued too. They don't count against the caller's long reads, because event streams have
       // their own limit.
       const turns = isLong || query.kind === "events" ? this.#turnsOf(query.kind) : undefined;
@@ -248,7 +290,8 @@ export class NodeBackend implements Backend {
     const answer = await this.#queries.run(query, Math.max(this.#wall(), appliedTime), level, pause);
     const { leader, commitIndex, executesCommands: clusterHealthy } = this.#viewAfter(appliedIndex);
     const lag = Math.max(0, commitIndex - appliedIndex);
-    return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy };
+    const areDrawsPaused = this.#drawPause.isPaused;
+    return { answer, servedBy: this.#nodeId, leaderId: leader, appliedIndex, lag, clusterHealthy, areDrawsPaused };
   }
 
   /** The reads that finish together share a view of the replica, which costs as much as looking up a number. */
@@ -262,7 +305,7 @@ export class NodeBackend implements Backend {
   }
 
   #caughtUp(deadlineMs = this.#requestDeadlineMs): Promise<void> {
-    return caughtUp(this.#replica, deadlineMs);
+    return caughtUpAndLive(this.#replica, deadlineMs);
   }
 
   get isLeader(): boolean {
@@ -310,8 +353,7 @@ export class NodeBackend implements Backend {
       lastBackup: this.#clusterFacts.lastBackup,
       archive: this.#archive?.(),
       skipping: this.#clusterFacts.skipping,
-      pausesAfterRestore: this.#drawPause !== undefined,
-      areDrawsPaused: this.#drawPause?.isPaused === true,
+      areDrawsPaused: this.#drawPause.isPaused,
       isRestoredFromArchive: this.#clusterFacts.isRestoredFromArchive === true,
       // Report these only when ready. A node that hasn't caught up may compare its variables with outdated settings.
       ignoredSettings: view.ready ? this.#ignoredSettings?.() : undefined,

@@ -1,5 +1,6 @@
 import type { Logger } from "pino";
 import { ApiKeys, type KeySettings } from "../api/auth/api-keys.js";
+import type { KeylessSettings } from "../api/auth/keyless.js";
 import type { Config } from "../config/config.js";
 import { type KeySource, type KeyVariable, readKeyFile } from "../config/key-lists.js";
 import { ConfigError } from "../config/parsers.js";
@@ -13,14 +14,17 @@ export class ConfiguredKeys {
   /** The keys that may read metrics and health details; undefined if everyone may. */
   readonly monitors: ApiKeys | undefined;
   readonly #lists: Record<KeyVariable, KeySettings["clients"]>;
+  readonly #keyless: KeylessSettings;
   readonly #files: readonly KeySource[];
   readonly #listeners: ((keys: KeySettings) => void)[] = [];
   readonly #logger: Logger;
   readonly #report: ReportProblems;
 
-  constructor({ apiKeys, adminApiKeys, monitoringKeys, keySources }: Config, logger: Logger, report: ReportProblems) {
+  constructor(config: Config, logger: Logger, report: ReportProblems) {
+    const { apiKeys, adminApiKeys, monitoringKeys, keySources } = config;
+    this.#keyless = config;
     this.#lists = { API_KEYS: apiKeys, ADMIN_API_KEYS: adminApiKeys, MONITORING_KEYS: monitoringKeys };
-    this.monitors = monitoringKeys.length === 0 ? undefined : new ApiKeys({ clients: monitoringKeys, admins: [] });
+    this.monitors = monitoringKeys.length === 0 ? undefined : new ApiKeys(this.#monitoring);
     this.#files = keySources.filter(({ path }) => path !== "");
     this.#logger = logger;
     this.#report = report;
@@ -28,7 +32,11 @@ export class ConfiguredKeys {
   }
 
   get current(): KeySettings {
-    return { clients: this.#lists.API_KEYS, admins: this.#lists.ADMIN_API_KEYS };
+    return { clients: this.#lists.API_KEYS, admins: this.#lists.ADMIN_API_KEYS, keyless: this.#keyless };
+  }
+
+  get #monitoring(): KeySettings {
+    return { clients: this.#lists.MONITORING_KEYS, admins: [], keyless: this.#keyless };
   }
 
   onChange(listener: (keys: KeySettings) => void): void {
@@ -59,7 +67,7 @@ export class ConfiguredKeys {
 
   #replace(variable: KeyVariable, keys: KeySettings["clients"]): void {
     this.#lists[variable] = keys;
-    if (variable === "MONITORING_KEYS") this.monitors?.replace({ clients: keys, admins: [] });
+    if (variable === "MONITORING_KEYS") this.monitors?.replace(this.#monitoring);
     else for (const listener of this.#listeners) listener(this.current);
     this.#logger.info(`the keys in ${variable}_FILE were reloaded`);
   }

@@ -1,17 +1,19 @@
-import { OperatingFailure } from "../lib/errors.js";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Logger } from "pino";
+import type { Backend } from "../api/backend.js";
+import { DrawsPaused } from "../lib/errors.js";
+import { DRAWS_PAUSED, RESTORE_STEPS } from "../lib/restore-rule.js";
 import { caughtUp, type Replica } from "../raft/host.js";
 import type { SequenceMachine } from "../sequence/public/host.js";
 import type { Command } from "../sequence/public/requests.js";
-
-export const DRAWS_PAUSED =
-  "Draws are paused after a restore or recovery, until an administrator runs folio finish-restore.";
+import { commandFailure } from "./replica-calls.js";
 
 type PausedReplica = Pick<Replica, "isStarting" | "read" | "view">;
 type PausedMachine = Pick<SequenceMachine, "isSkipping" | "takesNumbers">;
 
 /**
- * Enforces PAUSE_AFTER_RESTORE: the node proposes no command that takes numbers while the cluster is skipping. Apply
- * knows nothing of this, so every node needs the setting.
+ * The node proposes no command that takes numbers while the cluster is skipping. Apply knows nothing of this, because
+ * the logs of earlier releases have such commands.
  */
 export class DrawPause {
   readonly #replica: PausedReplica;
@@ -53,13 +55,25 @@ export class DrawPause {
     try {
       await caughtUp(this.#replica, deadlineMs);
     } catch (error) {
-      // The caller sent no read, so prefer the reason that the node gives for failing a command.
-      const { refusal } = this.#replica.view();
-      throw refusal === "" ? error : new OperatingFailure("NOT_EXECUTED", refusal, 1000);
+      throw commandFailure(this.#replica, error);
     }
-    if (this.isPaused && this.#machine.takesNumbers(command)) {
-      throw new OperatingFailure("NOT_EXECUTED", DRAWS_PAUSED, 1000);
-    }
+    if (this.isPaused && this.#machine.takesNumbers(command)) throw new DrawsPaused();
     return propose(Math.max(1, endsAt - performance.now()));
+  }
+}
+
+const LOG_CHECK_MS = 1000;
+
+/** Logs when the pause begins and ends. A node that isn't ready may still be replaying a pause that is long over. */
+export async function logPause(backend: Pick<Backend, "cluster">, logger: Logger, signal: AbortSignal): Promise<void> {
+  let wasPaused = false;
+  while (!signal.aborted) {
+    const { ready, areDrawsPaused = false } = backend.cluster();
+    if (ready && areDrawsPaused !== wasPaused) {
+      if (areDrawsPaused) logger.warn(`${DRAWS_PAUSED} The steps are in ${RESTORE_STEPS}`);
+      else logger.info("The skipping has ended, and draws have resumed.");
+      wasPaused = areDrawsPaused;
+    }
+    await wait(LOG_CHECK_MS, undefined, { ref: false, signal }).catch(() => undefined);
   }
 }

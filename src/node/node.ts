@@ -1,3 +1,4 @@
+import { setTimeout as wait } from "node:timers/promises";
 import { getHeapStatistics } from "node:v8";
 import type { Logger } from "pino";
 import type { Backend, CheckpointSigner } from "../api/backend.js";
@@ -14,11 +15,12 @@ import { certificateAdvice, lostMajorityAdvice } from "../recovery/lost-majority
 import { fillPlaceholders, nameOf } from "../recovery/placeholders.js";
 import { SEQUENCES_KEPT, SequenceMachine, SequenceQueries } from "../sequence/public/host.js";
 import { NodeBackend } from "./backend.js";
+import { checkFirstZones } from "./bootstrap/first-zones.js";
 import { ignoredSettings, logSettings } from "./bootstrap/ignored-settings.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { Seeder, seedCommand } from "./bootstrap/seeder.js";
 import { ReplicatedKeys } from "./cluster-keys.js";
-import { DrawPause } from "./draw-pause.js";
+import { DrawPause, logPause } from "./draw-pause.js";
 import { reportFailedCommands } from "./failed-commands.js";
 import { openSecurity } from "./join/tls.js";
 import { noteMemberChange } from "./member-changes.js";
@@ -45,6 +47,8 @@ import { startTracing } from "./tracing.js";
 
 const RESTORED_WITHOUT_ARCHIVE =
   "This cluster was restored from an archive, but BACKUP_TO isn't set. Unless it is a drill, set it, or the next restore repeats its numbers.";
+
+const READY_CHECK_MS = 250;
 
 export interface RunningNode {
   readonly backend: Backend;
@@ -101,6 +105,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   // Read SEQUENCES_FILE only for a new cluster, so that an invalid file can't keep an existing node from starting.
   const isDefining = isFounder && config.sequencesFile !== "" && !seed.isApplied();
   const initial = isDefining ? await readInitialSequences(config, systemClock.wall()) : NO_INITIAL_SEQUENCES;
+  const zoneVeto = isFounder && host.wasEmpty ? checkFirstZones(config, initial, logger) : "";
   const archiver = await createArchiver(options, state, sequence);
   const replica = host.mount([sequence, ...mounted.flatMap(({ machines }) => machines)], {
     metrics: metrics.replica,
@@ -109,11 +114,8 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     sequencesHash: initial.hash,
     memberChangeStarted: (change) => noteMemberChange(change, inner, logger),
     // Empty nodes must not create a cluster while the archive holds numbers that it would issue again.
-    bootstrapVeto: () => archiver?.bootstrapVeto() ?? "",
-    lostMajorityAdvice: (lost) =>
-      certificateAdvice(lost, security.problems.list()) ??
-      archiver?.lostMajorityAdvice(lost) ??
-      lostMajorityAdvice(lost, config.nodeId, undefined),
+    bootstrapVeto: () => archiver?.bootstrapVeto() || zoneVeto,
+    lostMajorityAdvice: lostMajorityAdviser(options, archiver),
   });
   const tracing = await startTracing(options, { metrics, machine: sequence, replica });
   const inner = new NodeBackend({
@@ -127,11 +129,11 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     // joining node always waits, because it can't know whether the initial members have a SEQUENCES_FILE.
     seedIsAwaited: isDefining || !isFounder || config.timeZone !== "",
     clusterFacts: sequence,
-    drawPause: config.pauseAfterRestore ? new DrawPause(replica, sequence) : undefined,
+    drawPause: new DrawPause(replica, sequence),
     archive: () => archiver && config.archive && { ...archiver.status(), location: nameOf(config.archive) },
     isJoining: () => host.isJoining,
     isDiskFull: fullDiskCheck(config.dataDir),
-    ignoredSettings: () => ignoredSettings(config, sequence.tables, replica.level),
+    ignoredSettings: () => ignoredSettings(config, sequence.tables),
   });
   // Callers use this wrapper, which adds metrics and warnings about draws. The node's own tasks use `inner`.
   const backend = measured(inner, metrics, logger);
@@ -172,6 +174,13 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
       await stopParts(parts, graceMs).finally(() => security.close());
     },
   };
+}
+
+function lostMajorityAdviser({ config, security }: SecuredOptions, archiver: Archiver | undefined) {
+  return (lost: Parameters<typeof lostMajorityAdvice>[0]) =>
+    certificateAdvice(lost, security.problems.list()) ??
+    archiver?.lostMajorityAdvice(lost) ??
+    lostMajorityAdvice(lost, config.nodeId, undefined);
 }
 
 async function createArchiver(
@@ -229,22 +238,32 @@ function measured(inner: NodeBackend, metrics: NodeMetrics, logger: Logger): Mea
   return new MeasuredBackend(inner, metrics.draws, metrics.origins, listeners);
 }
 
-/** Watches the sequences' limits, time zones and cluster-wide settings until the node stops. */
+/** Watches the sequences' limits, time zones, the cluster-wide settings and the pause until the node stops. */
 async function watchSequences(
   backend: NodeBackend,
   metrics: NodeMetrics,
   logger: Logger,
   signal: AbortSignal,
 ): Promise<void> {
-  const zoneChecks = Promise.all([
-    compareZones(backend, { logger, pause: systemPause, signal }),
-    watchYearEnd(backend, { logger, now: systemClock.wall, signal }),
-  ]);
+  const zoneChecks = untilReady(backend, signal).then(() =>
+    Promise.all([
+      compareZones(backend, { logger, pause: systemPause, signal }),
+      watchYearEnd(backend, { logger, now: systemClock.wall, signal }),
+    ]),
+  );
   await Promise.all([
     watchLimits(backend, metrics.ranges, { logger, signal }),
     logSettings(backend, logger, signal),
+    logPause(backend, logger, signal),
     zoneChecks.catch((error: unknown) => logger.warn({ err: error }, "the sequences' time zones could not be checked")),
   ]);
+}
+
+/** Resolves when the node is ready or stops. Until then, it may refuse queries. */
+async function untilReady(backend: NodeBackend, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted && !backend.cluster().ready) {
+    await wait(READY_CHECK_MS, undefined, { ref: false, signal }).catch(() => undefined);
+  }
 }
 
 function logListening({ config, logger }: NodeOptions, storeId: string, { plugins, workers }: Servers): void {

@@ -2,6 +2,7 @@ import type { Logger } from "pino";
 import type { NodeConfig } from "../config/config.js";
 import { idlePeerConnectionsMax } from "../config/connection-limits.js";
 import { addressAt } from "../config/parsers.js";
+import { peerHost } from "../config/peer-port.js";
 import { HOUR_MS } from "../lib/time.js";
 import type { HostOptions } from "../raft/host.js";
 import type { ArchiveLimits } from "../recovery/archive/limits.js";
@@ -51,7 +52,7 @@ export function hostOptions(options: SecuredOptions): HostOptions {
     nodeId: config.nodeId,
     store,
     listen: {
-      host: config.host,
+      host: peerHost(config),
       port: opens?.peers === false ? undefined : config.peerPort,
       idleConnectionsMax: idlePeerConnectionsMax(),
     },

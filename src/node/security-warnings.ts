@@ -1,23 +1,24 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
-import type { ApiKeys, ClusterKeys } from "../api/auth/api-keys.js";
+import { ANONYMOUS, type ApiKeys, type ClusterKeys } from "../api/auth/api-keys.js";
+import { DEMO_ADMIN_KEY, DEMO_KEY, keylessRefusal } from "../api/auth/keyless.js";
 import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { ClusterView, SecurityWarning } from "../api/backend.js";
 import type { Config } from "../config/config.js";
-import { type AccessProblem, isGuessableKey } from "../lib/access-problem.js";
 import { isLoopback } from "../lib/net/loopback.js";
 import { plainPeersWarning } from "./join/tls.js";
 import type { Exposure, Plugin, Risk } from "./plugins/plugin.js";
 
-/** The administrator key of local clusters and of the manual. */
-const KNOWN_ADMIN_KEY = "admin-demo";
+/** Keys that were printed in the README and in .env.example, from where users copied them. */
+const EXAMPLE_KEYS = ["a-long-secret", "another-long-secret"];
 
 interface Facts {
   readonly config: Config;
   readonly access: Pick<ApiKeys, "authorise">;
   readonly plugins: readonly Plugin[];
-  readonly problems?: readonly AccessProblem[];
   readonly lastBackup: ClusterView["lastBackup"];
+  /** Default: true. An embedded node that runs alone has none. */
+  readonly hasPeerPort?: boolean;
 }
 
 /**
@@ -28,21 +29,19 @@ export function securityWarnings({
   config,
   access,
   plugins,
-  problems = [],
   lastBackup,
+  hasPeerPort = true,
 }: Facts): readonly SecurityWarning[] {
   const { host } = config;
   const isLocal = isLoopback(host);
   const anyone = isLocal ? "anyone on this machine" : "anyone who can reach this node over the network";
-  const plainPeers = plainPeersWarning(config);
+  const plainPeers = hasPeerPort ? plainPeersWarning(config) : undefined;
   // Ask whether a caller without a key (`undefined`) would be allowed to draw.
   const exposure = { anyone, isOpen: access.authorise(undefined, "drawer").ok };
   // Each risk is [topic, problem, remedy].
   const risks: readonly (Risk | undefined)[] = [
-    ...withoutKey(access, exposure, isLocal),
-    ...problems
-      .filter(({ cause }) => isGuessableKey(cause))
-      .map(({ problem, remedy }): Risk => ["keys", problem, remedy]),
+    withoutKey(exposure, config),
+    ...[DEMO_ADMIN_KEY, DEMO_KEY, ...EXAMPLE_KEYS].map((key) => withPublishedKey(key, access, exposure)),
     ...plugins.flatMap((plugin) => plugin.risks(config, exposure)),
     config.demoEnabled
       ? ["demonstrations", "demo mode is on: callers can reset the demo sequence", "set DEMO_ENABLED=false"]
@@ -62,26 +61,25 @@ export function securityWarnings({
   });
 }
 
-function withoutKey(
-  access: Facts["access"],
-  { isOpen, anyone }: Exposure,
-  isLocal: boolean,
-): readonly (Risk | undefined)[] {
-  const isAdminKnown = access.authorise(KNOWN_ADMIN_KEY, "administrator").ok;
-  const knownKey = `${anyone} can change everything with the well-known key ${KNOWN_ADMIN_KEY}`;
-  const keptLocally = isLocal
-    ? `. A local cluster from npm start or folio cluster accepts ${KNOWN_ADMIN_KEY} as well, for scripts`
-    : "";
-  return [
-    isOpen
-      ? [
-          "draws",
-          `${anyone} can draw numbers and read everything without a key`,
-          "set API_KEYS, or run folio keys create",
-        ]
-      : undefined,
-    isAdminKnown ? ["administration", knownKey, `set ADMIN_API_KEYS to your own secret key${keptLocally}`] : undefined,
-  ];
+function withoutKey({ isOpen, anyone }: Exposure, { allowAnonymous }: Config): Risk | undefined {
+  if (!isOpen) return undefined;
+  const cause = allowAnonymous ? " (ALLOW_ANONYMOUS)" : "";
+  const problem = `${anyone} can draw numbers and read everything without a key${cause}`;
+  return ["draws", problem, "set API_KEYS, or run folio keys create"];
+}
+
+/** The risk of a key that anyone can look up, if it works on this node. */
+function withPublishedKey(key: string, access: Facts["access"], { anyone }: Exposure): Risk | undefined {
+  const caller = access.authorise(key, "drawer");
+  if (!caller.ok || caller.principal === ANONYMOUS) return undefined;
+  const how = `with the well-known key ${key}`;
+  return caller.isAdministrator === true
+    ? ["administration", `${anyone} can change everything ${how}`, "set ADMIN_API_KEYS to your own secret key"]
+    : [
+        "draws",
+        `${anyone} can draw numbers and read everything ${how}`,
+        "replace it in API_KEYS with your own secret key",
+      ];
 }
 
 interface AccessLogOptions {
@@ -105,13 +103,18 @@ export async function logAccess({ config, keys, warnings, logger, signal }: Acce
     logged.add(message);
   };
   const logKnown = () => {
-    const settings = { clients: config.apiKeys, admins: config.adminApiKeys };
+    const settings = { clients: config.apiKeys, admins: config.adminApiKeys, keyless: config };
     // An empty node would claim that calls need no key.
-    if (keys.lag !== "everything")
-      logOnce("info", describeKeyRequirements(settings, keys, config.tokens !== undefined));
+    if (keys.lag !== "everything") {
+      const hasTokens = config.tokens !== undefined;
+      logOnce("info", describeKeyRequirements(settings, keys, hasTokens));
+      const hasClientKeys = hasTokens || config.apiKeys.length > 0 || keys.isClosed;
+      const reason = hasClientKeys ? undefined : keylessRefusal(config, undefined);
+      if (reason !== undefined) logOnce("warn", `calls without a key are rejected, because ${reason}`);
+    }
     if (isLoopback(config.host)) logOnce("info", "only this machine can reach this node (HOST)");
-    // Guessable keys were logged when they were read. Risks that are limited to this machine aren't warnings.
-    for (const { problem, remedy, isExposed } of warnings().filter(({ about }) => about !== "keys")) {
+    // Risks that are limited to this machine aren't warnings.
+    for (const { problem, remedy, isExposed } of warnings()) {
       logOnce(isExposed ? "warn" : "info", `${problem}. To fix this: ${remedy}`);
     }
   };

@@ -66,8 +66,8 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const measured = { logger, logRequests: config.logRequests, requestMetrics: metrics.requests, tracing };
   // The options that the REST and gRPC servers share.
   const edge = { ...measured, backend, signer, access, limiter, proxies, version, tls: security.callers, crash: fatal };
-  const safety = () =>
-    securityWarnings({ config, access, plugins, problems: accessProblems(), lastBackup: backend.cluster().lastBackup });
+  const facts = { config, access, plugins, hasPeerPort: options.opens?.peers !== false };
+  const safety = () => securityWarnings({ ...facts, lastBackup: backend.cluster().lastBackup });
   registerSafetyGauge(metrics.registry, safety);
   const budget = new ConnectionBudget(callerConnectionsMax());
   const host: PluginHost = {

@@ -30,10 +30,19 @@ function publicKeyOf(key: KeyObject): string {
   return createPublicKey(key).export({ type: "spki", format: "der" }).toString("base64");
 }
 
-/** Signs in the thread pool, because a report can have megabytes. */
-export async function signedWith(key: KeyObject, text: string): ReturnType<CheckpointSigner["sign"]> {
-  const signature = await promisify(sign)(null, Buffer.from(text), key);
-  return { publicKey: publicKeyOf(key), signature: signature.toString("base64") };
+const signInPool = promisify(sign);
+
+/**
+ * Signs in the thread pool, because a report can have megabytes.
+ * @param publicKey the key's, if the caller has it. Deriving it costs more than a signature.
+ */
+export async function signedWith(
+  key: KeyObject,
+  text: string,
+  publicKey = publicKeyOf(key),
+): ReturnType<CheckpointSigner["sign"]> {
+  const signature = await signInPool(null, Buffer.from(text), key);
+  return { publicKey, signature: signature.toString("base64") };
 }
 
 /** @returns the key, or why the file is unusable. The reason never shows the file's contents. */
@@ -74,7 +83,7 @@ export class CheckpointKey implements CheckpointSigner {
   }
 
   async sign(text: string): Promise<{ readonly publicKey: string; readonly signature: string }> {
-    return signedWith(await this.#load(), text);
+    return signedWith(await this.#load(), text, this.publicKey);
   }
 
   /** Reads the file now, and again until it is usable, so that the log and `folio doctor` know before a month's close. */

@@ -23,7 +23,13 @@ export interface Causes {
   /** The leader rejects every node's commands, because a witness may have entries that the log lacks. */
   leaderStopped: undefined;
   clockAhead: { readonly span: string };
+
+  // Feature levels
   levelHeld: undefined;
+  /** The cluster serves nothing below the `required` level. The `holders` keep the leader from raising it. */
+  levelTooLow: { readonly level: number; readonly required: number; readonly holders: readonly number[] };
+  /** The node has no leader, and ignores these voters because they lack the `required` level. */
+  peersOutdated: { readonly nodeIds: readonly number[]; readonly required: number };
 
   // A leader found entries in its witness that the cluster lacks (replica/health/rollback-alarm.ts).
   rollbackAlarm: Leader;

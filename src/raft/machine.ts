@@ -1,7 +1,7 @@
 // The entry point for writing a state machine (README.md). These modules do no I/O and read no clock.
 
 export { type CommandFailure, readLastFailure } from "./state-machine/command-failure.js";
-export { NEWEST_LEVEL } from "./state-machine/feature-levels.js";
+export { isLiveLevel, NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "./state-machine/feature-levels.js";
 export {
   eachJournalEntry,
   indexKey,

@@ -16,7 +16,7 @@ export { MemoryReplica } from "./offline/memory-replica.js";
 export { type OfflineOptions, OfflineReplica } from "./offline/offline-replica.js";
 export type { Replay } from "./offline/replay.js";
 export type { Stores } from "./offline/stores.js";
-export { addressIn, requireMember, type Survey, survey } from "./offline/survey.js";
+export { addressIn, levelAfterLog, requireMember, type Survey, survey } from "./offline/survey.js";
 export { readHeader } from "./state-machine/header.js";
 export { isJournalKey, linksOfBlock } from "./state-machine/journal.js";
 export { StorageFailure } from "./storage/log-store.js";

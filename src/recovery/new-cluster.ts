@@ -1,4 +1,5 @@
 import { isUrl } from "../config/parsers.js";
+import { isLoopback } from "../lib/net/loopback.js";
 import { RESTORE_RULE, RESTORE_STEPS } from "../lib/restore-rule.js";
 import { shellWord } from "../lib/shell-word.js";
 import { instantText } from "../lib/time.js";
@@ -100,20 +101,16 @@ function describeSeries({ prefix, period, scopeKey, isKnown, outcome }: SkippedS
  * @param firstUseDistance what new counters skip; undefined if the cluster isn't skipping
  */
 function reminder(safetyDistance: number, firstUseDistance: number | undefined): string {
-  const rule =
-    `So that no number repeats, let no client draw until ${RESTORE_RULE}. The steps are in ${RESTORE_STEPS}, ` +
-    "or for a program that embeds Folio in docs/embedding.md#restore-an-embedded-node.";
+  const steps = `The steps are in ${RESTORE_STEPS}, or for a program that embeds Folio in docs/embedding.md#restore-an-embedded-node.`;
   if (firstUseDistance !== undefined) {
-    const count = firstUseDistance > 0 ? firstUseDistance : "the lost";
     return (
-      `${rule} New sequences, sites and periods skip ${count} numbers at their first draw, because the lost data may have used them. ` +
-      "Run `folio finish-restore <file>...` with each application's list: it imports the lost numbers and ends the skipping. " +
-      "Until then, a node with PAUSE_AFTER_RESTORE=true draws nothing, and any other node does draw."
+      `Draws are paused, because no client may draw until ${RESTORE_RULE}. ` +
+      `Run \`folio finish-restore <file>...\` with each application's list: it imports the lost numbers and ends the pause. ${steps}`
     );
   }
-  const unpaused = `${rule} No skipping was started, so nothing will pause, even with PAUSE_AFTER_RESTORE=true.`;
+  const unpaused = `No skipping was started, so nothing will pause. So that no number repeats, let no client draw until ${RESTORE_RULE}. ${steps}`;
   if (safetyDistance > 0) return unpaused;
-  return `${unpaused} The pause, like the import, needs a safety distance of at least 1: if any numbers were lost, run this command again with --safety-distance (and --replace, for a restore) before you start the node.`;
+  return `${unpaused} The pause, like the import, needs a safety distance of at least 1: if any numbers were lost, run this command again with a larger --safety-distance (and --replace, for a restore) before you start the node.`;
 }
 
 /** The cluster's time never goes back by itself, so a fast clock here would date every later number. */
@@ -136,6 +133,19 @@ To regain access, choose a new admin key and start the node with ADMIN_API_KEYS=
   folio keys rotate ${shellWord(first)} --api-key <admin-key>`;
 }
 
+/**
+ * Only an administrator can end the pause. The key comes from the operator's shell, which refuses the command without
+ * one. So no key is ever printed.
+ */
+const ADMIN_KEYS = `ADMIN_API_KEYS="\${ADMIN_API_KEYS:?}"`;
+
+/** May be empty, so that ALLOW_PLAIN_PEERS works too. With neither, the node exits and says why. */
+const PEER_TLS = `PEER_TLS_DIR="\${PEER_TLS_DIR:-}"`;
+
+function needsPeerTls(address: string): boolean {
+  return !isLoopback(address.slice(0, address.lastIndexOf(":")));
+}
+
 /** @param archive production's; "" if none is known */
 function startCommands({ nodeId, dataDir, address, others = [], isDrill }: Start, archive: string): StartCommands {
   const colon = address.lastIndexOf(":");
@@ -148,19 +158,24 @@ function startCommands({ nodeId, dataDir, address, others = [], isDrill }: Start
     DATA_DIR: dataDir,
   }).map(([name, value]) => `${name}=${shellWord(value)}`);
   const backupTo = archive === "" ? [] : [`BACKUP_TO=${shellWord(archive)}`];
+  const fromShell = needsPeerTls(address) ? [PEER_TLS, ADMIN_KEYS] : [ADMIN_KEYS];
+  settings.push(...fromShell);
   const command = (...variables: readonly string[]) => `${variables.join(" ")} folio node`;
   // Clear both variables, because FOLIO_BACKUP_TO overrides BACKUP_TO in Folio's container image.
   const drill = command(...settings, "FOLIO_BACKUP_TO=", "BACKUP_TO=");
   return {
     start: isDrill ? drill : command(...settings, ...backupTo),
     drill,
-    join: command("NODE_ID=<id>", `JOIN=${shellWord(address)}`, "DATA_DIR=<empty-folder>", ...backupTo),
+    join: command("NODE_ID=<id>", `JOIN=${shellWord(address)}`, "DATA_DIR=<empty-folder>", ...fromShell, ...backupTo),
   };
 }
 
-function nextSteps({ others, isDrill }: Start, { start, join }: StartCommands, archive: string): string {
+function nextSteps({ address, others, isDrill }: Start, { start, join }: StartCommands, archive: string): string {
+  const peerTls = needsPeerTls(address)
+    ? "Set PEER_TLS_DIR in each node's shell to the folder with its certificate, or export ALLOW_PLAIN_PEERS=true if only the nodes can reach its peer port.\n"
+    : "";
   if (isDrill) {
-    return `Start the drill with ADMIN_API_KEYS and free ports in PORT and GRPC_PORT. Look up a recent document, then delete its folder:
+    return `${peerTls}Set ADMIN_API_KEYS in your shell, and start the drill with free ports in PORT and GRPC_PORT. Look up a recent document, then delete its folder:
   ${start}`;
   }
   const unknown = archive === "" ? "\nIf the old cluster had BACKUP_TO, add it here and on the other nodes." : "";
@@ -169,7 +184,8 @@ function nextSteps({ others, isDrill }: Start, { start, join }: StartCommands, a
   // A recovery takes over a node of production, so it is never a drill.
   const forDrill =
     others === undefined ? "This starts production. For a drill, restore again with --drill instead.\n" : "";
-  return `${forDrill}Start the node (with the same HOST, PORT, GRPC_PORT and keys as before):
+  return `${forDrill}${peerTls}Set ADMIN_API_KEYS in your shell, because only an administrator can end the pause.
+Then start the node (with the same HOST, PORT, GRPC_PORT and keys as before):
   ${start}${unknown}
 
 It starts as a single-node cluster. Add more nodes, each with its own id and an empty folder. They become voters automatically:

@@ -26,6 +26,7 @@ const RECONCILE = "compare them with your documents (`folio reconcile`). Restart
 const MUST_REJOIN =
   "so this node must not participate in the cluster. To recover, run `folio repair --rejoin`, which moves the data " +
   "directory aside and rejoins as a new member";
+const OLD_CLUSTER_UPGRADE = "see docs/upgrades.md#below-level-17";
 
 export const RAFT_WORDING: Wording = {
   // The leader
@@ -37,8 +38,18 @@ export const RAFT_WORDING: Wording = {
   clockAhead: ({ span }) =>
     `The cluster's clock is ${span} ahead of this node's, so new numbers get future dates. ` +
     "Correct the clocks on all nodes, then run `folio clock set-back`.",
+
+  // Feature levels
   levelHeld: () =>
     "This node holds the cluster at its current feature level: the upgrade completes once no node has HOLD_LEVEL set.",
+  levelTooLow: ({ level, required, holders }) =>
+    `The cluster is at feature level ${level}, and this version serves nothing below level ${required}. ` +
+    (holders.length === 0
+      ? `Restart all nodes with this version: ${OLD_CLUSTER_UPGRADE}`
+      : `To finish the upgrade, unset HOLD_LEVEL and restart ${nodeNames(holders)}. To go back, start the previous version on all nodes.`),
+  peersOutdated: ({ nodeIds, required }) =>
+    `This node can't work with ${nodeNames(nodeIds)}, whose version lacks feature level ${required}. ` +
+    `Stop all nodes, and start them with this version: ${OLD_CLUSTER_UPGRADE}`,
 
   // Rolled-back disks
   rollbackAlarm: ({ leader }) =>

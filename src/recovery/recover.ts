@@ -2,6 +2,7 @@ import { FolderInUse, RecoveryRefused } from "../lib/recovery-errors.js";
 import { shellWord } from "../lib/shell-word.js";
 import { instantText } from "../lib/time.js";
 import {
+  levelAfterLog,
   type NodeFolder,
   type RecoveryPlan,
   requireMember,
@@ -12,7 +13,7 @@ import {
 import { restoreAdvice } from "./lost-majority.js";
 import { describeNewCluster, type NewClusterReport } from "./new-cluster.js";
 import type { RecoveryPorts } from "./ports.js";
-import { recoverNewCluster } from "./rebuild/force-new-cluster.js";
+import { recoverNewCluster, requireHoldable } from "./rebuild/force-new-cluster.js";
 import { openBackupTo, readFromBackupTo } from "./source.js";
 import { allMachines } from "./state-machines.js";
 
@@ -58,6 +59,7 @@ export function recover(
     const known = survey(stores, nodeId, allMachines);
     // Check this first, so that the operator doesn't confirm a recovery that can't work.
     const { address: oldAddress } = requireMember(known);
+    if (ports.holdsLevel) requireHoldable(levelAfterLog(stores));
     await confirm({
       known,
       facts: describeSurvey(known),

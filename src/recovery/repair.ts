@@ -51,8 +51,8 @@ export async function roomWarning(aside: string): Promise<string | undefined> {
 export function rejoinSteps({ nodeId, dataDir, join }: LostMember, { member, isAssigned }: FormerMember): string {
   const isLearner = member?.kind === "learner";
   const asBefore = isLearner
-    ? "the same HOST, ports, keys and LEAVE as before"
-    : "the same HOST, ports and keys as before, but JOIN instead of PEERS";
+    ? "the same HOST, ports, keys, TLS settings and LEAVE as before"
+    : "the same HOST, ports, keys and TLS settings as before, but JOIN instead of PEERS";
   const assigned = isAssigned ? ", under an id that the cluster assigns" : "";
   const variables = [
     `NODE_ID=${isAssigned ? "auto" : nodeId}`,

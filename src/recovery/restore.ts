@@ -22,8 +22,6 @@ export interface RestoreRequest extends Partial<StartingNode>, SourceOptions {
   readonly keepKeys?: true;
   /** The node will run beside production. */
   readonly drill?: true;
-  /** Called once the source is verified, before anything is changed. It cancels the restore by throwing. */
-  readonly confirm?: () => Promise<void>;
 }
 
 export interface Preview {
@@ -35,7 +33,7 @@ export interface Preview {
   readonly warnings: readonly string[];
 }
 
-/** An archive was verified, but the operator hasn't chosen a safety distance yet. */
+/** The source was verified, but the operator hasn't chosen a safety distance yet. */
 export class DistanceNeeded extends ChoiceNeeded {
   constructor(
     message: string,
@@ -71,11 +69,15 @@ export async function restore(ports: RecoveryPorts, request: RestoreRequest): Pr
     throw reportsBoth ? new ChoiceNeeded(`${missingOptions(missing)}. Also, ${error.message}`) : error;
   });
   try {
-    const lacksDistance = source.archive !== undefined && request.safetyDistance === undefined;
+    // A drill's node serves no clients, so it needs no distance.
+    const lacksDistance = request.safetyDistance === undefined && !request.drill;
     if (node === undefined) throw new ChoiceNeeded(missingOptions(lacksDistance ? [...missing, DISTANCE] : missing));
     if (!lacksDistance) return await restoreInto(ports, source, node, request);
     const { obstacle, ...preview } = await describeSource(ports, source, request);
-    const advice = "nothing was changed: add --safety-distance auto to accept the suggested value, or pass a number";
+    const advice =
+      source.archive === undefined
+        ? "nothing was changed: add --safety-distance with more than any sequence has drawn since the backup"
+        : "nothing was changed: add --safety-distance auto to accept the suggested value, or pass a number";
     throw new DistanceNeeded(obstacle === undefined ? advice : noProposal(obstacle), preview);
   } finally {
     source.close();
@@ -161,8 +163,7 @@ async function restoreInto(
   const isReplacing = request.replace !== undefined;
   await (isReplacing ? folders.requireUnused(dataDir) : folders.requireFillable(dataDir));
   await source.verify();
-  await request.confirm?.();
-  // Check the folder again, because verifying and confirming may have taken minutes.
+  // Check the folder again, because verifying may have taken minutes.
   if (!isReplacing) await folders.requireFillable(dataDir);
   const { safetyDistance = 0 } = request;
   const compared = await comparedFolders(ports, request);

@@ -3,7 +3,8 @@ import { defineLevels } from "../lib/levels.js";
 /**
  * The level that introduced each rule (src/raft/state-machine/feature-levels.ts). The rest of this state machine never
  * compares levels, and tests the flags in `context.rules` instead. Every rule is on in a current cluster, so read each
- * flag as `true`. A flag is only off while older members are left, or an old log is replayed.
+ * flag as `true`. A flag up to OLDEST_LIVE_LEVEL is only off while an old log is replayed, so the API ignores
+ * it. A later one is also off while older members are left.
  */
 const SINCE = {
   /** Dates years from today, and a new prefix that differs from another only in letter case, are rejected. */
@@ -50,8 +51,6 @@ const SINCE = {
   datedYears: 4,
   /** An import without dates doesn't count as dated on the day of the import. */
   assumedDates: 4,
-  /** An event cursor includes a hash of the journal, so one from entries that a restore lost is rejected. */
-  markedCursors: 4,
 
   explanations: 5,
   documentRequired: 5,

@@ -1,4 +1,4 @@
-/** What each kind of id looks like, as the end of "… looks like". Any of them can be a real id, so they only cause warnings. */
+/** A description of each kind of suspicious id, worded to complete "… looks like". */
 export const SUSPICIOUS_IDS = {
   expression: "an unevaluated expression",
   no_value: 'a spelling of "no value"',
@@ -19,6 +19,22 @@ export function suspiciousId(id: string): SuspiciousId | undefined {
   if (EXPRESSION.test(text)) return "expression";
   if (ROUNDED.test(text)) return "rounded";
   return isBarePrefix(text) ? "bare_prefix" : undefined;
+}
+
+/**
+ * Whether a suspicious id can't tell documents apart. One with a digit, such as "order-17-null", can be a real id, and
+ * only deserves a warning. The digits of the all-zero UUID don't count.
+ */
+export function isMissingId(id: string): boolean {
+  // This runs for every draw, and nearly every id ends it here.
+  if (id === "" || /[1-9]/.test(id)) return false;
+  return suspiciousId(id) !== undefined && !id.replace(/0{8}(-?0000){4}0{8}/, "").includes("0");
+}
+
+/** Whether a tenant, site, partition or document type is what JavaScript prints for a missing one. NA is a real site. */
+export function isMissingName(name: string): boolean {
+  const text = name.trim();
+  return text === "undefined" || text === "null" || text === "[object Object]";
 }
 
 /**

@@ -56,7 +56,7 @@ async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>)
             stock,
             currency: config.orders.currency,
             rejectsUnknownFields: config.rejectsUnknownFields,
-            directory: await userDirectoryOf(config.orders),
+            directory: await userDirectoryOf(host),
           }),
         ]
       : [],
@@ -72,9 +72,9 @@ function risks({ stock, store, orders }: ShopConfig, { isOpen, anyone }: Exposur
   if (isOpen && (stock ?? store) !== undefined) {
     found.push(["stock", `${anyone} can change stock with the built-in key demo`, "set API_KEYS"]);
   }
-  if ((orders.users ?? orders.orders) !== undefined && orders.login === undefined) {
-    const problem = `${anyone} can change users and orders at USERS_PORT and ORDERS_PORT without logging in`;
-    found.push(["orders", problem, "set AUTH_JWT_SECRET and AUTH_CLIENT_SECRET"]);
+  if (isOpen && (orders.users ?? orders.orders) !== undefined && orders.login === undefined) {
+    const problem = `${anyone} can change users and orders at USERS_PORT and ORDERS_PORT without a key`;
+    found.push(["orders", problem, "set API_KEYS"]);
   }
   return found;
 }

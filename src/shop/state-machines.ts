@@ -3,7 +3,6 @@ import type { SenderCheck } from "../lib/sender.js";
 import { type StateStore, scanRows } from "../raft/machine.js";
 import { MESSAGES as NUMBERING_MESSAGES } from "../sequence/public/requests.js";
 import { InventoryMachine } from "./domain/inventory/machine/inventory-machine.js";
-import { rulesAt } from "./domain/orders/levels.js";
 import { ALL_ORDERS, ALL_USERS } from "./domain/orders/machine/keys.js";
 import { encodeCommand, ORDERS_MACHINE_ID, OrdersMachine } from "./domain/orders/machine/orders-machine.js";
 import { MESSAGES as ORDER_MESSAGES } from "./domain/orders/messages.js";
@@ -39,21 +38,15 @@ export async function readShopUsage(state: StateStore): Promise<ShopUsage> {
  * @param others the usage in the archives and in the replaced data
  * @returns the commands to apply, and what the operator must know if the shop is used
  */
-export function planShopRestore(
-  restored: ShopUsage,
-  others: readonly ShopUsage[],
-  { distance, level }: { readonly distance: number; readonly level: number },
-) {
+export function planShopRestore(restored: ShopUsage, others: readonly ShopUsage[], distance: number) {
   const all = [restored, ...others];
-  const { skipsIds } = rulesAt(level);
-  const highest = (kind: keyof HighestIds) =>
-    skipsIds ? Math.max(...all.map((usage) => usage[kind])) + distance : restored[kind];
+  const highest = (kind: keyof HighestIds) => Math.max(...all.map((usage) => usage[kind])) + distance;
   const value = { users: highest("users"), orders: highest("orders") };
   const payload = encodeCommand({ author: undefined, body: { $case: "skipIds", value } });
   const skipsAny = value.users > restored.users || value.orders > restored.orders;
   return {
     commands: skipsAny ? [{ machine: ORDERS_MACHINE_ID, payload }] : [],
-    warning: all.some(({ isUsed }) => isUsed) ? restoreWarning(value, skipsIds ? distance : 0) : undefined,
+    warning: all.some(({ isUsed }) => isUsed) ? restoreWarning(value, distance) : undefined,
   };
 }
 

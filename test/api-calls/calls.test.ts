@@ -1,11 +1,10 @@
 import { spawnSync } from "node:child_process";
-import t, { type Test } from "tap";
-import { type Api, callWith, isUnsupported } from "../../src/api-calls/calls.js";
+import t from "tap";
+import { type Api, callWith } from "../../src/api-calls/calls.js";
 import { collect, items, pages } from "../../src/api-calls/pages.js";
-import { FolioError } from "../../src/client/error.js";
 import { ROUTES } from "../../src/client/rest/routes.js";
 import { inlinedOpenApi } from "../api/harness/openapi.js";
-import { call, startTestServer } from "../api/harness/rest.js";
+import { startTestServer } from "../api/harness/rest.js";
 
 /** A fake client that records its requests, and returns these responses in order. */
 function scripted(...responses: readonly object[]) {
@@ -102,46 +101,6 @@ t.test("a list is read past empty pages, and `collect` says whether it reached t
   t.same(await read(list().client, 2), { entries: [1, 2], isComplete: false });
   const events = scripted({ events: [], next: "1-0" }, { events: [1], next: "2-0" }, { events: [], next: "2-0" });
   t.same(await collect(items(events.client, "listEvents", {}), 9), { entries: [1], isComplete: true });
-});
-
-/** A node's error with its cause and another sentence, or as releases up to 0.14.0 send it: without the cause. */
-async function rejection(t: Test, url: string, by = "wording"): Promise<FolioError> {
-  const { app } = await startTestServer(t);
-  const body = Object((await call(app, { url: `/api/v1${url}` })).body);
-  const error = new FolioError(body.code, body.detail, { field: body.errors?.[0].field });
-  return by === "cause" ? Object.assign(error, { body, message: "Blah" }) : error;
-}
-
-// "later" stands for a route, field or value that only a later version of Folio knows.
-for (const by of ["cause", "wording"]) {
-  t.test(
-    `isUnsupported recognizes an unknown route, field or enum value by its ${by}, and no other error`,
-    async (t) => {
-      const field = await rejection(t, "/gaps/INV?later=1", by);
-      t.ok(isUnsupported(field));
-      t.notOk(isUnsupported(field, "kind"));
-      t.ok(isUnsupported(await rejection(t, "/audit?kind=later", by), "kind"));
-      const route = await rejection(t, "/later", by);
-      t.ok(isUnsupported(route));
-      t.notOk(isUnsupported(route, "kind"));
-      t.notOk(isUnsupported(await rejection(t, "/gaps/INV?limit=0", by)));
-      t.notOk(isUnsupported(new FolioError("NOT_FOUND", "the prefix INV was never used")));
-      t.notOk(isUnsupported(undefined));
-    },
-  );
-}
-
-t.test("a call is sent again without a field that an older node lacks, but only if that is safe", async (t) => {
-  const { message } = await rejection(t, "/gaps/INV?later=1");
-  const lacks = (field: string) => new FolioError("VALIDATION_ERROR", message.replace("later", field), { field });
-  // `or_shared` is one of the fields that the client may drop. `dry_run` is not: without it, the change would be made.
-  const { client, sent } = scripted(lacks("or_shared"), { version: 1 }, lacks("dry_run"));
-  t.same(await client.call("getDefinition", { prefix: "INV", or_shared: true }), { version: 1 });
-  t.same(
-    sent.map((one) => Object(one).query),
-    [{ or_shared: true }, {}],
-  );
-  await t.rejects(client.call("correctDate", { ...correction, dry_run: true }), /dry_run is not a field/);
 });
 
 t.test("the console's build accepts calls by name, and rejects server code", async (t) => {

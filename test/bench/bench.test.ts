@@ -103,6 +103,10 @@ t.test("options have defaults, and invalid values are rejected with the option's
     ["--workloads", "soap"],
     ["--workloads", "all", "--kills", "1"],
     ["--baseline", "."],
+    ["--calls", "rest"],
+    ["--features", "--calls", "("],
+    ["--features", "--size", "99"],
+    ["--features", "--workloads", "all"],
     ["--server", "ftp://127.0.0.1"],
     ["--server", "127.0.0.1:8080", "--kills", "1"],
     ["--kills", "1", "--nodes", "1"],
@@ -126,12 +130,13 @@ t.test(
       commandsPerEntry: 12.34,
       entriesPerSync: undefined,
       processorUsPerNumber: Number.NaN,
+      mainThreadUsPerNumber: 37.2,
       // A draw's mean time in each stage, in ms: waiting for a log entry, the disk write, replicating and applying, and
       // handling the request and response.
       timeLine: { waits: 1.5, written: 2.5, applied: 0.5, atEdge: 0.25 },
       disagreement: "",
     };
-    t.match(table([row]), /rest wrk.*64.*500.*1\.00.*2\.00.*3\.00.*4\.00.*0.*12\.3.*-.*2000.*0\.25.*agrees/);
+    t.match(table([row]), /rest wrk.*64.*500.*1\.00.*2\.00.*3\.00.*4\.00.*0.*12\.3.*-.*2000.*0\.25.*37.*agrees/);
     t.match(timeLineTable([row]), /rest.*64.*1\.50.*2\.50.*0\.50.*0\.25/);
     t.match(table([{ ...row, disagreement: "LOST: 1" }]), /LOST: 1/);
     t.end();

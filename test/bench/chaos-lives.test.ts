@@ -1,18 +1,13 @@
-import { createHash } from "node:crypto";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import t, { type Test } from "tap";
 import { Callers } from "../../bench/chaos/callers.js";
 import type { NumberEvent } from "../../bench/chaos/events.js";
 import type { Call, Change, Request, Result } from "../../bench/chaos/history.js";
-import { MISSING_IN_ETCD, type MissingCall, missingInFolio } from "../../bench/chaos/lives.js";
+import { MISSING_IN_ETCD, type MissingCall } from "../../bench/chaos/lives.js";
 import { reportText, summarize } from "../../bench/chaos/report.js";
 import type { Run } from "../../bench/chaos/run.js";
-import { loadHistory, saveHistory } from "../../bench/chaos/saved-history.js";
 import type { CallerStyle, System } from "../../bench/chaos/system.js";
 import { snapshotsInLogs } from "../../bench/chaos/systems/alarms.js";
 import { until } from "../cluster/harness/wait.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
 import { CORRECT, call, runWith } from "./chaos-runs.js";
 
 const KILL = { index: 0, kind: "kill", nodes: [1], hitsLeader: true, fromMs: 100, toMs: 150 } as const;
@@ -101,6 +96,25 @@ t.test("each acknowledged change has one event, in order, and no event lacks a c
   ]);
 });
 
+t.test("a reservation that was executed twice can't hide behind a call with an unknown outcome", async (t) => {
+  const calls = [call(0, "reserve", 1, "a"), call(1, "reserve", "unknown", "b"), call(2, "reserve", "failed", "c")];
+  const problems = (...documents: readonly string[]) => {
+    const events = documents.map((reservedFor, at) => ({
+      sequence: "S",
+      document: "",
+      reservedFor,
+      first: at + 1,
+      last: at + 1,
+    }));
+    return problemsOf({ ...runWith([...calls, call(50, "draw", 3)]), events });
+  };
+  t.same(problems("a", "b"), []);
+  t.same(problems("a", "a"), ["events: S: one call was executed twice, and reserved 1 and 2"]);
+  for (const other of ["c", ""]) {
+    t.same(problems("a", other), ["events: S: the reader got the reservation of 2 although no call can have made it"]);
+  }
+});
+
 t.test("a violation shows only the calls that contradict each other, with their nodes and faults", async (t) => {
   const resends = Array.from({ length: 80 }, (_, at) => ({
     ...call(10 + at * 3, "draw", at === 38 ? 2 : 1, "a"),
@@ -144,20 +158,6 @@ t.test("the report says whether a lagging node installed a snapshot, which a new
   t.match(await report(log, { LOG_LEVEL: "warn" }), "couldn't see whether a lagging node");
 });
 
-t.test("a history that 0.17.0 saved passes without the states and events of its confirms", async (t) => {
-  const path = join(temporaryFolder(t), "history");
-  const calls = [call(0, "reserve", 1, "a"), call(10, "confirm", 1, "a"), call(20, "draw", 2)];
-  const events = [1, 2].map((first) => ({ sequence: "S", document: "d20", first, last: first }));
-  saveHistory(path, [runWith(calls)]);
-  const { calls: _, states, missingCalls, unasked, ...saved } = { ...runWith(calls), events };
-  const runs = [{ ...saved, callCount: calls.length }];
-  const sha256 = createHash("sha256").update(JSON.stringify(runs)).digest("hex");
-  writeFileSync(`${path}.run.json`, JSON.stringify({ runs, sha256 }));
-  t.match(loadHistory(path).map(summarize).map(reportText), [
-    /left out: changes hold \(an earlier version saved the history\).*every check that applies passed/s,
-  ]);
-});
-
 /** Runs the callers against a system that accepts every call, until each has been through every life. */
 async function callAgreeableSystem(t: Test, missing: readonly MissingCall[], rate = 20_000) {
   let last = 0;
@@ -184,14 +184,12 @@ async function callAgreeableSystem(t: Test, missing: readonly MissingCall[], rat
 
 t.test("the callers leave out exactly the calls that a system lacks", async (t) => {
   const common = ["draw", "batch", "read"];
-  const released = [...common, "reserve", "confirm", "release", "void", "confirm list"];
+  const changes = ["confirm", "release", "void"].flatMap((change) => [change, `${change} list`]);
   const kindsWith = async (missing: readonly MissingCall[]) => (await callAgreeableSystem(t, missing)).kinds;
   t.same(await kindsWith(MISSING_IN_ETCD), new Set(common));
-  t.same(await kindsWith(missingInFolio("0.17.0")), new Set(released));
-  t.same(await kindsWith(missingInFolio("0.18.0")), new Set([...released, "draw list", "release list", "void list"]));
-  t.same(missingInFolio("0.100.1"), []);
-  const report = reportText(summarize({ ...runWith(CORRECT), missingCalls: missingInFolio("0.17.0") }));
-  t.match(report, "Calls left out: draw list, release list, void list (not possible with Folio 0.17.0).");
+  t.same(await kindsWith([]), new Set([...common, "reserve", "draw list", ...changes]));
+  const report = reportText(summarize({ ...runWith(CORRECT), missingCalls: MISSING_IN_ETCD }));
+  t.match(report, /Calls left out: reserve, confirm, .*, void list \(not possible with etcd\)/);
 });
 
 t.test("a document whose number may be released or voided is neither retried nor sent again", async (t) => {

@@ -224,8 +224,8 @@ t.test("folio members shows each member's role, term, log indices and replicatio
   };
   backend.view = { ...backend.view, nodes: [away, LEADER] };
   const table = await folio("members -o table", { FOLIO_SERVER: url });
-  t.match(table.stdout, /cluster cluster-1: healthy, leader 3, term 4, level 2/, table.stderr);
-  t.match(table.stdout, /│ 3 +│ leader +│ voter +│ yes +│ 4 +│ 51 +│ 50 +│ 50 +│ 51 +│ 0 .*│ 0\.1\.0 +│ 2 /);
+  t.match(table.stdout, /cluster cluster-1: healthy, leader 3, term 4, level \d+/, table.stderr);
+  t.match(table.stdout, /│ 3 +│ leader +│ voter +│ yes +│ 4 +│ 51 +│ 50 +│ 50 +│ 51 +│ 0 .*│ 0\.1\.0 +│ \d+ /);
   t.match(table.stdout, /│ 1 +│ unknown +│ voter +│ no +│ +│ +│ +│ +│ 44 +│ 7 /);
   const json = await folio("members", { FOLIO_SERVER: url });
   t.match(JSON.parse(json.stdout), {

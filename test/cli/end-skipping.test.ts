@@ -39,8 +39,10 @@ t.test("at a terminal, end-skipping names the counters that could repeat numbers
   t.same((await callRest("GET", "/cluster/skipping")).body, { skipping: false, counters: [], more: false });
 });
 
-t.test("a script and --yes end the skipping with a warning", async (t) => {
-  const { code, stdout, stderr } = await (await restored(t)).script(END);
+t.test("a script needs --yes to end the skipping while a counter is at risk, and gets a warning", async (t) => {
+  const { script } = await restored(t);
+  t.match(await script(END), { code: 2, stderr: / {2}FE\n.*nothing was changed: pass --yes/s });
+  const { code, stdout, stderr } = await script(`${END} --yes`);
   t.match({ code, stderr }, { code: 0, stderr: / {2}FE\nImport their lists/ });
   t.match(JSON.parse(stdout), { was_skipping: true, counters: [{ prefix: "FE" }], more: false });
   t.match(await (await restored(t)).atTerminal(`${END} --yes`), { code: 0, stderr: / {2}FE\n/ });
@@ -63,7 +65,7 @@ t.test(
       t.match(await script("config set INV --template B{YYYY}{MM}-{SEQ} --reset-rule monthly"), { code: 0 });
       const numbers = [{ full_number: "B202611-1", count: 15 }];
       t.match(await callRest("POST", "/import/INV", { numbers, reason: "lost" }), { status: 200 });
-      await script(END);
+      await script(`${END} --yes`);
       t.equal(world.number("INV"), answer === "n\n" ? "B202611-21" : "B202611-16");
     }
   },

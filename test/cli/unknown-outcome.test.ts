@@ -43,12 +43,3 @@ t.test("after a lost response, the key in the error message gets the same reserv
     stderr: /^not a new reservation/,
   });
 });
-
-t.test("where reservations can't have a key, `reserve` leaves out its own, but never the user's", async (t) => {
-  const { backend, script } = await tenantOffice(t);
-  const view = backend.cluster();
-  backend.cluster = () => ({ ...view, level: 3 });
-  const line = "reserve R --ttl 600 --plain";
-  t.match(await script(`${line} --idempotency-key cart-17`), { code: 2, stderr: /idempotency-key must be omitted/ });
-  t.same(await script(line), { code: 0, stdout: "R000001\n", stderr: "" });
-});

@@ -49,7 +49,7 @@ t.test("a node marks a download's end only on request, and the client saves the 
     const saved = await sendForFile(
       new URL(origin),
       { path: `api/v1/${path}`, headers: ADMIN, timeoutMs: 60_000 },
-      (file) => file.arrayBuffer(),
+      (file) => new Response(file.body).arrayBuffer(),
     );
     t.equal(marked.subarray(plain.length).toString(), END, path);
     t.equal(saved.byteLength, plain.length, path);
@@ -73,7 +73,7 @@ t.test("a download fails wherever it is cut, even between two records or within 
   t.equal(String(await download(server, "/export/INV")), file);
 });
 
-t.test("an older node's download, which has no mark, is saved as it is", async (t) => {
+t.test("a download without a mark, as through a gateway that replaces Accept, is saved as it is", async (t) => {
   const server = await gateway(t, (response) => response.writeHead(200, { "content-type": "text/csv" }).end("a,b\r\n"));
   t.equal(String(await download(server, "/export/INV")), "a,b\r\n");
 });

@@ -17,74 +17,130 @@ import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js"
 type Client = Omit<FolioClient, never>;
 
 /**
- * Steps that make every client call, covering the options and results that REST and gRPC represent differently. Each
- * step gets the results of the steps before it.
+ * A call, which gets the results of the steps before it, and some fields of its `comparable` result or error. Without
+ * them, a step would pass if both clients failed in the same way.
  */
-function script(prefix: string): readonly ((folio: Client, results: readonly never[]) => Promise<unknown>)[] {
-  const reason = "a & b = ü";
-  const documentDate = new Date().toISOString().slice(0, 10);
-  const month = documentDate.slice(0, 7);
+type Step = readonly [call: (folio: Client, results: readonly never[]) => Promise<unknown>, expected: unknown];
+
+const reason = "a & b = ü";
+const invalid = (field: string) => ({ code: "VALIDATION_ERROR", field });
+
+/** Steps that make every client call, covering the options and results that REST and gRPC represent differently. */
+function script(prefix: string): Step[] {
+  const today = new Date().toISOString().slice(0, 10);
+  return [...numberSteps(prefix, today), ...bookkeepingSteps(prefix, today.slice(0, 7))];
+}
+
+function numberSteps(prefix: string, documentDate: string): Step[] {
   return [
-    (folio) => folio.reserve(prefix, { ttlSeconds: 600, count: 3 }),
-    (folio, [reservation]) => folio.confirm(Object(reservation).reservationId, { counter: 1, documentRef: "a/b?c" }),
-    (folio, [reservation]) => folio.release(Object(reservation).reservationId),
-    (folio) => folio.reserve(prefix, { ttlSeconds: 600, binding: "late" }),
-    (folio) => folio.updateConfig(prefix, { description: "x", padding: 7, maximum: 50_000 }, { expectedVersion: 1 }),
-    (folio) => folio.updateConfig(prefix, { description: "" }, { expectedVersion: 1 }),
-    (folio) => folio.updateConfig(prefix, { description: "", daysAhead: 0, chronological: false }),
-    (folio) => folio.updateConfig(prefix, { padding: 999 }),
-    (folio) => folio.updateConfig(prefix, { timeZone: "Mars/Olympus" }),
-    (folio) => folio.next(prefix, { documentRef: "d", documentDate, site: "B1", clientId: "erp", requestId: "r" }),
-    (folio) => folio.next(prefix, { documentRef: "d", documentDate, site: "B1" }),
-    (folio) => folio.next(prefix, { idempotencyKey: "clé" }),
-    (folio) => folio.next(prefix, { idempotencyKey: "a\nb" }),
-    (folio) => folio.nextBatch(prefix, 2, { documentRef: "batch", contiguous: false }),
-    (folio) => folio.nextBatch(prefix, 10_001, { idempotencyKey: "large" }),
-    (folio) => folio.void({ prefix, counter: 5 }, { reason }),
-    (folio) => folio.release({ prefix, counter: 6 }, { reason }),
-    (folio) => folio.confirm("nonsense"),
-    (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}000001` }], { clientId: "erp" }),
-    (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}0000005`, messageId: "1-0" }]),
-    (folio) => folio.numberDocuments(prefix, [{ documentRef: "e" }, { documentRef: "d", documentDate, site: "B1" }]),
-    (folio) => folio.numberDocuments(prefix, [{ documentRef: "f" }, { documentRef: "d" }], { clientId: "erp" }),
-    (folio) => folio.releaseBatch([{ prefix, fullNumber: `${prefix}0000007` }], { reason }),
-    (folio) => folio.voidBatch([{ prefix, fullNumber: `${prefix}0000008` }], { reason }),
-    (folio) => folio.find(prefix, "a/b?c"),
-    (folio) => folio.find(prefix, "none"),
-    (folio) => folio.correctDate(prefix, documentDate, { documentRef: "d", reason }),
-    (folio) => folio.explain(prefix, { reason }),
-    (folio) => folio.giveUpImport(prefix, `${prefix}000009`, { reason }),
-    (folio) => folio.endSkipping({ reason }),
-    (folio) => folio.reset(prefix, 20_000, { reason }),
-    (folio) => folio.reset(prefix, 1, { reason, period: "never" }),
-    (folio) => folio.gaps(prefix, { limit: 2 }),
-    (folio) => folio.gaps(prefix, { state: "skipped" }),
-    (folio) => folio.unconfirmed(prefix, { drawnBefore: "2999-01-01T00:00:00+01:00" }),
-    (folio) => folio.validate(prefix, { issuedTwice: true }),
-    (folio) => folio.status(prefix),
-    (folio) => folio.status(prefix, { consistency: "local" }),
-    (folio) => folio.status(""),
-    (folio) => folio.getConfig(prefix),
-    (folio) => folio.getConfig("NONE"),
-    (folio) => folio.closePeriod(prefix, month, { mode: "soft", reason }),
-    (folio) => folio.closings(prefix),
-    (folio) => folio.audit({ prefix, fromTime: "2020-01-01T00:00:00Z" }),
-    (folio) => folio.audit({ newestFirst: true, limit: 1 }),
-    (folio) => folio.checkpoints({ prefix }),
-    (folio) => folio.health(),
-    (folio) => folio.updateConfig("SHARED", { perTenant: true }),
-    (folio) => folio.addTenant("acme"),
-    (folio) => folio.addTenant("a:b"),
-    (folio) => folio.suspendTenant("acme", { reason }),
-    (folio) => folio.resumeTenant("acne", { reason }),
-    (folio) => folio.tenants({ search: "ac", limit: 1 }),
-    (folio) => folio.gaps("*", { limit: 1 }),
-    (folio) => folio.deleteSequence("acme:SHARED", { reason }),
-    (folio) => folio.addTenant("acme"),
-    (folio) => folio.addTenant("acme", { restartDeleted: true }),
-    (folio) => folio.updateConfig("plan", {}),
-    (folio) => folio.importNumbers("plan", [{ fullNumber: "plan000004", count: 2, documentRef: "" }], { reason }),
-    (folio) => folio.deleteSequence("plan", { reason, force: true, expectedVersion: 1 }),
+    [(folio) => folio.reserve(prefix, { ttlSeconds: 600, count: 3 }), { count: 3, counter: 1 }],
+    [
+      (folio, [reservation]) => folio.confirm(Object(reservation).reservationId, { counter: 1, documentRef: "a/b?c" }),
+      { state: "confirmed", count: 1 },
+    ],
+    [(folio, [reservation]) => folio.release(Object(reservation).reservationId), { state: "released", count: 2 }],
+    [(folio) => folio.reserve(prefix, { ttlSeconds: 600, binding: "late" }), { binding: "late" }],
+    [
+      (folio) => folio.updateConfig(prefix, { description: "x", padding: 7, maximum: 50_000 }, { expectedVersion: 1 }),
+      { version: 2, maximum: 50_000 },
+    ],
+    [
+      (folio) => folio.updateConfig(prefix, { description: "" }, { expectedVersion: 1 }),
+      { code: "PRECONDITION_FAILED", field: "config.version" },
+    ],
+    [
+      (folio) => folio.updateConfig(prefix, { description: "", daysAhead: 0, chronological: false }),
+      { version: 3, description: "" },
+    ],
+    [(folio) => folio.updateConfig(prefix, { padding: 999 }), invalid("config.padding")],
+    [(folio) => folio.updateConfig(prefix, { timeZone: "Mars/Olympus" }), invalid("config.time_zone")],
+    [
+      (folio) => folio.next(prefix, { documentRef: "d", documentDate, site: "B1", clientId: "erp", requestId: "r" }),
+      { counter: 4, replayed: false },
+    ],
+    [(folio) => folio.next(prefix, { documentRef: "d", documentDate, site: "B1" }), { counter: 4, replayed: true }],
+    [(folio) => folio.next(prefix, { idempotencyKey: "clé" }), invalid("idempotency_key")],
+    [(folio) => folio.next(prefix, { idempotencyKey: "a\nb" }), invalid("idempotency_key")],
+    [
+      (folio) => folio.nextBatch(prefix, 2, { documentRef: "batch", contiguous: false }),
+      { firstCounter: 5, lastCounter: 6 },
+    ],
+    [(folio) => folio.nextBatch(prefix, 10_001, { idempotencyKey: "large" }), { count: 10_001, fullNumbers: [] }],
+    [(folio) => folio.void({ prefix, counter: 5 }, { reason }), { state: "void" }],
+    [(folio) => folio.release({ prefix, counter: 6 }, { reason }), { state: "released" }],
+    [(folio) => folio.confirm("nonsense"), invalid("reservation_id")],
+    [
+      (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}000001` }], { clientId: "erp" }),
+      [{ state: "confirmed", replayed: true }],
+    ],
+    [
+      (folio) => folio.confirmBatch([{ prefix, fullNumber: `${prefix}0000005`, messageId: "1-0" }]),
+      { code: "CONFLICT", field: "numbers/0" },
+    ],
+    [
+      (folio) => folio.numberDocuments(prefix, [{ documentRef: "e" }, { documentRef: "d", documentDate, site: "B1" }]),
+      [{ counter: 10_008 }, { counter: 4, replayed: true }],
+    ],
+    [
+      (folio) => folio.numberDocuments(prefix, [{ documentRef: "f" }, { documentRef: "d" }], { clientId: "erp" }),
+      { code: "IDEMPOTENCY_MISMATCH", field: "documents/1" },
+    ],
+    [(folio) => folio.releaseBatch([{ prefix, fullNumber: `${prefix}0000007` }], { reason }), [{ state: "released" }]],
+    [(folio) => folio.voidBatch([{ prefix, fullNumber: `${prefix}0000008` }], { reason }), [{ state: "void" }]],
+    [(folio) => folio.find(prefix, "a/b?c"), { firstCounter: 1, state: "confirmed" }],
+    [(folio) => folio.find(prefix, "none"), undefined],
+    [
+      (folio) => folio.correctDate(prefix, documentDate, { documentRef: "d", reason }),
+      { documentDate, changed: false },
+    ],
+    [(folio) => folio.explain(prefix, { reason }), { messageId: "string" }],
+    [
+      (folio) => folio.giveUpImport(prefix, `${prefix}000009`, { reason }),
+      { code: "NOT_FOUND", field: "last_full_number" },
+    ],
+    [(folio) => folio.endSkipping({ reason }), { wasSkipping: false }],
+    [(folio) => folio.reset(prefix, 20_000, { reason }), { oldValue: 10_009, newValue: 20_000 }],
+    [(folio) => folio.reset(prefix, 1, { reason, period: "never" }), invalid("scope.period")],
+  ];
+}
+
+/** The steps that follow `numberSteps`, and depend on its numbers. */
+function bookkeepingSteps(prefix: string, month: string): Step[] {
+  return [
+    [(folio) => folio.gaps(prefix, { limit: 2 }), { gaps: [{ state: "released" }, { state: "void" }] }],
+    [(folio) => folio.gaps(prefix, { state: "skipped" }), { gaps: [{ firstCounter: 10_010, reason }] }],
+    [
+      (folio) => folio.unconfirmed(prefix, { drawnBefore: "2999-01-01T00:00:00+01:00" }),
+      { numbers: [4, 9, 10_008, 10_009].map((firstCounter) => ({ firstCounter })) },
+    ],
+    [(folio) => folio.validate(prefix, { issuedTwice: true }), { valid: true }],
+    [(folio) => folio.status(prefix), { currentCounter: 20_000 }],
+    [(folio) => folio.status(prefix, { consistency: "local" }), { currentCounter: 20_000 }],
+    [(folio) => folio.status(""), invalid("prefix")],
+    [(folio) => folio.getConfig(prefix), { version: 3 }],
+    [(folio) => folio.getConfig("NONE"), undefined],
+    [(folio) => folio.closePeriod(prefix, month, { mode: "soft", reason }), { period: month, mode: "soft" }],
+    [(folio) => folio.closings(prefix), [{ mode: "soft" }]],
+    [(folio) => folio.audit({ prefix, fromTime: "2020-01-01T00:00:00Z" }), { records: Array(18).fill({ prefix }) }],
+    [(folio) => folio.audit({ newestFirst: true, limit: 1 }), { records: [{ kind: "periodClosed" }] }],
+    [(folio) => folio.checkpoints({ prefix }), { checkpoints: [{ prefix }] }],
+    [(folio) => folio.health(), { serving: true }],
+    [(folio) => folio.updateConfig("SHARED", { perTenant: true }), { perTenant: true }],
+    [(folio) => folio.addTenant("acme"), { created: ["acme:SHARED"] }],
+    [(folio) => folio.addTenant("a:b"), invalid("tenant")],
+    [(folio) => folio.suspendTenant("acme", { reason }), { suspended: true, changed: true }],
+    [(folio) => folio.resumeTenant("acne", { reason }), { changed: false }],
+    [(folio) => folio.tenants({ search: "ac", limit: 1 }), { tenants: [{ tenant: "acme", suspended: true }] }],
+    [(folio) => folio.gaps("*", { limit: 1 }), { gaps: [{ prefix, firstCounter: 2 }] }],
+    [(folio) => folio.deleteSequence("acme:SHARED", { reason }), { issued: 0 }],
+    [(folio) => folio.addTenant("acme"), { code: "CONFLICT", field: "restart_deleted" }],
+    [(folio) => folio.addTenant("acme", { restartDeleted: true }), { restarted: ["acme:SHARED"] }],
+    [(folio) => folio.updateConfig("plan", {}), { version: 1 }],
+    [
+      (folio) => folio.importNumbers("plan", [{ fullNumber: "plan000004", count: 2, documentRef: "" }], { reason }),
+      { takenOver: 2 },
+    ],
+    [(folio) => folio.deleteSequence("plan", { reason, force: true, expectedVersion: 1 }), { issued: 2 }],
   ];
 }
 
@@ -115,12 +171,14 @@ t.test("every call returns the same result over REST as over gRPC", async (t) =>
     "the script makes every call",
   );
   const results: [never[], never[]] = [[], []];
-  for (const step of steps) {
+  for (const [step, expected] of steps) {
     for (const [index, folio] of [grpc, rest].entries()) {
       const clientResults = results[index] as never[];
       clientResults.push((await step(folio, clientResults).catch((error: unknown) => error)) as never);
     }
-    t.strictSame(comparable(results[1].at(-1)), comparable(results[0].at(-1)), String(step));
+    const [overGrpc, overRest] = results.map((ofClient) => comparable(ofClient.at(-1)));
+    t.hasStrict({ outcome: overGrpc }, { outcome: expected }, `the outcome of ${step}`);
+    t.strictSame(overRest, overGrpc, String(step));
   }
 });
 
@@ -154,7 +212,7 @@ t.test("creating a client per request doesn't exhaust the cluster's idempotency 
 });
 
 t.test(
-  "a document reference such as `invoice-undefined` is accepted, with a warning from the client and from doctor",
+  "a document reference such as `order-17-undefined` is accepted, with a warning from the client and from doctor",
   async (t) => {
     const warnings = t.capture(console, "warn", () => undefined);
     const cluster = await inProcessCluster(t, { nodes: 1 });
@@ -162,7 +220,7 @@ t.test(
     const doctor = async () => (await command(["doctor", "--server", cluster.rest(1)])).stdout;
     await folio.next("INV", { documentRef: "nullable-1" });
     t.notMatch(await doctor(), "document_ref ends in");
-    for (const _ of [1, 2]) t.match(await folio.next("INV", { documentRef: "invoice-undefined" }), { counter: 2 });
+    for (const _ of [1, 2]) t.match(await folio.next("INV", { documentRef: "order-17-undefined" }), { counter: 2 });
     t.match(warnings.args(), { length: 1, 0: [/documentRef ends in "undefined"/] });
     t.match(await doctor(), /sequence INV.*a document_ref ends in/s);
     t.match(await command(["next", "INV", "--server", cluster.grpc(1)]), { code: 6, stderr: /this is the gRPC port/ });
@@ -223,7 +281,7 @@ t.test("no call mistakes a gateway's own 200 for Folio's response", async (t) =>
     };
     const folio = new FolioClient({ addresses: ["https://gateway/folio"], fetch, retry: { attemptsMax: 1 } });
     // Skip the steps that the client rejects before sending: a key with a line break, and an empty prefix.
-    for (const step of script("INV").filter((one) => !/a\\nb|status\(""/.test(String(one)))) {
+    for (const [step] of script("INV").filter(([one]) => !/a\\nb|status\(""/.test(String(one)))) {
       const { code, message } = Object(await step(folio, [{ reservationId: "r" }] as never[]).catch((error) => error));
       const expected = isWrite ? "OUTCOME_UNKNOWN" : "NOT_EXECUTED";
       if (code !== expected || !/not Folio's/.test(message)) wrong.push(`${step} with ${body}: ${code} ${message}`);

@@ -67,10 +67,6 @@ t.test("every response that the API describes is accepted with only its required
   );
 });
 
-t.test("an older node's response to end-skipping is accepted, although it lists no counters", async (t) => {
-  t.ok(isAccepted({ path: "/api/v1/cluster/end-skipping", fields: ["message", "was_skipping"] }));
-});
-
 t.test("a sequence may have the name of a route", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1 });
   for (const command of ["next", "status", "gaps", "audit"]) {

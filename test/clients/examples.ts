@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
 import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { ADMIN_KEY, realCluster } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, realCluster } from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
 import { openClient } from "../support/client.js";
 import { buildExamples, type Example, type RunningExample } from "./example-programs.js";
@@ -14,7 +14,7 @@ const YEAR = new Date().getUTCFullYear() - 1;
 const DATE = `${YEAR}-12-31`;
 
 t.test("the Java, C#, PHP and gRPC examples give each document one number", async (t) => {
-  const cluster = await realCluster(t, { env: { API_KEYS: CLIENT_KEY } });
+  const cluster = await realCluster(t, { env: { ...DEFAULT_CREATION, API_KEYS: CLIENT_KEY } });
   const unready = await unreadyNode(t);
   const nodes = {
     bases: [unready.url, ...cluster.ids.map((id) => cluster.rest(id))],

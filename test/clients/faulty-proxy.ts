@@ -13,7 +13,7 @@ const HOST = "127.0.0.1";
  * The fault that the proxy injects into a call.
  * - "lose": the node executes the call, but the connection is cut before the response.
  * - "refuse": the proxy rejects the call without forwarding it.
- * - "unknown": the proxy responds UNIMPLEMENTED, like an older node that lacks the RPC.
+ * - "unknown": the proxy responds UNIMPLEMENTED, like a gateway that doesn't route the RPC.
  * - "cut": the connection is cut in the middle of the response.
  * - "hang": the proxy neither forwards the call nor responds.
  */

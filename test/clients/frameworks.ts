@@ -3,18 +3,17 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { folio as commandLine } from "../cli/harness/command-line.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
-import { inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { until } from "../cluster/harness/wait.js";
 import { Books } from "../docs/afterwards/books.js";
 import { startTimer } from "../docs/afterwards/contract.js";
-import { COMMAND, EXPORT, GRANT, KEEP_FINAL } from "../docs/afterwards/existing-table.js";
+import { COMMAND, GRANT, GUARD, LIST } from "../docs/afterwards/existing-table.js";
 import { yearsAgo } from "../support/clock.js";
 import { withoutPostgres } from "../support/postgres.js";
 import { django } from "./frameworks/django.js";
 import { type Framework, migrationsIn, startSession } from "./frameworks/framework.js";
 import { rails } from "./frameworks/rails.js";
 import { typeorm } from "./frameworks/typeorm.js";
-import { outputOf } from "./language.js";
 
 // Real applications follow docs/existing-table.md, with the page's own code. Not part of `npm test`, because TypeORM is
 // a download.
@@ -32,18 +31,23 @@ async function keepsContents(t: Test, app: Session, sql: (text: string) => Promi
   t.equal(await app.ask("save staleDraft"), "rejected", "a stale draft can't be saved over an issued invoice");
   t.equal(await app.ask("reprice staleDraft"), "rejected", "nor can one with another total");
   t.equal(await app.ask(`reprice issued ${id}`), "rejected", "the issued invoice's own total can't change");
-  await t.rejects(sql(`DELETE FROM sales WHERE id = ${id}`), /is final/);
+  await t.rejects(sql(`DELETE FROM sales WHERE id = ${id}`), /DELETE is rejected/);
   t.same(await invoice(), issued, "every column of the invoice is as it was issued");
 }
 
 async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
-  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
+  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }));
   const sql = async (text: string) => (await books.db.query(framework.spell(text, '"'))).rows;
   const numberOf = async (id: string) => (await sql(`SELECT invoice_no AS n FROM sales WHERE id = ${id}`))[0].n;
   const list = join(books.folder, "sales.csv");
-  writeFileSync(join(books.folder, "export.sql"), framework.spell(EXPORT, '"'));
-  const exportList = () =>
-    outputOf({ program: "psql", parameters: ["-X", "--csv", "-f", "export.sql", "-o", list], cwd: books.folder });
+  // TypeORM also has its own name for final_at.
+  const wordsOf = (line: string) => framework.spell(line.replace("--columns ", "$&final_at=final_at,")).split(" ");
+  const outputOf = async (line: string) => {
+    const { code, stdout, stderr } = await books.command(...wordsOf(line));
+    if (code !== 0) throw new Error(stderr);
+    return stdout;
+  };
+  const exportList = async () => writeFileSync(list, await outputOf(LIST));
   const reconcile = () => exportList().then(() => books.command("reconcile", "INV", list));
 
   const project = framework.project(join(books.folder, "application"));
@@ -54,13 +58,13 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
     WHERE id = ${old}`);
   await app.stop();
 
-  await project.clearProvisional?.();
   await project.adopt();
   t.same(
     await sql("SELECT id::text FROM sales WHERE final_at IS NOT NULL"),
     [{ id: old }],
     "the migration makes the old invoice final, and not the draft",
   );
+  await project.guard(await outputOf(GUARD));
   await sql(`CREATE ROLE numbering LOGIN; ${GRANT}`);
   await exportList();
   t.has(await books.command("import", "INV", list, "--write", "--reason", "numbered before Folio"), { code: 0 });
@@ -70,8 +74,7 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
   await app.ask("issue first");
   t.equal(await app.ask(`show page ${first}`), "number pending");
 
-  // TypeORM also has its own name for final_at.
-  const words = framework.spell(COMMAND.replace("--columns ", "$&final_at=final_at,")).split(" ");
+  const words = wordsOf(COMMAND);
   const env = { ...books.env, PGUSER: "numbering" };
   const command = startTimer(t, { program: process.execPath, parameters: [cliEntry, ...words], env });
   const untilNumbered = async (id: string): Promise<string> => {
@@ -83,7 +86,7 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
 
   await app.ask("pay first");
   await app.ask("save first");
-  t.equal(await untilNumbered(first), number, "an invoice has the same number after stale saves");
+  t.equal(await numberOf(first), number, "stale saves don't erase an invoice's number");
 
   const copy = await app.ask(`copy copy ${old}`);
   await app.ask(`load staleDraft ${copy}`);
@@ -97,12 +100,10 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
     await app.ask(`issue ${name}`);
     const drawn = await untilNumbered(id);
     await app.ask(`pay ${name}`);
-    t.equal(await untilNumbered(id), drawn, `${name} keeps its number`);
+    t.equal(await numberOf(id), drawn, `${name} keeps its number`);
   };
   await sell("third");
 
-  await keepsContents(t, app, sql, copy);
-  await sql(KEEP_FINAL);
   await keepsContents(t, app, sql, copy);
   await sell("fourth");
   await app.stop();
@@ -116,9 +117,11 @@ async function adoptsFolio(t: Test, framework: Framework): Promise<void> {
   t.same(await sql(`SELECT state, note FROM sales WHERE id = ${old}`), [{ state: "paid", note: null }]);
   const widened = "SELECT FROM information_schema.columns WHERE table_name = 'sales' AND character_maximum_length = 60";
   t.equal((await sql(widened)).length, 1, "the number's column is wider");
+  await t.rejects(sql(`UPDATE sales SET note = 'late' WHERE id = ${old}`), /is final/, "a new column is frozen");
+  await books.db.query(await outputOf(GUARD.replace("--free status", "--free state")));
   app = startSession(t, project.program);
   await sell("fifth");
-  t.equal(await app.ask(`reprice issued ${copy}`), "rejected", "the triggers outlast later migrations");
+  t.equal(await app.ask(`reprice issued ${copy}`), "rejected", "the guard outlasts later migrations");
 
   t.same(
     await sql("SELECT id::text FROM sales WHERE invoice_no IS NULL"),

@@ -1,8 +1,14 @@
 import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import t from "tap";
-import { commandOfVersion, hasCommit } from "../cluster/harness/earlier-version.js";
-import { ADMIN_KEY, inProcessCluster, realCluster } from "../cluster/harness/real-cluster.js";
+import { commandOfVersion, hasCommit, LAST_RELEASE } from "../cluster/harness/earlier-version.js";
+import {
+  ADMIN_KEY,
+  DEFAULT_CREATION,
+  defineSequences,
+  inProcessCluster,
+  realCluster,
+} from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
 import { commandBlocksOf, root } from "../docs/page.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
@@ -12,10 +18,9 @@ import { outputOf, succeeds } from "./language.js";
 // Not part of `npm test`: installing the generators takes a minute. They need Node 22 or later.
 const TOOLS =
   "node@24.21.0 orval@8.48.0 @hey-api/openapi-ts@0.99.0 nswag@14.7.1 typescript@5.9.3 @types/node@20.19.43 tsx@4";
-const SHOP = { ORDERS_ENABLED: "true" };
+const SHOP = { ...DEFAULT_CREATION, ORDERS_ENABLED: "true" };
 const KEY = "generated-client";
-/** Version 0.14.0, the last one whose schemas had no names. */
-const UNNAMED_RELEASE = "2bdd0ff4";
+const RELEASE = LAST_RELEASE.commit;
 const mustHaveAll = process.env["FOLIO_TEST_ALL"] === "1";
 
 const GENERATORS = {
@@ -72,6 +77,7 @@ t.test("clients generated from a node without API keys work against a node that 
   await shell(`npm install --prefer-offline --no-audit ${TOOLS}`);
   const open = await inProcessCluster(t, { nodes: 1, env: SHOP });
   const guarded = await inProcessCluster(t, { nodes: 1, env: { ...SHOP, API_KEYS: KEY } });
+  await defineSequences(guarded, "ORVAL", "HEY", "INV");
   await saveDocument(open.rest(1), folder);
 
   for (const [name, { generate, program, output }] of Object.entries(GENERATORS)) {
@@ -81,20 +87,24 @@ t.test("clients generated from a node without API keys work against a node that 
   }
   t.equal(await compile("*.ts"), "", "the programs compile");
 
-  const lacksRelease = !mustHaveAll && !hasCommit(UNNAMED_RELEASE) && "needs the repository's history";
-  await t.test("code written for a client of 0.14.0 compiles with a new one", { skip: lacksRelease }, async (t) => {
-    const released = await realCluster(t, { nodes: 1, command: () => commandOfVersion(UNNAMED_RELEASE) });
-    const cwd = join(folder, "released");
-    await saveDocument(released.rest(1), cwd);
-    for (const [name, { generate, types }] of Object.entries(GENERATORS)) {
-      await shell(generate, cwd);
-      const uses = usesOfExports(await readFile(join(cwd, `${types}.ts`), "utf8"));
-      t.ok(uses.length > 400, `${name} has ${uses.length} exports`);
-      const header = `import * as Old from "./${types}.js"; import * as New from "../${types}.js";`;
-      await writeFile(join(cwd, `${name}.ts`), [header, FITS, ...uses].join("\n"));
-    }
-    t.equal(await compile("released/*.ts"), "");
-  });
+  const lacksRelease = !mustHaveAll && !hasCommit(RELEASE) && "needs the repository's history";
+  await t.test(
+    "code written for the last release's client compiles with a new one",
+    { skip: lacksRelease },
+    async (t) => {
+      const released = await realCluster(t, { nodes: 1, command: () => commandOfVersion(RELEASE) });
+      const cwd = join(folder, "released");
+      await saveDocument(released.rest(1), cwd);
+      for (const [name, { generate, types }] of Object.entries(GENERATORS)) {
+        await shell(generate, cwd);
+        const uses = usesOfExports(await readFile(join(cwd, `${types}.ts`), "utf8"));
+        t.ok(uses.length > 400, `${name} has ${uses.length} exports`);
+        const header = `import * as Old from "./${types}.js"; import * as New from "../${types}.js";`;
+        await writeFile(join(cwd, `${name}.ts`), [header, FITS, ...uses].join("\n"));
+      }
+      t.equal(await compile("released/*.ts"), "");
+    },
+  );
 
   const lacksDotnet = !mustHaveAll && !succeeds("command -v dotnet") && "needs .NET 10";
   await t.test("NSwag's C# client takes an invoice through its life", { skip: lacksDotnet }, async (t) => {

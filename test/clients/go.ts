@@ -7,7 +7,7 @@ import { WAIT_MS } from "../cluster/harness/wait.js";
 import { type Language, outputOf, programsIn } from "./language.js";
 import { processDriver } from "./process-driver.js";
 
-const sources = fileURLToPath(new URL("../../../clients/go", import.meta.url));
+const SOURCES = fileURLToPath(new URL("../../../clients/go", import.meta.url));
 const MODULE = "folio-numbers/folio";
 /** Where Debian keeps the sources of Go packages. */
 const DEBIAN_GO = "/usr/share/gocode";
@@ -21,7 +21,7 @@ export const go: Language = {
     if (there && spawnSync("go", ["version"], { timeout: WAIT_MS }).status === 0) return undefined;
     return "no Go with gRPC (Debian: golang-go golang-google-grpc-dev golang-github-golang-protobuf-1-5-dev)";
   },
-  install: async (folder) => {
+  install: async (folder, sources = SOURCES) => {
     await cp(sources, join(folder, "src", MODULE), { recursive: true });
     const env = { GO111MODULE: "off", GOFLAGS: "", GOPATH: [folder, DEBIAN_GO].join(delimiter) };
     const driver = join(folder, "driver");

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import t, { type Test } from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { commandEnvironment } from "../cli/harness/in-process.js";
-import { HOST, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, HOST, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { once, until } from "../cluster/harness/wait.js";
 import { skipUnless } from "../support/probes.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
@@ -34,7 +34,9 @@ interface Client {
 function driven(t: Test, name: string, start: (t: Test) => Driver, usesRest = false): Client {
   const open: Client["open"] = async (address, deadlineMs) => {
     const driver = start(t);
-    await driver.run("client", { addresses: [address], ...(deadlineMs ? { deadline_ms: deadlineMs } : {}) });
+    // Over REST, a call to a domain name needs a key.
+    const key = usesRest && { api_key: ADMIN_KEY };
+    await driver.run("client", { addresses: [address], ...key, ...(deadlineMs ? { deadline_ms: deadlineMs } : {}) });
     return (call) => driver.run(call, call === "next" ? { prefix: "INV" } : { prefix: "INV", take: 1 });
   };
   return { name, usesRest, open };
@@ -46,7 +48,11 @@ const commandLine: Client = {
   open: async (address, deadlineMs) => (call) => {
     const deadline = deadlineMs === undefined ? [] : ["--deadline", `${deadlineMs}`];
     const parameters = [cliEntry, call, "INV", "--server", address, ...deadline];
-    return outputOf({ program: process.execPath, parameters, env: commandEnvironment({}) }).then(
+    return outputOf({
+      program: process.execPath,
+      parameters,
+      env: commandEnvironment({ FOLIO_API_KEY: ADMIN_KEY }),
+    }).then(
       (answer) => ({ answer }),
       (error: Error) => ({ error: { message: error.message } }),
     );

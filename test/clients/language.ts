@@ -51,8 +51,8 @@ export interface Language {
   readonly name: string;
   /** Why it can't be tested on this machine; undefined if it can. */
   missing(): string | undefined;
-  /** Installs the client into a folder that is the language's own. */
-  install(folder: string): Promise<Workbench>;
+  /** Installs the client into a folder that is the language's own. @param sources by default, this checkout's */
+  install(folder: string, sources?: string): Promise<Workbench>;
 }
 
 /** Runs a command and returns its output. If the command fails, rejects with that output in the error. */

@@ -1,8 +1,8 @@
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { inProcessCluster } from "../cluster/harness/real-cluster.js";
-import { Books } from "../docs/afterwards/books.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { Books, TRUNCATE_INVOICES } from "../docs/afterwards/books.js";
 import { datesInSequenceZone, skipsStuckInvoices, survivesCrash, timerOf } from "../docs/afterwards/contract.js";
 import { ignoresDateStyle, outlivesSilence } from "../docs/afterwards/database-faults.js";
 import { blocksOf, exampleOf, root } from "../docs/page.js";
@@ -15,7 +15,7 @@ const PACKAGES = "prisma@7.10.1 @prisma/client@7.10.1 @prisma/adapter-pg@7.10.1 
 const skip = withoutPostgres() || withoutPgBouncer();
 
 t.test("the example for Prisma survives crashes, stuck invoices and faults of its database", { skip }, async (t) => {
-  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
+  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }));
   const cwd = books.folder;
   const env = {
     CHECKPOINT_DISABLE: "1",
@@ -47,7 +47,7 @@ t.test("the example for Prisma survives crashes, stuck invoices and faults of it
   await ignoresDateStyle(t, books, direct);
   await outlivesSilence(t, books, direct);
 
-  await books.db.query("TRUNCATE invoices; ALTER DATABASE postgres SET timezone = 'America/New_York'");
+  await books.db.query(`${TRUNCATE_INVOICES}; ALTER DATABASE postgres SET timezone = 'America/New_York'`);
   await books.db.query(String(/ALTER ROLE .*/.exec(source)).replace("your_role", books.server.user));
   const sale = `import { PrismaPg } from "@prisma/adapter-pg";
     import { PrismaClient } from "./generated/client.js";

@@ -7,7 +7,7 @@ import { type Language, outputOf, programsIn } from "./language.js";
 import { processDriver } from "./process-driver.js";
 import { testPythonPrograms } from "./python-programs.js";
 
-const sources = fileURLToPath(new URL("../../../clients/python", import.meta.url));
+const SOURCES = fileURLToPath(new URL("../../../clients/python", import.meta.url));
 
 /**
  * Finds a Python that has the required modules. Debian's comes first, since only it sees packages installed by apt.
@@ -28,7 +28,7 @@ export const python: Language = {
     interpreter() === undefined
       ? "no Python with what it needs (Debian: python3-grpcio python3-protobuf mypy python3-pip python3-wheel python3-flask python3-gevent gunicorn)"
       : undefined,
-  install: async (folder) => {
+  install: async (folder, sources = SOURCES) => {
     const program = interpreter() ?? "python3";
     const installed = join(folder, "installed");
     // Build from a copy, because pip leaves build files next to the sources.

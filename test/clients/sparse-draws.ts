@@ -182,7 +182,10 @@ const CASES: Readonly<Record<string, Case>> = {
     await expectNext();
   },
 
-  "sparse draws fall back to unary calls on an older node": async (t, { connectThroughProxy, expectNext }) => {
+  "sparse draws fall back to unary calls if streams are unimplemented": async (
+    t,
+    { connectThroughProxy, expectNext },
+  ) => {
     const proxy = await connectThroughProxy({ streams: "unknown" });
     await expectNext();
     t.equal(proxy.asked(), 5, "the proxy saw four unary draws and one stream");

@@ -1,7 +1,7 @@
 import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { ROOT } from "../runner/files.js";
 import { postgres } from "../support/postgres.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
@@ -45,7 +45,7 @@ t.test("Tryton takes its invoice numbers from Folio", async (t) => {
   }
   const folder = temporaryFolder(t);
   const [cluster, server, program] = await Promise.all([
-    inProcessCluster(t, { nodes: 1 }),
+    inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }),
     postgres(t),
     install(folder),
   ]);

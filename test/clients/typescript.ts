@@ -4,6 +4,7 @@ import { FolioClient as FetchClient } from "../../src/client/fetch.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import type { FolioClientOptions } from "../../src/client/grpc/transport.js";
 import type { AuditOptions, CheckpointOptions, EventsOptions, ExportOptions } from "../../src/client/index.js";
+import type { FetchInit } from "../../src/client/rest/core.js";
 import { trustedFetch } from "../../src/client/rest/fetch.js";
 import type { Driver, Fields } from "./language.js";
 import { TransactionCalls } from "./typescript-transactions.js";
@@ -21,11 +22,18 @@ function overGrpc(options: Fields): FolioClient {
   return new FolioClient(options as unknown as FolioClientOptions);
 }
 
+/** Stands in for a program's own fetch, which gets its headers as `Headers`. */
+function fetchThatTrusts(ca: string | undefined): typeof globalThis.fetch {
+  const fetch = trustedFetch(ca);
+  return (url, init) =>
+    fetch(String(url), { ...(init as FetchInit), headers: Object.fromEntries(new Headers(init?.headers)) });
+}
+
 /** Creates a fetch client. The cast is safe, because the behaviours that run over REST only use calls that it has. */
 export function overRest({ tls, addresses, ...options }: Fields): FolioClient {
   const scheme = tls === undefined ? "" : "https://";
   const urls = (addresses as string[]).map((address) => scheme + address);
-  const secure = tls === undefined ? {} : { fetch: trustedFetch(Object(tls).ca) as typeof globalThis.fetch };
+  const secure = tls === undefined ? {} : { fetch: fetchThatTrusts(Object(tls).ca) };
   return new FetchClient({ addresses: urls, ...secure, ...options }) as unknown as FolioClient;
 }
 

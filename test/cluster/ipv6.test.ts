@@ -21,6 +21,7 @@ async function node(t: Test, ports: NodePorts, folder: string, env: NodeJS.Proce
       HOST: host,
       ...portVariables(ports),
       DATA_DIR: folder,
+      AUTO_CREATE: "true",
       FRONT_PROCESSES: "0",
       ...env,
     },

@@ -42,6 +42,19 @@ t.test("files with keys and secrets read the same however an editor saved them",
   }
 });
 
+t.test("UTF-16 without a byte order mark grants nothing, and the message names the cause", async (t) => {
+  const path = join(t.testdir(), "secret");
+  const unmarked = Buffer.from("0123456789", "utf16le");
+  for (const bytes of [unmarked, Buffer.from(unmarked).swap16()]) {
+    writeFileSync(path, bytes);
+    t.throws(() => withSecretFiles({ TOKEN_SECRET_FILE: path }), /contains null bytes: save it as UTF-8/);
+    t.match(read({ API_KEYS_FILE: path }).keySources[0]?.problems, [
+      { problem: /^line 1 of API_KEYS_FILE contains null bytes/, remedy: "save the file as UTF-8" },
+      { cause: "no_keys" },
+    ]);
+  }
+});
+
 t.test("a secret of random bytes is read as UTF-8, also if it has a zero near its start", async (t) => {
   const path = join(t.testdir(), "secret");
   const bytes = fc.uint8Array({ minLength: 40, maxLength: 64, min: 0x21, max: 0xfd });
@@ -86,7 +99,7 @@ t.test("secrets can be read from files, one per line", (t) => {
 type Spelling = readonly [text: string, ...granted: string[]];
 const ENTRIES: readonly Spelling[] = [
   ...["KEY", '"KEY"', "'KEY'", "“KEY”", "ops: KEY", "ops:\tKEY", '"ops: KEY"'].map((text): Spelling => [text, "KEY"]),
-  ['ops: "KEY"', "KEY", '"KEY"'],
+  ['ops: "KEY"', "KEY"],
   ["ops:KEY", "ops:KEY"],
   ["ops: KEY:", "KEY:"],
   ['"#KEY"', "#KEY"],
@@ -101,36 +114,25 @@ const COMMENTS = [
   "# ops: KEY",
   "#ops: KEY",
   "# old, KEY",
+  "#KEY-old-production",
 ];
-const INVALID = ["ops: KEY # production, staging", "ops = KEY", "the ops: KEY", "ops: # later"];
+const INVALID = ["ops: KEY # production, staging", "ops = KEY", "the ops: KEY", "ops: # later", "ops: #KEY"];
 const LINES: readonly Spelling[] = [
   ...ENTRIES,
   ...[...COMMENTS, ...INVALID].map((text): Spelling => [text]),
   ["KEY, erp: KEY-2,", "KEY", "KEY-2"],
   ["ops: KEY, #production, staging", "KEY"],
-  ["KEY, #KEY-generated, KEY-2", "KEY", "#KEY-generated", "KEY-2"],
-  ["KEY, #KEY-generated, #production, staging", "KEY", "#KEY-generated"],
-  ["#KEY-generated", "#KEY-generated"],
+  ["KEY, #KEY-old-production, KEY-2", "KEY"],
+  ['KEY, "#KEY-generated", #production, staging', "KEY", "#KEY-generated"],
+  ['ops: "#KEY"', "#KEY"],
+  ['"ops: #KEY"', "#KEY"],
 ];
 
-t.test("a key that may be a comment is reported wherever it is in its line, until it is quoted", async (t) => {
-  const file = join(t.testdir(), "keys");
-  const causes = (line: string) => {
-    writeFileSync(file, line);
-    return read({ ADMIN_API_KEYS_FILE: file }).keySources.flatMap(({ problems }) => problems.map(({ cause }) => cause));
-  };
-  for (const line of ["#rotated-in-january", "ops: KEY, #rotated-in-january", "ops:  #production"]) {
-    t.strictSame(causes(line), ["key_like_comment"], line);
-    t.strictSame(causes(line.replace(/#.*/, '"$&"')), [], `${line}, quoted`);
-  }
-  t.strictSame(causes("ops: KEY#1, # ops: #old"), []);
-});
-
-t.test("an unresolved placeholder stays a key, and is reported", async (t) => {
+t.test("an unresolved placeholder grants nothing, is reported, and leaves the node closed", async (t) => {
   const file = join(t.testdir(), "keys");
   const placeholders = `$(OPS_KEY) \${OPS_KEY} \${KEY:-} $OPS_KEY {{.Values.key}} %KEY% <your-key> null None undefined`;
   for (const [keys, expected] of [
-    [placeholders, ["key_placeholder"]],
+    [placeholders, ["key_ignored", "no_keys"]],
     ["$x7Kq9Lm2 a$(b)Zq81 nullable-7 %7f!Qz% <k9$Zq> folio_dEX6U__9SJ", []],
   ] as const) {
     for (const key of keys.split(" ")) {
@@ -138,9 +140,36 @@ t.test("an unresolved placeholder stays a key, and is reported", async (t) => {
       for (const env of [{ API_KEYS: key }, { API_KEYS: `ops: ${key}` }, { API_KEYS_FILE: file }]) {
         const { apiKeys, keySources } = read(env);
         const causes = keySources.flatMap(({ problems }) => problems.map(({ cause }) => cause));
-        t.strictSame([secretsOf(apiKeys)[0], causes], [key, expected], key);
+        const access = new ApiKeys({ clients: apiKeys, admins: [] });
+        const admitted = [key, undefined].map((sent) => access.authorise(sent, "reader").ok);
+        t.strictSame([admitted, causes], [[expected.length === 0, false], expected], key);
       }
     }
+  }
+});
+
+t.test("a placeholder as the secret of the shop's login stops the node", async (t) => {
+  const login = { AUTH_JWT_SECRET: "0123456789abcdef0123456789abcdef", AUTH_CLIENT_SECRET: "$(CLIENT_SECRET)" };
+  t.match(fault(login), { variable: "AUTH_CLIENT_SECRET", message: /unresolved placeholder/ });
+});
+
+t.test("a placeholder as the secret that signs tokens stops the node", async (t) => {
+  const TOKEN_SECRET = "$(FOLIO_PRODUCTION_TOKEN_SIGNING_SECRET)";
+  t.match(fault({ TOKEN_SECRET }), { variable: "TOKEN_SECRET", message: /unresolved placeholder/ });
+});
+
+t.test("quotes don't turn a well-known key into a secret", async (t) => {
+  const admits = (written: string, sent: string) =>
+    ["127.0.0.1", "0.0.0.0"].map((HOST) => {
+      const config = read({ HOST, ADMIN_API_KEYS: `ops: ${written}` });
+      return new ApiKeys({ clients: [], admins: config.adminApiKeys, keyless: config }).authorise(sent, "operator").ok;
+    });
+  for (const key of ["admin-demo", "demo"]) {
+    for (const quoted of [`"${key}"`, `'${key}'`, `'"${key}"'`]) {
+      t.strictSame(admits(quoted, key), [true, false], quoted);
+      t.strictSame(admits(quoted, quoted), [false, false], `${quoted}, sent with its quotes`);
+    }
+    for (const stray of [`"${key}`, `${key}'`, `"${key}'`]) t.strictSame(admits(stray, stray), [true, false], stray);
   }
 });
 

@@ -29,6 +29,7 @@ export async function limitedNode(t: Test, limit: number, env: NodeJS.ProcessEnv
       ...portVariables(ports),
       PEERS: `1=${HOST}:${ports.peer}`,
       DATA_DIR: join(temporaryFolder(t), "node-1"),
+      AUTO_CREATE: "true",
       FRONT_PROCESSES: "0",
       ...env,
     },

@@ -1,8 +1,8 @@
 import t from "tap";
 import { variableNames } from "../../src/config/config.js";
 
-t.test("variableNames, which the deployment tests rely on, lists all 98 environment variables", (t) => {
-  t.equal(variableNames.length, 98);
+t.test("variableNames, which the deployment tests rely on, lists all 99 environment variables", (t) => {
+  t.equal(variableNames.length, 99);
   t.ok(variableNames.includes("PEERS"));
   t.end();
 });

@@ -10,5 +10,4 @@ export const WAYS_TO_SAVE: Readonly<Record<string, (text: string) => Buffer>> = 
   "no final line break": (text) => Buffer.from(text.trimEnd()),
   "UTF-16, as PowerShell writes it": (text) => utf16(`\ufeff${text.replaceAll("\n", "\r\n")}`),
   "UTF-16, big-endian": (text) => utf16(`\ufeff${text}`).swap16(),
-  "UTF-16 without a byte order mark": utf16,
 };

@@ -24,9 +24,15 @@ async function front(page: Page): Promise<Page | Locator> {
   return (await dialogs.count()) === 0 ? page : dialogs.last();
 }
 
+/** A test is faster than a person. Without another key in between, the page would take two presses for one gesture. */
+export async function pressEnter(page: Page): Promise<void> {
+  await page.keyboard.press("Shift");
+  await page.keyboard.press("Enter");
+}
+
 export async function press(page: Page, name: string): Promise<void> {
   await reach(page, (await front(page)).getByRole("button", { name, exact: true }));
-  await page.keyboard.press("Enter");
+  await pressEnter(page);
 }
 
 /** Presses the button with this name, and waits for its dialog to open. */

@@ -6,6 +6,7 @@ import { parse } from "yaml";
 import { backupCommand } from "../../src/cli/backup/backup.js";
 import { inventoryPorts, localPorts, storePorts } from "../../src/cli/launcher/ports.js";
 import { loadConfig, variableNames } from "../../src/config/config.js";
+import { peerHost, requirePeerTls } from "../../src/config/peer-port.js";
 import { readSequencesFile } from "../../src/node/bootstrap/sequences-file.js";
 import {
   type Compose,
@@ -14,7 +15,6 @@ import {
   environmentOf,
   imageEnvironment,
   instructions,
-  productionSettings,
   read,
   root,
   storesCommand,
@@ -78,7 +78,7 @@ for (const { title, nodes, size } of clusters) {
       const { sequences } = await readSequencesFile(join(root, file));
       t.strictSame(
         sequences.map(({ prefix }) => prefix),
-        ["SG", "INV", "PO", "QUO"],
+        ["SG", "INV", "PO", "SO", "QUO", "INVOICE"],
         name,
       );
     }
@@ -267,7 +267,8 @@ t.test(
 );
 
 t.test("every node accepts all the settings in .env.example", async (t) => {
-  const dotEnv = parseEnv(read(".env.example").replaceAll(/^#(?=[A-Z_]+=)/gm, "")) as NodeJS.ProcessEnv;
+  const example = read(".env.example").replaceAll("<generated-key>", "a-key");
+  const dotEnv = parseEnv(example.replaceAll(/^#(?=[A-Z_]+=)/gm, "")) as NodeJS.ProcessEnv;
   const nodes = Object.entries(compose({}).services).filter(([, { environment }]) => environment?.["NODE_ID"]);
   t.equal(nodes.length, 11);
   for (const [name, node] of nodes) {
@@ -350,6 +351,25 @@ t.test(
   },
 );
 
+t.test("every node under Compose starts without keys or certificates, unless .env forbids that", async (t) => {
+  const configs = (dotEnv: NodeJS.ProcessEnv) =>
+    Object.values(compose(dotEnv).services)
+      .filter(({ environment }) => environment?.["NODE_ID"])
+      .map((node) => loadConfig(environmentOf(node, dotEnv), container));
+  const allowed = (dotEnv: NodeJS.ProcessEnv) =>
+    configs(dotEnv).flatMap(({ allowAnonymous, allowPlainPeers }) => [allowAnonymous, allowPlainPeers]);
+  t.same(allowed({}), Array(22).fill(true));
+  t.same(allowed({ ALLOW_ANONYMOUS: "false", FOLIO_ALLOW_PLAIN_PEERS: "false" }), Array(22).fill(false));
+  t.same(allowed({ FOLIO_ALLOW_ANONYMOUS: "false", ALLOW_PLAIN_PEERS: "false" }), Array(22).fill(false));
+});
+
+t.test("the image and the systemd unit allow nothing, and a single container has a private peer port", async (t) => {
+  for (const file of ["Dockerfile", "cluster/systemd/folio.service"]) t.notMatch(read(file), "ALLOW_", file);
+  const config = loadConfig(imageEnvironment());
+  t.same([config.host, peerHost(config)], ["0.0.0.0", "127.0.0.1"]);
+  t.doesNotThrow(() => requirePeerTls(config));
+});
+
 t.test("proxy, monitoring and order settings in .env reach every node", (t) => {
   const told = { TRUSTED_PROXIES: "172.16.0.0/12", MONITORING_KEYS: "watch-key", ORDERS_ENABLED: "true" };
   const file = compose(Object.fromEntries(Object.entries(told).map(([name, value]) => [`FOLIO_${name}`, value])));
@@ -357,16 +377,6 @@ t.test("proxy, monitoring and order settings in .env reach every node", (t) => {
     t.match(node && environmentOf(node), told, name);
   }
   t.end();
-});
-
-t.test("no node pauses after a restore by default, and every node does with the production settings", async (t) => {
-  const nodes = Object.entries(three.services).filter(([, { environment }]) => environment?.["NODE_ID"] !== undefined);
-  const pausing = (dotEnv: string) =>
-    nodes.filter(([, node]) => environmentOf(node, parseEnv(dotEnv))["PAUSE_AFTER_RESTORE"] === "true").length;
-  t.equal(nodes.length, 11, "five voters, the learner, the stock and four stores");
-  t.equal(pausing(read(".env.example")), 0);
-  t.equal(pausing(productionSettings()), nodes.length);
-  t.equal(pausing("FOLIO_PAUSE_AFTER_RESTORE=true"), nodes.length);
 });
 
 t.test("voters listen on the legacy ports set in .env and drain proxy connections on shutdown", async (t) => {

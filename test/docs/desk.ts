@@ -4,13 +4,18 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { parse } from "yaml";
 import { localPorts } from "../../src/cli/launcher/ports.js";
+import { loadConfig } from "../../src/config/config.js";
+import { readInitialSequences } from "../../src/node/bootstrap/initial-sequences.js";
+import { seedCommand } from "../../src/node/bootstrap/seeder.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
+import { sequencePart } from "../../src/shop/backend/parts.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
 import { folioCluster, freeOffset } from "../cluster/harness/folio-cluster.js";
 import { once } from "../cluster/harness/wait.js";
-import { NumberingWorld } from "../sequence/world.js";
-import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
+import { NumberingWorld, seed } from "../sequence/world.js";
+import { LoneReplica, startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { type Command, root } from "./page.js";
@@ -40,6 +45,7 @@ export async function singleNodeEnvironment(t: Test, typist: string): Promise<Pa
   const world = new NumberingWorld();
   const backend = await domainBackend(t, world);
   world.time = Date.parse(READING_TIME);
+  world.apply(seed({ autoCreate: loadConfig({}).autoCreate }));
   const { app } = await startTestServer(t, { backend });
   const { sequences } = parse(readFileSync(join(root, SAMPLES), "utf8")) as {
     readonly sequences: Readonly<Record<string, object>>;
@@ -61,9 +67,20 @@ export async function singleNodeEnvironment(t: Test, typist: string): Promise<Pa
   };
 }
 
+/** The shop's state machines, with the settings and sequences of a new local cluster. */
+async function replicaWithSamples(): Promise<LoneReplica> {
+  const replica = new LoneReplica(NEWEST_LEVEL);
+  const config = loadConfig({ SEQUENCES_FILE: join(root, SAMPLES) });
+  const { definitions } = await readInitialSequences(config, replica.time);
+  for (const command of [...definitions, seedCommand(config, false)]) {
+    await new Promise((resolve, fail) => replica.propose(sequencePart(command), 1000, { resolve, fail }));
+  }
+  return replica;
+}
+
 /** A node's inventory port. */
 export async function stockEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
-  const { app } = await startStockServer(t);
+  const { app } = await startStockServer(t, { replica: await replicaWithSamples() });
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   return {
     folder: mkdtempSync(join(typist, "page-")),
@@ -81,7 +98,7 @@ export async function olderServicesEnvironment(t: Test, typist: string): Promise
 
 /** A node with ORDERS_ENABLED. */
 export async function ordersEnvironment(t: Test, typist: string): Promise<PageEnvironment> {
-  const { backend, replica } = await startServices(t);
+  const { backend, replica } = await startServices(t, { replica: await replicaWithSamples() });
   const { app } = await startTestServer(t, { plugins: [shopRoutes({ orders: backend, stock: stockOf(replica) })] });
   const address = `127.0.0.1:${await app.listenAt("127.0.0.1", 0)}`;
   return {

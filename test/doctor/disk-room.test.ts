@@ -31,11 +31,11 @@ t.test("doctor says how far a copy is, and whether the rest will fit", async (t)
     storageNotes([node(1, { state: 10, disk_free: 50 }), node(4, { state: 0, snapshot: 0.5, disk_free: free })]);
   t.same(notesWith(9.6), ["node 4 (host-4) has copied 512.0 MiB of about 10.0 GiB"]);
   t.match(notesWith(9), [/has copied/, /^node 4 .* room for 9.5 GiB, but it needs 10.0 GiB/]);
-  const amongOlder = [node(1, { disk_free: 50 }), node(4, { state: 0, snapshot: 0.5, disk_free: 9 })];
-  t.same(storageNotes(amongOlder), ["node 4 (host-4) has copied 512.0 MiB so far"]);
+  const amongOthers = [node(1, { disk_free: 50 }), node(4, { state: 0, snapshot: 0.5, disk_free: 9 })];
+  t.same(storageNotes(amongOthers), ["node 4 (host-4) has copied 512.0 MiB so far"]);
 });
 
-t.test("doctor leaves out older nodes, and disks that report no size", async (t) => {
+t.test("doctor leaves out nodes without storage metrics, and disks that report no size", async (t) => {
   const reports = [node(1, { disk_free: 1 }), node(2, { state: 5, disk_free: 0, disk_size: 0 })];
   t.same(storageReport(reports), []);
   t.same(storageNotes([...reports, node(3, { state: 5, disk_free: 6 })]), []);

@@ -5,12 +5,10 @@ import t from "tap";
 import type { ClusterView, MemberView } from "../../src/api/backend.js";
 import { callWith } from "../../src/api-calls/calls.js";
 import { redactor } from "../../src/cli/doctor/debug.js";
-import { FolioError } from "../../src/client/error.js";
 import { variableNames } from "../../src/config/config.js";
 import { diagnose, parseSamples } from "../../src/doctor/diagnose.js";
 import type { NodeReport } from "../../src/doctor/node-report.js";
 import { outageVerdict } from "../../src/doctor/outage.js";
-import { pauseNotes } from "../../src/doctor/restore.js";
 import { formatSecurityReport, securityReport } from "../../src/doctor/security-report.js";
 import { readStops } from "../../src/doctor/stops.js";
 import { folio, restNode } from "../cli/harness/command-line.js";
@@ -56,33 +54,18 @@ t.test("doctor finds no faults in a healthy cluster", async (t) => {
 });
 
 const RESTORED = { skipping: { restored_at: "2026-11-19T08:00:00.000Z", distance: 100 } };
-const PAUSED = { ...RESTORED, pause_after_restore: true, draws_paused: true };
+const PAUSED = { ...RESTORED, draws_paused: true };
 const reportsOf = (...nodes: readonly object[]) =>
   nodes.map((fields, place) =>
     reportOf({ ...healthy, node_id: place + 1, ...fields }, { address: `10.0.0.${place + 1}:8080` }),
   );
 
-t.test("doctor says that draws are paused, and names the nodes that are skipping but not paused", async (t) => {
-  const paused = "the cluster: draws are paused since the restore on 2026-11-19, on nodes 1, 2";
-  const drawing = "is skipping but not paused, so it draws numbers although the restore isn't finished";
-  t.same(problems(reportsOf(PAUSED, PAUSED, PAUSED)), [`${paused}, 3`]);
-  t.match(diagnose(reportsOf(PAUSED), NOW)[0]?.remedy, /folio finish-restore .*docs\/operations\/disasters\.md/);
-  t.same(problems(reportsOf(PAUSED, PAUSED)), [`${paused} (node 3 couldn't be checked)`]);
-  // A node before 0.23.0 has neither field.
-  for (const third of [{ ...RESTORED, pause_after_restore: false, draws_paused: false }, RESTORED]) {
-    t.same(problems(reportsOf(PAUSED, PAUSED, third)), [paused, `node 3 (10.0.0.3:8080): ${drawing}`]);
-  }
-  t.match(problems(reportsOf(RESTORED, RESTORED)), [
-    /^the cluster: since the restore on 2026-11-19, new sequences, sites and periods skip 100 numbers/,
-    `node 1 (10.0.0.1:8080), node 2 (10.0.0.2:8080): ${drawing}`,
+t.test("doctor says that draws are paused, and names both ways to end that", async (t) => {
+  t.same(problems(reportsOf(PAUSED, PAUSED, PAUSED)), [
+    "the cluster: draws are paused since the restore on 2026-11-19",
   ]);
-});
-
-t.test("in a healthy cluster, doctor only notes PAUSE_AFTER_RESTORE if some nodes lack it", async (t) => {
-  const [on, off] = [{ pause_after_restore: true }, { pause_after_restore: false }];
-  t.same(problems(reportsOf(on, on, off)), []);
-  t.match(pauseNotes(reportsOf(on, off, {})), [/on for some nodes, but not for nodes 2, 3\./]);
-  t.same([pauseNotes(reportsOf(on, on)), pauseNotes(reportsOf(off, off))], [[], []]);
+  t.match(diagnose(reportsOf(PAUSED), NOW)[0]?.remedy, /folio finish-restore .*disasters\.md.*folio end-skipping/);
+  t.same(problems(reportsOf(RESTORED, RESTORED)), ["the cluster: the restore on 2026-11-19 isn't finished"]);
 });
 
 t.test("doctor reports each problem without duplicates and suggests a fix", async (t) => {
@@ -157,25 +140,28 @@ t.test("doctor reports each problem without duplicates and suggests a fix", asyn
   }
 });
 
-t.test("doctor says that draws have stopped only if the nodes' reports prove it, even with older nodes", async (t) => {
+t.test("doctor says that draws have stopped only if the nodes' reports prove it", async (t) => {
   // Nodes that have a leader, but reject all callers. `outageVerdict` is doctor's headline for such an outage.
-  const closed = { ...healthy, leader_id: 1, ready: false, reason: "Closed." };
+  const closed = { ...healthy, leader_id: 1, healthy: false, ready: false, reason: "Closed." };
   const all = (fields: object) => [1, 2, 3].map((id) => reportOf({ ...fields, node_id: id }, { address: `n${id}` }));
-  t.match(outageVerdict(all(closed)), /^Draws have stopped/, "older nodes call a closed cluster healthy");
+  t.match(outageVerdict(all(closed)), /^Draws have stopped/);
   t.same(problems(all(closed)), ["node 1 (n1), node 2 (n2), node 3 (n3): is not serving requests: Closed."]);
-  t.equal(outageVerdict([reportOf(closed)]), undefined, "the nodes that weren't heard may be serving");
+  t.equal(outageVerdict([reportOf({ ...closed, healthy: true })]), undefined, "the other nodes may be serving");
   t.equal(outageVerdict([reportOf(closed), reportOf({ ...healthy, node_id: 2 })]), undefined);
   t.equal(
     outageVerdict([reportOf(undefined, { failure: "it returned HTTP 401: no key", failureStatus: 401 })]),
     undefined,
   );
-  t.match(problems([reportOf({ ...healthy, leader_id: 2, healthy: false })]), [/there is no leader/]);
+  t.match(problems([reportOf({ ...healthy, leader_id: null, healthy: false })]), [/there is no leader/]);
 
   const blocked = all({ ...healthy, leader_id: 1, healthy: false, refusal: "The leader is blocked." });
   t.match(outageVerdict(blocked), /^Draws have stopped/, "ready nodes can refuse too");
   t.match(problems(blocked), [/The leader is blocked/]);
   const frozen = reportOf(undefined, { address: "n3", failure: "timeout", isDiscovered: true });
-  t.match(problems([reportOf({ ...healthy, healthy: false }), frozen]), [/no leader/, /^n3: status request failed/]);
+  t.match(problems([reportOf({ ...healthy, leader_id: null, healthy: false }), frozen]), [
+    /no leader/,
+    /^n3: status request failed/,
+  ]);
 });
 
 t.test("doctor doesn't take a removed node's word that the whole cluster is down", async (t) => {
@@ -253,11 +239,7 @@ t.test("doctor prints one line for each open security issue", (t) => {
     /It is only reachable from this machine\. Before you expose it:\n {2}- anyone can draw\. .*set API_KEYS\.$/,
   );
   t.match(text([open], [open, peers]), /safe\? No:\n {2}- anyone can draw.*\n {2}- node 2: the peer port is plain/);
-  t.equal(
-    securityReport([reportOf(healthy)]),
-    undefined,
-    "there is no report if the nodes are too old to provide the data",
-  );
+  t.equal(securityReport([reportOf(healthy)]), undefined, "there is no report if no node sends the data");
   t.end();
 });
 
@@ -319,33 +301,25 @@ t.test("folio doctor reports faults in its output and exit code", async (t) => {
   t.equal((await folio("doctor --server 127.0.0.1:9")).code, 6);
 });
 
-t.test(
-  "doctor lists at most twenty sequences that will soon refuse draws, and uses metrics if a node is too old to list them",
-  async (t) => {
-    const warning = {
-      prefix: "S",
-      kind: "range",
-      scope_key: "document_type=a_b=c",
-      problem: "full",
-      remedy: "raise it",
-    };
-    const listing = (body: object) => ({ call: callWith(async () => body) });
-    // `readStops` returns a finding for each counter that will soon stop issuing numbers.
-    const many = await readStops(listing({ warnings: Array(25).fill(warning), complete: true, checked_at: "now" }), []);
-    t.match(many.slice(19), [{ about: "sequence S, document type a_b=c" }, { problem: /^5 other counters/ }]);
-    const notes: string[] = [];
-    t.same(await readStops(listing({ warnings: [], complete: false, checked_at: null }), [], notes), []);
-    t.match(notes, [/still checking/]);
+t.test("doctor lists at most twenty sequences that will soon refuse draws", async (t) => {
+  const warning = {
+    prefix: "S",
+    kind: "range",
+    scope_key: "document_type=a_b=c",
+    problem: "full",
+    remedy: "raise it",
+  };
+  const listing = (body: object) => ({ call: callWith(async () => body) });
+  // `readStops` returns a finding for each counter that will soon stop issuing numbers.
+  const many = await readStops(listing({ warnings: Array(25).fill(warning), complete: true, checked_at: "now" }));
+  t.match(many.slice(19), [{ about: "sequence S, document type a_b=c" }, { problem: /^5 other counters/ }]);
+  const notes: string[] = [];
+  t.same(await readStops(listing({ warnings: [], complete: false, checked_at: null }), notes), []);
+  t.match(notes, [/still checking/]);
 
-    const failing = (error: Error) => ({ call: callWith(() => Promise.reject(error)) });
-    const reports = [0.95, 0.91].map((value) =>
-      reportOf(healthy, { metrics: `sequence_range_used_ratio{prefix="CL"} ${value}` }),
-    );
-    const olderNode = failing(new FolioError("NOT_FOUND", "there is no route for GET /api/v1/warnings"));
-    t.match(await readStops(olderNode, reports), [{ about: "sequence CL", problem: /^95 % of the numbers/ }]);
-    t.match(await readStops(failing(new Error("timed out")), reports), [{ problem: /^couldn't check .*: timed out/ }]);
-  },
-);
+  const failing = (error: Error) => ({ call: callWith(() => Promise.reject(error)) });
+  t.match(await readStops(failing(new Error("timed out"))), [{ problem: /^couldn't check .*: timed out/ }]);
+});
 
 t.test("folio doctor calls an exposed cluster neither fine nor healthy", async (t) => {
   const warning = {

@@ -15,6 +15,6 @@ t.test("doctor notes different signing keys only if a node has SIGNING_KEY_FILE"
   t.match(notesFor(configured("a"), own("b"), own(null)), [/nodes 2, 3: SIGNING_KEY_FILE isn't set/]);
   t.same(notesFor(own("a"), own("b"), own(null)), [], "each node has its own key by default");
   t.same(notesFor(configured("a"), own("a")), [], "one node's own key was given to the others");
-  t.same(notesFor(configured("a"), undefined), [], "an older node doesn't report its key");
+  t.same(notesFor(configured("a"), undefined), [], "a node that doesn't report its key is left out");
   t.same(notesFor(configured("a"), configured(null)), [], "an unusable file is already a finding");
 });

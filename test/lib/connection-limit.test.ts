@@ -31,7 +31,9 @@ t.test("a connection isn't evicted until its request finishes", async (t) => {
   const { app } = await startTestServer(t, { connectionsMax: 1 });
   const port = await app.listenAt("127.0.0.1", 0);
   const busy = await silentConnection(t, port);
-  busy.write("POST /api/v1/next HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{");
+  busy.write(
+    "POST /api/v1/next HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{",
+  );
   await once(app.server, "request");
   const refused = await silentConnection(t, port);
   await until(() => refused.closed);
@@ -130,7 +132,9 @@ t.test(
     const port = await app.listenAt("127.0.0.1", 0);
     const busy = connect({ host: "127.0.0.1", port, ca: cert, servername: "node-1.folio" });
     t.teardown(() => busy.destroy());
-    busy.write("POST /api/v1/next HTTP/1.1\r\nhost: a\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{");
+    busy.write(
+      "POST /api/v1/next HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n{",
+    );
     await once(app.server, "request");
     await takesTwoConnections(t, port);
     busy.write("}");

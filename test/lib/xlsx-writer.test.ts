@@ -1,6 +1,9 @@
+import { crc32 } from "node:zlib";
+import { Uint8ArrayReader, ZipReader } from "@zip.js/zip.js/lib/zip-core-custom.js";
+import { unzipSync } from "fflate";
 import t from "tap";
-import { sheetRows } from "../../src/imports/spreadsheet/xlsx.js";
-import { WorkbookWriter } from "../../src/lib/xlsx-writer.js";
+import { WorkbookWriter, workbookOf } from "../../src/lib/xlsx-writer.js";
+import { sheetRows } from "../../src/lists/spreadsheet/xlsx.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/rest.js";
 import { draw, NumberingWorld } from "../sequence/world.js";
@@ -34,6 +37,25 @@ t.test("rows beyond the sheet limit continue on a new sheet, with their values u
       ["<&]]>_x0041_", "5"],
     ],
   ]);
+});
+
+t.test("a sheet that is compressed in many slices keeps every character, its size and its checksum", async (t) => {
+  const characters = [...Array.from({ length: 95 }, (_, index) => String.fromCharCode(32 + index)), "\r", "é", "😀"];
+  const rows = Array.from({ length: 5000 }, (_, index) => [
+    `a${characters[index % characters.length]}b`,
+    `_x00${index % 100}_`,
+  ]);
+  const file = workbookOf([["a", "b"], ...rows]);
+  t.same(tablesOf(file), [[["a", "b"], ...rows]]);
+  const parts = unzipSync(file);
+  const sheet = Buffer.from(parts["xl/sheet1.xml"] ?? []).toString();
+  t.ok(sheet.length > 500_000);
+  t.notMatch(sheet, /a[&<>]b/, "Excel rejects XML that our own reader may accept");
+  const entries = await new ZipReader(new Uint8ArrayReader(file)).getEntries();
+  t.same(
+    entries.map(({ filename, uncompressedSize, signature }) => [filename, uncompressedSize, signature]),
+    Object.entries(parts).map(([name, bytes]) => [name, bytes.length, crc32(bytes)]),
+  );
 });
 
 t.test("a paginated export produces a single workbook, even if no records match", async (t) => {

@@ -1,11 +1,8 @@
-import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import t from "tap";
 import { programOfVersion } from "../cluster/harness/earlier-version.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { commit, compare, intended, level, skip } from "../released/behaviour/baseline.js";
-import { objections } from "../released/behaviour/differences.js";
+import { objections, unlisted } from "../released/behaviour/differences.js";
 import { UNREACHABLE } from "../released/behaviour/everyday/grpc.js";
 import { EVERYDAY, SUCCEEDS } from "../released/behaviour/everyday.js";
 import { protocolOf } from "../released/behaviour/grpc-caller.js";
@@ -13,7 +10,7 @@ import { isSuccess, type Observation } from "../released/behaviour/observation.j
 import { play } from "../released/behaviour/play.js";
 import type { Scenario } from "../released/behaviour/scenario.js";
 import { seededScenario } from "../released/behaviour/seeded.js";
-import { ROOT } from "../runner/files.js";
+import { notesSince } from "../released/listed-breaks.js";
 
 /** The seeded calls that must each be accepted and rejected at least once. */
 const SEEDED_KINDS = [
@@ -52,17 +49,19 @@ t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
   const [before, after] = await playBoth(EVERYDAY);
 
   const found = [...compare(EVERYDAY, before, after), ...compare(seeded, seededBefore, seededAfter)];
-  const pages = ["CHANGELOG.md", "docs/upgrades.md", "docs/reference/versions.md"];
-  const notes = {
-    // Unlike `git show`, this skips a page that the release doesn't have.
-    before: execFileSync("git", ["grep", "-h", "", commit, "--", ...pages], { cwd: ROOT, encoding: "utf8" }),
-    after: pages.map((page) => readFileSync(join(ROOT, page), "utf8")).join("\n"),
-  };
   t.same(
-    objections(found, intended, notes).slice(0, 100),
+    objections(found, intended, notesSince(commit)).slice(0, 100),
     [],
     "the only differences are those that test/released/behaviour/intended.ts lists and the release notes explain",
   );
+
+  const [oldCommands, oldNode] = await Promise.all([
+    play(t, cliEntry, protocol, EVERYDAY, previous),
+    play(t, previous, protocol, EVERYDAY, cliEntry),
+  ]);
+  const unlistedIn = (mixed: readonly Observation[]) => unlisted(compare(EVERYDAY, before, mixed), intended);
+  t.same(unlistedIn(oldCommands), [], "the release's command line works with today's node");
+  t.same(unlistedIn(oldNode), [], "today's command line works with the release's node, as during a rolling upgrade");
 
   t.same(
     missingOutcomes(SEEDED_KINDS, seeded, seededBefore),

@@ -2,10 +2,11 @@ import t from "tap";
 import type { MemberView } from "../../src/api/backend.js";
 import { systemPause } from "../../src/lib/system-clock.js";
 import { NodeBackend } from "../../src/node/backend.js";
-import { proposeAtLevel } from "../../src/node/replica-calls.js";
+import { DrawPause } from "../../src/node/draw-pause.js";
+import { caughtUpAndLive, proposeAtLevel, requireLevel } from "../../src/node/replica-calls.js";
 import { fullDiskCheck } from "../../src/node/telemetry/metrics/disk.js";
 import type { Waiter } from "../../src/raft/replica/requests/proposals.js";
-import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { FIRST_LEVEL, NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
 import type { Command } from "../../src/sequence/command.js";
@@ -13,7 +14,7 @@ import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import type { Query } from "../../src/sequence/query.js";
 import { readyCluster, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
-import { confirm, draw, NumberingWorld } from "../sequence/world.js";
+import { configure, confirm, draw, NumberingWorld } from "../sequence/world.js";
 
 /** Builds the API's backend over a node of the virtual cluster. */
 function backendOf(
@@ -36,6 +37,7 @@ function backendOf(
         setBackMs: () => replica.setBackMs,
       }),
     requestDeadlineMs: 10_000,
+    drawPause: new DrawPause(replica, machine),
     isDiskFull,
     wallClock: () => time.wall(),
     // The command that stores a new cluster's initial settings. Draws are rejected until it has been applied.
@@ -51,6 +53,20 @@ function backendOf(
     },
     seedIsAwaited: true,
   });
+}
+
+/** Runs the cluster until all these calls have ended. */
+async function settled(cluster: VirtualCluster, calls: readonly Promise<unknown>[]) {
+  const outcomes = Promise.allSettled(calls);
+  let isOver = false;
+  void outcomes.then(() => {
+    isOver = true;
+  });
+  while (!isOver) {
+    cluster.time.advance(1);
+    await systemPause();
+  }
+  return outcomes;
 }
 
 function roleOf(backend: NodeBackend, id: number): MemberView["role"] | undefined {
@@ -79,20 +95,6 @@ t.test("an unreachable node's role is reported as unknown, regardless of its las
   await leader.start();
   const rolesOf = () => backend.cluster().nodes.map(({ role }) => role);
   cluster.time.until(() => rolesOf().toSorted().join(" ") === "follower follower leader");
-});
-
-t.test("a command isn't available until every member supports it", async (t) => {
-  const cluster = new VirtualCluster(3, 1);
-  const [, , old] = cluster.nodes;
-  if (old === undefined) throw new Error("expected three nodes");
-  old.newestLevel = 1;
-  await cluster.start();
-  cluster.untilReady();
-  const backend = backendOf(cluster.leader);
-  const provenance = { principal: "ops", clientId: "", generatedBy: "", correlationId: "", requestId: "" };
-  const command: Command = { kind: "delete", provenance, prefix: "SG", reason: "slip", force: false };
-  await t.rejects(backend.propose(command), { code: "NOT_EXECUTED", message: /upgrade all members/ });
-  t.equal(backend.callsWaiting, 0, "the command wasn't proposed");
 });
 
 t.test("number lookups have no concurrency limit, but searches across all sequences do", async (t) => {
@@ -198,7 +200,7 @@ t.test("a node without its initial sequences rejects draws with the reason that 
       backend.admit({ kind: "draw" } as Command, 1000, async () => "proposed"),
       failure,
     );
-    await t.rejects(backend.propose({ kind: "draw" } as Command), failure);
+    await t.rejects(backend.propose(draw("INV")), failure);
   }
 });
 
@@ -227,4 +229,74 @@ t.test("a command's grace period ends at REQUEST_DEADLINE_MS at the latest", asy
   });
   t.equal(await backend.propose(draw("SG"), { deadlineMs: 500, graceMs: 275 }), 275);
   t.equal(await backend.propose(draw("SG"), { deadlineMs: 60_000, graceMs: 275 }), 0);
+});
+
+const READS: readonly Query[] = [
+  { kind: "definition", prefix: "INV" },
+  { kind: "dryRun", commands: [configure("INV", {})] },
+];
+
+t.test("below the oldest live level, a node proposes nothing and runs no query, but reports its status", async (t) => {
+  const cluster = new VirtualCluster(3, 1);
+  for (const node of cluster.nodes) node.newestLevel = OLDEST_LIVE_LEVEL - 1;
+  await cluster.start();
+  cluster.untilReady();
+  // Today's version, which HOLD_LEVEL keeps from raising the level.
+  for (const node of cluster.nodes) await node.crash();
+  for (const node of cluster.nodes) await Object.assign(node, { newestLevel: NEWEST_LEVEL, holdsLevel: true }).start();
+  cluster.time.until(() => cluster.nodes.every(({ replica }) => replica?.isStarting === false));
+  const backend = backendOf(cluster.leader);
+  const { commitIndex } = backend.cluster();
+  const calls = [
+    backend.propose(draw("INV")),
+    backend.propose(configure("INV", {})),
+    backend.proposeInternal(configure("INV", {})),
+    backend.caughtUp(),
+    ...READS.flatMap((query) => [backend.query(query, "local"), backend.query(query, "linearizable")]),
+  ];
+  for (const outcome of await settled(cluster, calls)) {
+    t.match(outcome, { reason: { code: "NOT_EXECUTED", message: `feature level ${OLDEST_LIVE_LEVEL - 1}` } });
+  }
+  t.has(backend.cluster(), { level: OLDEST_LIVE_LEVEL - 1, commitIndex, hasQuorum: true });
+  t.has(backend.cluster(), { ready: false, healthy: false, causes: ["levelTooLow"] });
+});
+
+t.test("a command or a read that reaches a new cluster before its first raise waits for it", async (t) => {
+  for (const size of [1, 3, 5]) {
+    const cluster = await new VirtualCluster(size).start();
+    const waiting = cluster.nodes
+      .filter(({ replica }) => replica?.level === FIRST_LEVEL)
+      .map((node) => backendOf(node));
+    t.ok(waiting.length > 0);
+    const calls = waiting.flatMap((backend) => [
+      backend.admit(configure("INV", {}), 10_000, async () => backend.cluster().level),
+      backend.query({ kind: "definition", prefix: "INV" }, "linearizable").then(() => backend.cluster().level),
+    ]);
+    t.same(
+      await settled(cluster, calls),
+      calls.map(() => ({ status: "fulfilled", value: NEWEST_LEVEL })),
+      `${size} nodes`,
+    );
+  }
+});
+
+t.test("a starting node reads again if its read finishes before the raise", async (t) => {
+  const levels = [FIRST_LEVEL, FIRST_LEVEL, NEWEST_LEVEL];
+  const replica = {
+    level: FIRST_LEVEL,
+    isStarting: true,
+    read: (_deadlineMs: number, { ready }: { ready(): void }) => {
+      replica.level = levels.shift() ?? FIRST_LEVEL;
+      ready();
+    },
+  };
+  await caughtUpAndLive(replica, 60_000);
+  t.same(levels, []);
+  await t.rejects(caughtUpAndLive(replica, 1), { message: "The node is still starting." }, "until its deadline");
+});
+
+t.test("a command isn't available until every member supports it", async (t) => {
+  const replica = { level: NEWEST_LEVEL };
+  t.throws(() => requireLevel(replica, NEWEST_LEVEL + 1), { code: "NOT_EXECUTED", message: /upgrade all members/ });
+  t.doesNotThrow(() => requireLevel(replica, NEWEST_LEVEL));
 });

@@ -44,20 +44,19 @@ t.test("a running node follows its key files on every port", async (t) => {
   const doctor = async () => (await folio(`doctor --server ${rest} --api-key boss-key -o table`)).stdout;
 
   t.same(await statuses("old-key"), ACCEPTED);
-  for (const slip of ["ops:", "#production"]) t.same(await statuses(slip), REJECTED, slip);
+  for (const slip of ["ops:", "#production", "$(CI_KEY)"]) t.same(await statuses(slip), REJECTED, slip);
   for (const text of [log.join(), await doctor()]) {
     t.match(text, "key 1 of ADMIN_API_KEYS has a name but no secret");
-    t.match(text, "key 3 of ADMIN_API_KEYS looks like an unresolved placeholder");
+    t.match(text, "key 3 of ADMIN_API_KEYS is an unresolved placeholder");
     t.notMatch(text, "CI_KEY");
   }
 
   write("# shop: old-key\nshop = typo-key\nshop: new-key\n#generated-key-123\n");
   t.same([await statuses("old-key"), await statuses("new-key")], [REJECTED, ACCEPTED]);
-  t.same(await statuses("#generated-key-123"), ACCEPTED);
+  t.same(await statuses("#generated-key-123"), REJECTED);
   for (const text of [log.join(), await doctor()]) {
     t.match(text, "line 2 of API_KEYS_FILE is invalid");
-    t.match(text, "line 4 of API_KEYS_FILE starts with #");
-    t.notMatch(text, /(old|typo|new|generated)-key|safe\? Yes/);
+    t.notMatch(text, /(old|typo|new|generated)-key/);
   }
 
   rmSync(clients);

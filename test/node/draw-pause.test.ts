@@ -1,38 +1,39 @@
 import t, { type Test } from "tap";
-import { DRAWS_PAUSED, DrawPause } from "../../src/node/draw-pause.js";
+import { DRAWS_PAUSED } from "../../src/lib/restore-rule.js";
+import { DrawPause } from "../../src/node/draw-pause.js";
 import type { Replica } from "../../src/raft/host.js";
 import type { ReadWaiter } from "../../src/raft/replica/requests/reads.js";
+import { until } from "../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop, PROVENANCE } from "../recovery/archive/archived-node.js";
 import { draw } from "../sequence/world.js";
 
-const PAUSING = { PAUSE_AFTER_RESTORE: "true" };
+const DRAW = draw("INV", { provenance: PROVENANCE });
 const PAUSED = { code: "NOT_EXECUTED", message: DRAWS_PAUSED };
 const END_SKIPPING = { kind: "endSkipping", provenance: PROVENANCE, reason: "the lists agree" } as const;
 
 /** A node that drew three numbers, and was restored with a safety distance of 10. It isn't started yet. */
 async function restored(t: Test) {
   const world = await archiveWorld(t);
-  t.equal(await drawAndStop(world, "old", 3, PAUSING), 3, "a new cluster isn't paused");
+  await drawAndStop(world, "old", 3);
   t.match(await world.restore(world.archive, "new", "--safety-distance", "10"), { code: 0 });
   return world;
 }
 
-t.test("a restored node is ready, but draws nothing until the skipping has ended", async (t) => {
-  const node = await (await restored(t)).start("new", PAUSING);
-  await t.rejects(node.draw("INV"), PAUSED);
-  await t.rejects(node.draw("NEW"), PAUSED);
+t.test("a restored node is ready, but draws nothing until the skipping has ended, and logs both", async (t) => {
+  // The setting of 0.23.0 can't turn the pause off.
+  const node = await (await restored(t)).start("new", { PAUSE_AFTER_RESTORE: "false" });
+  await t.rejects(node.run(DRAW), PAUSED);
+  await t.rejects(node.run({ ...DRAW, prefix: "NEW" }), PAUSED);
   await node.waitsWith(/^$/);
-  t.has(node.backend.cluster(), { ready: true, healthy: true, pausesAfterRestore: true, areDrawsPaused: true });
+  t.has(node.backend.cluster(), { ready: true, healthy: true, areDrawsPaused: true });
+  const logged = (text: string) => node.log.filter((line) => line.includes(text));
+  await until(() => logged(DRAWS_PAUSED).length > 0);
 
   await node.run(END_SKIPPING);
-  t.equal(await node.draw("INV"), 14);
-  t.has(node.backend.cluster(), { pausesAfterRestore: true, areDrawsPaused: false });
-});
-
-t.test("without the setting, a restored node draws at once", async (t) => {
-  const node = await (await restored(t)).start("new");
-  t.equal(await node.draw("INV"), 14);
-  t.has(node.backend.cluster(), { pausesAfterRestore: false, areDrawsPaused: false, skipping: { distance: 10 } });
+  t.has(await node.run(DRAW), { ranges: [{ first: 14 }] });
+  t.has(node.backend.cluster(), { areDrawsPaused: false });
+  await until(() => logged("draws have resumed").length > 0);
+  t.match(logged(DRAWS_PAUSED), [/"level":"warn"/]);
 });
 
 t.test("a restore that starts no skipping pauses nothing", async (t) => {
@@ -40,7 +41,9 @@ t.test("a restore that starts no skipping pauses nothing", async (t) => {
   await drawAndStop(world, "old", 3);
   const { stdout } = await world.restore(world.archive, "new", "--safety-distance", "0");
   t.match(stdout, "nothing will pause");
-  t.equal(await drawAndStop(world, "new", 1, PAUSING), 4);
+  const node = await world.start("new");
+  t.has(await node.run(DRAW), { ranges: [{ first: 4 }] });
+  t.notMatch(node.log.join(), /paused|resumed/);
 });
 
 /** A pause over a node whose reads wait until the test ends them. */

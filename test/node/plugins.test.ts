@@ -22,7 +22,10 @@ async function visit(t: Test, plugins: readonly Plugin[]) {
   const dataDir = temporaryFolder(t);
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const ports = portVariables({ rest, grpc, peer });
-  const config = { ...loadConfig({ ...ports, DATA_DIR: dataDir, ORDERS_ENABLED: "true" }), nodeId: 1 };
+  const config = {
+    ...loadConfig({ ...ports, DATA_DIR: dataDir, AUTO_CREATE: "true", ORDERS_ENABLED: "true" }),
+    nodeId: 1,
+  };
   const logger = nodeLogger();
   const node = await startNode({ config, plugins, logger, version: "test", loneFounderMs: 0, fatal: t.error });
   const client = new FolioClient({ addresses: [`${HOST}:${grpc}`] });

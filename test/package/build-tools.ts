@@ -77,6 +77,7 @@ test("TestFolio draws under fake timers", async () => {
 test("both clients skip an unreachable address and draw from an embedded node", async () => {
   const { PORT, GRPC_PORT } = process.env;
   const node = await startNode({ dataDir: __dirname + "/jest-data", settings: { PORT, GRPC_PORT } });
+  await node.updateConfig("INV", {});
   for (const [Client, port] of [[FolioClient, GRPC_PORT], [FetchClient, PORT]]) {
     const folio = new Client({ addresses: ["127.0.0.1:" + process.env.CLOSED_PORT, "127.0.0.1:" + port] });
     for (const documentRef of ["a", "b"]) await folio.next("INV", { documentRef });
@@ -127,7 +128,7 @@ const PROGRAMS = {
   fetch: `import { FolioClient } from "folio-numbers/fetch";
     new FolioClient({ addresses: [process.argv[3]] }).next("INV").then(({ fullNumber }) => console.log(fullNumber));`,
   node: `import { startNode } from "folio-numbers/node";
-    startNode({ dataDir: process.cwd() + "/bundled" }).then((folio) => folio.next("INV")).then(({ fullNumber }) => console.log(fullNumber));`,
+    startNode({ dataDir: process.cwd() + "/bundled" }).then((folio) => folio.updateConfig("INV", {}).then(() => folio.next("INV"))).then(({ fullNumber }) => console.log(fullNumber));`,
   testing: `import { TestFolio } from "folio-numbers/testing";
     new TestFolio().next("INV").then(({ fullNumber }) => console.log(fullNumber));`,
 };
@@ -137,6 +138,7 @@ export async function bundles(t: Test, own: OwnProject, modules: string): Promis
   const { grpc, rest } = (await freePorts(1, "127.0.0.1"))(1);
   const server = await startNode({ dataDir: join(own.folder, "server"), settings: { GRPC_PORT: grpc, PORT: rest } });
   t.teardown(() => server.close());
+  await server.updateConfig("INV", {});
   const names = Object.keys(PROGRAMS);
   for (const [name, source] of Object.entries(PROGRAMS)) await writeFile(join(own.folder, `${name}.mjs`), source);
   const input = names.map((name) => `${name}.mjs`);
@@ -180,7 +182,11 @@ export async function runsInNext(t: Test, own: OwnProject): Promise<void> {
   const ports = await freePorts(3, "127.0.0.1");
   const server = await startNode({ dataDir: join(own.folder, "server"), settings: { PORT: ports(1).rest } });
   t.teardown(() => server.close());
-  const env = `env NEXT_TELEMETRY_DISABLED=1 HOSTNAME=127.0.0.1 FOLIO_URLS=http://127.0.0.1:${ports(1).rest}`;
+  await server.updateConfig("INV", {});
+  const sequences = join(own.folder, "sequences.yaml");
+  await writeFile(sequences, 'sequences:\n  INV: { format_template: "INV{SEQ:6}" }\n');
+  const variables = `FOLIO_SEQUENCES_FILE="${sequences}" FOLIO_URLS=http://127.0.0.1:${ports(1).rest}`;
+  const env = `env NEXT_TELEMETRY_DISABLED=1 HOSTNAME=127.0.0.1 ${variables}`;
   const draw = async (port: number, route: string, id: string) => {
     const response = await fetch(`http://127.0.0.1:${port}/api/${route}`, {
       method: "POST",

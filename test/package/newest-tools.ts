@@ -19,6 +19,7 @@ folio.close();`;
 
 const EMBEDDED = `import { startNode } from "folio-numbers/node";
 const folio = await startNode({ dataDir: process.cwd() + "/embedded", settings: { BACKUP_TO: process.cwd() + "/archive" } });
+await folio.updateConfig("INV", {});
 console.log((await folio.next("INV")).fullNumber);
 setInterval(() => undefined, 1000);`;
 

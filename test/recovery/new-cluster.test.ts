@@ -27,7 +27,12 @@ t.test(
       { id: 1, address: "a:7" },
     ];
     const { nextSteps } = describeNewCluster(shellWith(""), REPORT, { ...NODE, others });
-    t.match(nextSteps, "NODE_ID=2 PEERS=1=a:7,2=b:7,3=c:7 ADVERTISE_ADDRESS=b PEER_PORT=7 DATA_DIR=data folio node");
+    t.match(nextSteps, "NODE_ID=2 PEERS=1=a:7,2=b:7,3=c:7 ADVERTISE_ADDRESS=b PEER_PORT=7 DATA_DIR=data ");
+    t.equal(
+      nextSteps.match(/ ADMIN_API_KEYS="\$\{ADMIN_API_KEYS:\?\}" folio node$/gm)?.length,
+      2,
+      "or nothing ends the pause",
+    );
     t.match(nextSteps, "list the new members instead of the old in this node's PEERS");
     t.notMatch(nextSteps, "drill");
     t.match(nextSteps, "If the old cluster had BACKUP_TO, add it");
@@ -58,4 +63,18 @@ t.test("a drill's command also turns off an archive that the image takes from FO
   for (const [, name = "", value] of start.matchAll(/(\w+)=(\S*)/g)) env[name] = value;
   adaptToContainer(env);
   t.equal(env["BACKUP_TO"], "");
+});
+
+t.test("the commands name PEER_TLS_DIR for any address but loopback", async (t) => {
+  const described = (address: string, isDrill = false) =>
+    describeNewCluster(shellWith(""), REPORT, { ...NODE, address, isDrill });
+  for (const address of ["10.0.0.1:7070", "[2001:db8::1]:7070", "folio-1:7070"]) {
+    for (const command of Object.values(described(address).commands)) {
+      t.match(command, / PEER_TLS_DIR="\$\{PEER_TLS_DIR:-\}" /);
+    }
+    for (const isDrill of [false, true]) t.match(described(address, isDrill).nextSteps, "ALLOW_PLAIN_PEERS=true");
+  }
+  for (const address of ["127.0.0.1:7070", "[::1]:7070", "localhost:7070"]) {
+    t.notMatch(JSON.stringify(described(address)), /PEER_TLS_DIR|ALLOW_PLAIN_PEERS/);
+  }
 });

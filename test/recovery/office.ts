@@ -14,7 +14,7 @@ import { draw as drawCommand } from "../sequence/world.js";
 import { environmentOf, postgres } from "../support/postgres.js";
 import { archiveWorld, instantBetween, PROVENANCE } from "./archive/archived-node.js";
 
-// A node with an archive, an application's database, and a workstation that has the runbook's query.
+// A node with an archive, an application's database, and a workstation for the runbook's commands.
 
 const DRAWS_AT_ONCE = 1000;
 /** Long enough for millions of numbers. The runner's limit ends a small test first. */
@@ -47,7 +47,6 @@ async function openDatabase(t: Test) {
 /** @returns a function that runs a command line in the folder */
 function openWorkstation(folder: string, variables: Readonly<Record<string, string>>) {
   mkdirSync(folder);
-  writeFileSync(join(folder, "export.sql"), exampleOf("export.sql"));
   writeFileSync(join(folder, "folio"), `#!/bin/sh\nexec "${process.execPath}" "${cliEntry}" "$@"\n`, { mode: 0o755 });
   const env = { ...process.env, ...variables, PATH: folder + delimiter + process.env["PATH"] };
   return (line: string, more: Readonly<Record<string, string>> = {}) =>
@@ -117,7 +116,7 @@ export async function openOffice(t: Test) {
       const target = `--data-dir "${world.path("new")}" --node-id 1 --address 127.0.0.1:7070`;
       const { code, output } = await shell(`folio restore "${world.archive}" ${target} --safety-distance ${distance}`);
       if (code !== 0) throw new Error(output);
-      node = await start("new", { PAUSE_AFTER_RESTORE: "true" });
+      node = await start("new");
     },
   };
 }

@@ -4,17 +4,13 @@
 import { availableParallelism } from "node:os";
 import { isMainThread, Worker, workerData } from "node:worker_threads";
 import { hasCommit, programOfVersion, RELEASES } from "../cluster/harness/earlier-version.js";
-import { lastRelease } from "./choice.js";
-
-/** Single tests outside test/long/other-releases start these releases, as well as the last one. */
-const USED_BY_NAME = ["65fb1376", "682ae825", "825b8bbd", "2bdd0ff4", "a4c1f07f"];
+import { PLAIN_RELEASES } from "./choice.js";
 
 // A build blocks its thread, so each core gets a thread with its share of the releases.
 const THREADS = Math.min(availableParallelism(), RELEASES.length);
 
 if (isMainThread) {
-  const all = RELEASES.map(({ commit }) => commit);
-  const commits = process.argv.includes("--plain") ? [...USED_BY_NAME, ...lastRelease(all)] : all;
+  const commits = (process.argv.includes("--plain") ? PLAIN_RELEASES : RELEASES).map(({ commit }) => commit);
   for (let thread = 0; thread < THREADS; thread++) {
     new Worker(new URL(import.meta.url), { workerData: commits.filter((_, index) => index % THREADS === thread) });
   }

@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
-import { levelFor } from "../../src/shop/domain/inventory/levels.js";
 import { byName, changeOf, PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
 import { folio } from "../cli/harness/command-line.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
@@ -59,22 +58,17 @@ t.test(
   },
 );
 
-t.test(
-  "an optional product field is rejected until the cluster's feature level supports it, and is then recorded in the history",
-  async (t) => {
-    const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
-    for (const { key, needs } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {
-      const level = levelFor([needs]);
-      const details = { [key]: changeOf(PRODUCT)[key] };
-      const command = {
-        author: undefined,
-        body: { $case: "create" as const, value: { products: [{ ...lamp, ...details }] } },
-      };
-      await t.rejects(stockOf(new LoneReplica(level - 1)).change(command), { code: "NOT_EXECUTED" }, key);
-      const stock = stockOf(new LoneReplica(Math.min(level, NEWEST_LEVEL)));
-      await stock.change(command);
-      const { changes } = await stock.history({ productId: "A", before: 10, from: 0, to: Infinity, limit: 1 });
-      t.hasStrict(changes[0]?.product.details, details, key);
-    }
-  },
-);
+t.test("an optional product field is recorded in the history", async (t) => {
+  const lamp = { productId: "A", name: "Lamp", available: 100, price: 1, version: 0 };
+  for (const { key } of PRODUCT_FIELDS.filter(({ isDetail }) => isDetail)) {
+    const details = { [key]: changeOf(PRODUCT)[key] };
+    const command = {
+      author: undefined,
+      body: { $case: "create" as const, value: { products: [{ ...lamp, ...details }] } },
+    };
+    const stock = stockOf(new LoneReplica(NEWEST_LEVEL));
+    await stock.change(command);
+    const { changes } = await stock.history({ productId: "A", before: 10, from: 0, to: Infinity, limit: 1 });
+    t.hasStrict(changes[0]?.product.details, details, key);
+  }
+});

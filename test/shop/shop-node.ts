@@ -3,7 +3,7 @@ import { credentials, Metadata } from "@grpc/grpc-js";
 import type { Test } from "tap";
 import { ChangeStockRequest, StockServiceClient } from "../../src/generated/stock/stock.js";
 import { folio } from "../cli/harness/command-line.js";
-import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
 import { CART } from "./api/whole-shop.js";
 
@@ -37,7 +37,7 @@ export function shopAt(url: string) {
 
 /** Starts a real node with the shop, one customer, 100 lamps, and the sequence INV, which counts N-1, N-2 and so on. */
 export async function startShopNode(t: Test, definition: object = {}) {
-  const cluster = await inProcessCluster(t, { nodes: 1, env: SHOP_SETTINGS });
+  const cluster = await inProcessCluster(t, { nodes: 1, env: { ...DEFAULT_CREATION, ...SHOP_SETTINGS } });
   const shop = shopAt(cluster.rest(1));
   const { call } = shop;
   equal((await call("POST /sequences/INV", { format_template: "N-{SEQ:1}", ...definition })).prefix, "INV");

@@ -3,10 +3,14 @@ import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import type { Test } from "tap";
+import { ROLES } from "../../src/api/auth/roles.js";
 import type { Issued } from "../../src/lib/tls/issue-certificates.js";
 import { once } from "../cluster/harness/wait.js";
 
 const ISSUER = "https://login.example";
+
+/** A value of JWT_ROLES for a provider whose tokens have Folio's own names for the roles. */
+export const OWN_ROLE_NAMES = ROLES.map((role) => `${role}=${role}`).join();
 
 /** Entra ID lists up to 200 groups in a token. With its other claims, that makes about 12 000 characters. */
 export const MANY_GROUPS = {
@@ -28,6 +32,7 @@ export async function mockProvider(t: Test, alg = "ES256", tls?: Issued) {
   const env = {
     JWT_ISSUER: ISSUER,
     JWT_AUDIENCE: "folio",
+    JWT_ROLES: OWN_ROLE_NAMES,
     JWT_KEYS_URL: `${tls === undefined ? "http" : "https"}://127.0.0.1:${(server.address() as AddressInfo).port}/keys`,
   };
   const sign = (claims: object, expires = "1h") =>

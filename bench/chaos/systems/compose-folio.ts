@@ -41,7 +41,9 @@ class Project {
     settings: Settings,
   ) {
     // Compose would expand a single dollar sign.
-    const environment = JSON.stringify(settings).split("$").join("$$");
+    const environment = JSON.stringify({ AUTO_CREATE: "true", ...settings })
+      .split("$")
+      .join("$$");
     const services = nodes.map(
       (node) => `  folio-${node}:
     env_file: !reset []

@@ -2,11 +2,10 @@ import { Agent } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GrpcTransport } from "../../../src/client/grpc/transport.js";
-import { FolioClient, type FolioClientOptions, FolioError } from "../../../src/client/index.js";
+import { FolioClient, type FolioClientOptions, FolioError, type FolioEvent } from "../../../src/client/index.js";
 import type { NumberEvent } from "../events.js";
 import type { Change, Failure, Request, Result } from "../history.js";
 import { type CallOutcome, type HttpCall, httpCall } from "../http-call.js";
-import { missingInFolio } from "../lives.js";
 import type { StateRange } from "../states.js";
 import { ATTEMPT_MS, type CallerStyle, type Connection, DEADLINE_MS, type System, withRetries } from "../system.js";
 import {
@@ -165,18 +164,23 @@ function grpcConnection(access: FolioAccess, style: CallerStyle): Connection {
 
 const CHANGES_BY_KIND: Readonly<Record<string, Change>> = { confirmed: "confirm", released: "release", voided: "void" };
 
+/** One NumberEvent for each range that the event issued or changed. */
+function rangesOf({ kind, ranges, documentRef: document, correlationId }: FolioEvent, sequence: string): NumberEvent[] {
+  const change = CHANGES_BY_KIND[kind];
+  if (change === undefined && kind !== "drawn" && kind !== "reserved") return [];
+  const details = { ...(change && { change }), ...(kind === "reserved" && { reservedFor: correlationId }) };
+  return ranges.map(({ firstCounter: first, lastCounter: last }) => ({ sequence, document, first, last, ...details }));
+}
+
 /** The client switches nodes by itself, but gives up if all are down. The reader then continues from its last cursor. */
 async function* numberEvents(client: FolioClient, sequence: string, signal: AbortSignal): AsyncGenerator<NumberEvent> {
   let after = "";
   try {
     while (!signal.aborted) {
       try {
-        for await (const { kind, ranges, documentRef, cursor } of client.events({ prefix: sequence, after, signal })) {
-          after = cursor;
-          const change = CHANGES_BY_KIND[kind];
-          if (change === undefined && kind !== "drawn" && kind !== "reserved") continue;
-          for (const { firstCounter: first, lastCounter: last } of ranges)
-            yield { sequence, document: documentRef, first, last, ...(change && { change }) };
+        for await (const event of client.events({ prefix: sequence, after, signal })) {
+          after = event.cursor;
+          yield* rangesOf(event, sequence);
         }
       } catch (error) {
         if (!(error instanceof FolioError) || failure(error.code, "").outcome === "unexpected") throw error;
@@ -237,7 +241,7 @@ export interface ClusterStatus {
   readonly reason: string;
   readonly refusal?: string;
   readonly causes?: readonly string[];
-  readonly nodes: readonly { readonly id: number; readonly version?: string }[];
+  readonly nodes: readonly { readonly id: number }[];
 }
 
 /** How any Folio cluster is called. @param onStatus gets each status that `leadingTerm` reads */
@@ -245,19 +249,13 @@ export function folioCalls(
   access: FolioAccess,
   nodes: readonly number[],
   onStatus?: (node: number, status: ClusterStatus) => void,
-): Required<Pick<System, "connect" | "followEvents" | "readStates" | "missingCalls" | "leadingTerm">> {
+): Required<Pick<System, "connect" | "followEvents" | "readStates" | "leadingTerm">> {
   const rest = restCaller(access);
   return {
     connect: (style) => (style.protocol === "rest" ? restConnection(access, style) : grpcConnection(access, style)),
     followEvents: (sequence, signal) =>
       numberEvents(grpcClient(access, nodes, { deadlineMs: DEADLINE_MS }), sequence, signal),
     readStates: (node, sequence) => readStates(rest, node, sequence),
-    async missingCalls() {
-      // In the middle of an upgrade, the nodes have different versions. Each knows at least its own.
-      const statuses = await Promise.all(nodes.map((node) => readPatiently<ClusterStatus>(rest, node, "cluster")));
-      const versions = new Set(statuses.flatMap((status) => status.nodes.flatMap(({ version }) => version || [])));
-      return [...versions].flatMap(missingInFolio);
-    },
     async leadingTerm(node) {
       // A timeout closes the connection, and an overloaded leader may take a minute to accept another.
       const call = await rest.call(node, "cluster", { timeoutMs: PAGE_MS });

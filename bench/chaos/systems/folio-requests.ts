@@ -23,7 +23,10 @@ export function restRequest(request: Request): RestRequest {
   const { op, sequence: prefix, document: document_ref, count, reservation } = request;
   if (op === "read") return [`status/${prefix}`];
   if (op === "batch") return ["batch", { prefix, document_ref, count, contiguous: true }];
-  if (op === "reserve") return ["reservations", { prefix, ttl_seconds: request.ttl_seconds ?? RESERVATION_SECONDS }];
+  if (op === "reserve") {
+    const { ttl_seconds = RESERVATION_SECONDS } = request;
+    return ["reservations", { prefix, ttl_seconds, correlation_id: document_ref }];
+  }
   if (op === "draw") {
     const padding = request.padded && { client_id: PADDING, generated_by: PADDING, correlation_id: PADDING };
     return ["next", { prefix, document_ref, ...padding }];
@@ -90,7 +93,8 @@ export async function callClient(client: FolioCalls, request: Request): Promise<
       return { first: batch.firstCounter, last: batch.lastCounter };
     }
     case "reserve": {
-      const held = await client.reserve(sequence, { ttlSeconds: request.ttl_seconds ?? RESERVATION_SECONDS });
+      const ttlSeconds = request.ttl_seconds ?? RESERVATION_SECONDS;
+      const held = await client.reserve(sequence, { ttlSeconds, correlationId: documentRef });
       return reserved(held.counter, held.reservationId, held.fullNumber, held.expiresAt);
     }
     case "confirm":

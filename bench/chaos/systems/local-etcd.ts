@@ -6,7 +6,6 @@ import { host } from "../../../src/cli/launcher/launcher.js";
 import { runProgram } from "../../lib/child.js";
 import { callEtcd, drawCall, type EtcdMember, etcdStatus, spawnEtcd } from "../../systems/etcd.js";
 import type { ServerProcess } from "../../systems/server-process.js";
-import { MISSING_IN_ETCD } from "../lives.js";
 import { Network } from "../network.js";
 import { forAll, type LocalSystem, localInjectors, onEachNode, type Processes } from "../system.js";
 import { connectToEtcd } from "./etcd-connection.js";
@@ -131,7 +130,6 @@ export async function localEtcd(
       ),
     },
     leftOut: LEFT_OUT,
-    missingCalls: async () => MISSING_IN_ETCD,
     alarms: async () => [],
     crashes: async () =>
       [...processes.running].flatMap(([node, server]) => (server.hasEnded ? `node ${node} exited by itself` : [])),

@@ -1,18 +1,7 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { MISSING_IN_ETCD, type MissingCall, missingInFolio } from "../lives.js";
 import type { ChaosOptions } from "../options.js";
 import type { LocalSystem } from "../system.js";
 import { localEtcd } from "./local-etcd.js";
 import { localFolio } from "./local-folio.js";
-
-/** The calls that the later systems of a comparison lack. The first one runs before they start, so it can't ask them. */
-export function missingInComparison({ baseline, againstEtcd }: ChaosOptions): readonly MissingCall[] {
-  if (againstEtcd) return MISSING_IN_ETCD;
-  if (baseline === undefined) return [];
-  const { version } = JSON.parse(readFileSync(join(baseline, "package.json"), "utf8")) as { readonly version: string };
-  return missingInFolio(version);
-}
 
 /**
  * The systems that a run compares, this checkout's Folio first, on the run's links.

@@ -218,7 +218,7 @@ type GetNextResponse struct {
 	Remaining *int64 `protobuf:"varint,30,opt,name=remaining,proto3,oneof" json:"remaining,omitempty"`
 	// Only set if a retry names a different date than its number has: the number's date, counting corrections.
 	DocumentDate string `protobuf:"bytes,32,opt,name=document_date,json=documentDate,proto3" json:"document_date,omitempty"`
-	// The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it.
+	// The date under which reports list the number, YYYY-MM-DD, counting corrections.
 	Dated string `protobuf:"bytes,33,opt,name=dated,proto3" json:"dated,omitempty"`
 }
 
@@ -887,8 +887,7 @@ type GetNextBatchResponse struct {
 	Remaining *int64 `protobuf:"varint,30,opt,name=remaining,proto3,oneof" json:"remaining,omitempty"`
 	// Only set if a retry names a different date than one of its numbers has: the first such date.
 	DocumentDate string `protobuf:"bytes,32,opt,name=document_date,json=documentDate,proto3" json:"document_date,omitempty"`
-	// Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is
-	// unconfirmed, and then "confirmed".
+	// Only set when a document is looked up: "issued" while any of the numbers is unconfirmed, and then "confirmed".
 	State string `protobuf:"bytes,33,opt,name=state,proto3" json:"state,omitempty"`
 	// Only set together with `state`: another system issued the numbers, so they are in use whatever their state.
 	Imported bool `protobuf:"varint,34,opt,name=imported,proto3" json:"imported,omitempty"`
@@ -1290,8 +1289,8 @@ type ReserveRequest struct {
 	ClientId      string `protobuf:"bytes,9,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
 	CorrelationId string `protobuf:"bytes,10,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	GeneratedBy   string `protobuf:"bytes,11,opt,name=generated_by,json=generatedBy,proto3" json:"generated_by,omitempty"`
-	// A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients
-	// never generate one, and don't retry by themselves after an unknown outcome.
+	// A retry with the same key gets the same reservation. Clients never generate one, and don't retry by themselves after
+	// an unknown outcome.
 	IdempotencyKey string `protobuf:"bytes,12,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 }
 
@@ -2889,7 +2888,7 @@ type ListUnconfirmedRequest struct {
 	Limit *int64 `protobuf:"varint,5,opt,name=limit,proto3,oneof" json:"limit,omitempty"`
 	// Also list the shop's invoices and credit notes, which need no confirmation.
 	WithOwned bool `protobuf:"varint,6,opt,name=with_owned,json=withOwned,proto3" json:"with_owned,omitempty"`
-	// Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this.
+	// Only list the numbers that were drawn in a transaction, with an `attempt:` id.
 	OnlyAttempts *bool `protobuf:"varint,7,opt,name=only_attempts,json=onlyAttempts,proto3,oneof" json:"only_attempts,omitempty"`
 }
 
@@ -4200,9 +4199,10 @@ type ConfigInfo struct {
 	GapPolicy *string `protobuf:"bytes,40,opt,name=gap_policy,json=gapPolicy,proto3,oneof" json:"gap_policy,omitempty"`
 	// Reject draws without a document_ref.
 	DocumentRequired *bool `protobuf:"varint,41,opt,name=document_required,json=documentRequired,proto3,oneof" json:"document_required,omitempty"`
-	// Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
+	// Give each tenant its own copy of this definition, as TENANT:PREFIX.
 	PerTenant *bool `protobuf:"varint,42,opt,name=per_tenant,json=perTenant,proto3,oneof" json:"per_tenant,omitempty"`
 	// With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+	// True by default if a sequence is created with per_tenant.
 	TenantRequired *bool `protobuf:"varint,43,opt,name=tenant_required,json=tenantRequired,proto3,oneof" json:"tenant_required,omitempty"`
 	// The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span. An update replaces the whole list.
 	Ranges *GrantedRanges `protobuf:"bytes,44,opt,name=ranges,proto3,oneof" json:"ranges,omitempty"`
@@ -7659,7 +7659,7 @@ type WatchRequest struct {
 	// List every number of each event.
 	Expand bool `protobuf:"varint,9,opt,name=expand,proto3" json:"expand,omitempty"`
 	// Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let
-	// them match the filters that it matches. Nodes before 0.17.0 ignore this.
+	// them match the filters that it matches.
 	WithDraw bool `protobuf:"varint,10,opt,name=with_draw,json=withDraw,proto3" json:"with_draw,omitempty"`
 }
 

@@ -6,14 +6,15 @@ import grpc
 from folio_numbers.grpc_failure import folio_error_of
 
 
-class Unavailable:
-    """An UNAVAILABLE error, as gRPC raises it."""
+class Failure:
+    """An error without Folio's details, as gRPC raises it."""
 
-    def __init__(self, details: str) -> None:
+    def __init__(self, status: grpc.StatusCode, details: str) -> None:
+        self._status = status
         self._details = details
 
     def code(self) -> Any:
-        return grpc.StatusCode.UNAVAILABLE
+        return self._status
 
     def details(self) -> str:
         return self._details
@@ -22,8 +23,8 @@ class Unavailable:
         return ()
 
 
-def code_of(details: str) -> str:
-    return folio_error_of(Unavailable(details), "node", "request").code
+def code_of(details: str, status: grpc.StatusCode = grpc.StatusCode.UNAVAILABLE) -> str:
+    return folio_error_of(Failure(status, details), "node", "request").code
 
 
 class Failures(unittest.TestCase):
@@ -39,6 +40,20 @@ class Failures(unittest.TestCase):
 
     def test_a_lost_connection_leaves_the_outcome_unknown(self) -> None:
         self.assertEqual(code_of("Socket closed"), "OUTCOME_UNKNOWN")
+
+    def test_a_reset_stream_leaves_the_outcome_unknown(self) -> None:
+        for details, status in (
+            ("Received RST_STREAM with error code 11", grpc.StatusCode.RESOURCE_EXHAUSTED),
+            ("too_many_pings", grpc.StatusCode.RESOURCE_EXHAUSTED),
+            ("Received RST_STREAM with error code 12", grpc.StatusCode.PERMISSION_DENIED),
+        ):
+            with self.subTest(details):
+                self.assertEqual(code_of(details, status), "OUTCOME_UNKNOWN")
+
+    def test_a_rejection_without_details_keeps_its_code(self) -> None:
+        too_large = "Received message larger than max (2000000 vs 1048576)"
+        self.assertEqual(code_of(too_large, grpc.StatusCode.RESOURCE_EXHAUSTED), "PAYLOAD_TOO_LARGE")
+        self.assertEqual(code_of("access denied", grpc.StatusCode.PERMISSION_DENIED), "FORBIDDEN")
 
 
 if __name__ == "__main__":

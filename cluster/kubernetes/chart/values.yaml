@@ -4,8 +4,8 @@ image: folio:local
 imagePullSecrets: []
 # The user and group id of all pods. auto: the platform assigns them, as OpenShift does.
 userId: 1000
-# How many nodes vote: 3 or 5 (1 and 7 work too). Unset: 3, or as many as the older value `voters` lists.
-replicas: null
+# How many nodes vote: 3 or 5 (1 and 7 work too).
+replicas: 3
 # How long a rollout pauses after each pod. Kubernetes before 1.34 may ignore it: SHUTDOWN_WAIT_MS is what keeps a rollout safe.
 minReadySeconds: 35
 # Disk size and memory limit of each node.
@@ -17,8 +17,10 @@ storageClass: ""
 # USERS_PORT, ORDERS_PORT, AUDIT_LOGS_PORT and INVENTORY_PORT also become ports of the service.
 settings:
   LOG_LEVEL: info
-  # For production: a restored cluster draws no number until `folio finish-restore` has imported the lost ones.
-  # PAUSE_AFTER_RESTORE: true
+  # Instead of `tls`, if your network enforces the chart's NetworkPolicy. Any pod that reaches the peer port can join the cluster.
+  # ALLOW_PLAIN_PEERS: true
+  # Lets any client draw while the cluster has no client keys.
+  # ALLOW_ANONYMOUS: true
   # Services keep routing clients to a stopping pod for a few seconds.
   SHUTDOWN_DRAIN_MS: 5000
   # A stopping voter waits up to this long for the others to reach each other.
@@ -27,7 +29,7 @@ settings:
 # The sequences of a new cluster, as text: --set-file sequences=sequences.yaml
 sequences: ""
 # true: nodes use TLS with each other, with certificates in the secrets RELEASE-node-1, -2, ... and -auto.
-# With TLS_DIR: /tls in the settings, clients use TLS too.
+# With TLS_DIR: /tls in the settings, clients use TLS too. The chart needs this, or ALLOW_PLAIN_PEERS in the settings.
 tls: false
 # A secret whose signing-key.pem all nodes sign checkpoints and reports with; "": each node creates its own key.
 signingKeySecret: ""
@@ -68,7 +70,11 @@ numberRows:
   columns: ""
   prefix: ""
   touch: ""
-  # Set it to 0 before any import, and back after the last. With PAUSE_AFTER_RESTORE, a restore doesn't need that.
+  # --switched-at, between quotes, such as "2026-12-01T08:00:00Z"; "": none.
+  switchedAt: ""
+  # true: number a table that lacks the guard of `folio table guard`.
+  unguarded: false
+  # Set it to 0 before any import, and back after the last. A restore doesn't need that.
   replicas: 1
 # The ingress's host name, with its certificate in the secret RELEASE-ingress; "": no ingress.
 host: ""

@@ -46,9 +46,6 @@ public class Invoices {
             throw new IllegalArgumentException("expected: INVOICE_UUID [YYYY-MM-DD]");
         }
         GetNextResponse number = draw(args[0], args.length == 2 ? LocalDate.parse(args[1]) : null);
-        if (number.getDated().isEmpty()) {
-            throw new IllegalStateException("Folio returned no date: every node needs version 0.20.0 or later");
-        }
         // Write both into the invoice's row here. After a crash or an error, your timer repeats the draw.
         System.out.println(number.getFullNumber() + " " + number.getDated());
     }

@@ -28,10 +28,9 @@ export async function numberInvoice(id: string): Promise<string> {
   const { prefix } = invoice;
   const documentDate = invoice.dated?.toISOString().slice(0, 10);
   const drawn = await folio.next(prefix, { documentRef: invoice.id, documentDate });
-  if (drawn.dated === undefined) throw new Error("Folio returned no date: every node needs version 0.20.0 or later");
 
   const number = drawn.fullNumber;
-  const dated = new Date(drawn.dated);
+  const dated = new Date(drawn.dated as string);
   const [, { count }] = await prisma.$transaction([
     // A row that another transaction holds must not stop the timer.
     prisma.$executeRaw`SET LOCAL lock_timeout = '1s'`,

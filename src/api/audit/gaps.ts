@@ -24,25 +24,13 @@ import {
   PAGE_LIMIT_DEFAULT,
   pageLimitField,
   patternField,
-  prefixField,
 } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
 import { nextPage, nullable, nullableText, principalName, seriesPeriod, seriesScope } from "../schema/responses.js";
 import { parseTime } from "./filter.js";
 
-/**
- * Accepts the same values as `patternField`. Earlier releases took only a prefix here, and to stay compatible, a
- * published regular expression may only gain alternatives. So the one for a prefix comes first, although it is
- * redundant.
- */
-const selectionField = withPurpose(
-  Type.String({
-    ...patternField,
-    pattern: [prefixField, patternField].map((field) => Object(field).pattern).join("|"),
-  }),
-  "A sequence or a pattern",
-);
+const selectionField = withPurpose(patternField, "A sequence or a pattern");
 
 const counterTextField = Type.String({
   description: "The counter's text if the current format has letters, such as 0014 for 20; otherwise its digits",

@@ -1,14 +1,13 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
-import { countByMonth, numbersByMonth, type SeriesName } from "../../sequence/public/reports.js";
+import type { SeriesName } from "../../sequence/public/reports.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";
 import { closedPeriodField, prefixField } from "../schema/fields.js";
 import { optional } from "../schema/purpose.js";
 import { seriesPeriod, seriesScope } from "../schema/responses.js";
-import { RecordExports } from "./export-pages.js";
 import { resolvePeriod } from "./resolve-period.js";
 
 const countSchema = Type.Object({
@@ -41,39 +40,40 @@ export const SUMMARISE_NUMBERS = defineEndpoint({
   isLongRead: true,
   response: Type.Object({ prefix: Type.String(), months: Type.Array(countSchema) }),
   example: { response: summaryExample },
-  handler: async ({ prefix, period }, { backend, shared, readOptions }) => {
+  handler: async ({ prefix, period }, { backend, readOptions }) => {
     const { calendars, days } = await resolvePeriod(backend, prefix, period);
-    const numbers = numbersByMonth(calendars, days);
     const search = { kind: "periodEntries", prefix, days, withMoved: false } as const;
     const found = period === undefined ? undefined : await queryExisting(backend, search, "local", readOptions);
-    const request = { prefix, ...(found && { entries: found.entries }) };
-    for await (const lines of shared(RecordExports).pages(request, readOptions, (page) => page.lines)) {
-      for (const line of lines) numbers.read(JSON.parse(line));
-    }
+    const counting = {
+      kind: "monthCounts",
+      prefix,
+      days,
+      calendars,
+      time: Date.now(),
+      ...(found && { entries: found.entries }),
+    } as const;
+    const { counts } = await queryExisting(backend, counting, "local", readOptions);
     const fullNumber = async ({ period, scope_key: scopeKey, epoch }: SeriesName, counter: number) => {
       const query = { kind: "counter", prefix, counter, period, scope: EMPTY_SCOPE, scopeKey } as const;
       const uses = (await queryExisting(backend, query, "local", readOptions)).numbers;
       return uses.findLast(({ draw }) => (draw.epoch ?? 0) === epoch)?.fullNumber ?? "";
     };
     const byMonth = new Map<string, MonthCount[]>();
-    for (const series of numbers.series.values()) {
-      const { name } = series;
-      for (const count of countByMonth(series, Date.now())) {
-        const [first, last] = await Promise.all([
-          fullNumber(name, count.first_counter),
-          fullNumber(name, count.last_counter),
-        ]);
-        await turn();
-        const ofMonth = byMonth.get(count.month) ?? [];
-        byMonth.set(count.month, ofMonth);
-        ofMonth.push({
-          period: name.period,
-          scope_key: name.scope_key,
-          first_full_number: first,
-          last_full_number: last,
-          ...count,
-        });
-      }
+    for (const { series, count } of counts) {
+      const [first, last] = await Promise.all([
+        fullNumber(series, count.first_counter),
+        fullNumber(series, count.last_counter),
+      ]);
+      await turn();
+      const ofMonth = byMonth.get(count.month) ?? [];
+      byMonth.set(count.month, ofMonth);
+      ofMonth.push({
+        period: series.period,
+        scope_key: series.scope_key,
+        first_full_number: first,
+        last_full_number: last,
+        ...count,
+      });
     }
     return { prefix, months: await inOrder(byMonth) };
   },

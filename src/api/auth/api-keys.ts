@@ -1,6 +1,7 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import type { NamedKey } from "./caller-name.js";
 import type { Bearer, KnownTokens } from "./jwt.js";
+import { isWellKnownKey, type KeylessSettings, keylessRefusal, LOOPBACK_ONLY, secretNeeded } from "./keyless.js";
 import { RateLimiter } from "./rate-limit.js";
 import { isRole, mayActAs, type Role } from "./roles.js";
 
@@ -49,6 +50,8 @@ export type Authorisation =
 export interface KeySettings {
   readonly clients: readonly (string | NamedKey)[];
   readonly admins: readonly (string | NamedKey)[];
+  /** Where callers need no secret. Default: LOOPBACK_ONLY. */
+  readonly keyless?: KeylessSettings | undefined;
 }
 
 /** A key that is stored in the cluster, as opposed to this node's settings. */
@@ -126,6 +129,7 @@ const CATCHING_UP = "The node is still catching up, and doesn't have the cluster
 export class ApiKeys {
   #clients: readonly ConfiguredKey[] = [];
   #admins: readonly ConfiguredKey[] = [];
+  #keyless = LOOPBACK_ONLY;
   readonly #anonymous: Authorisation = { ok: true, principal: ANONYMOUS };
   readonly #cluster: ClusterKeys;
 
@@ -147,11 +151,12 @@ export class ApiKeys {
 
   /** Replaces the keys from this node's settings. */
   replace(keys: KeySettings): void {
+    this.#keyless = keys.keyless ?? LOOPBACK_ONLY;
     const all = [...keys.clients, ...keys.admins];
     // Once keys are mandatory, ANONYMOUS counts as a former name of every caller, so that a draw made without a key can
     // be retried with one. While keys are optional, it isn't a former name: other callers may still be drawing without
     // a key, and their idempotency keys must not match this caller's.
-    const before = keys.clients.length === 0 ? [] : [ANONYMOUS];
+    const before = keys.clients.length === 0 && this.#servesKeyless ? [] : [ANONYMOUS];
     this.#clients = keys.clients.map((key) => configuredKey(key, all, before));
     this.#admins = keys.admins.map((key) => {
       const { digest, authorisation } = configuredKey(key, all, before);
@@ -160,14 +165,23 @@ export class ApiKeys {
   }
 
   /**
-   * Checks that the caller has the needed role or a higher one. Until keys are mandatory, any caller may read and draw.
-   * Calls for operators and administrators always need credentials, so they are rejected if no such key exists.
+   * Checks that the caller has the needed role or a higher one. Until keys are mandatory, any caller that
+   * `keylessRefusal` admits may read and draw. Calls for operators and administrators always need credentials, so they
+   * are rejected if no such key exists.
    * @param key as presented; undefined or empty if there is none
    * @param bearer a verified token, which takes precedence over the key
    * @param tolerated the greatest lag at which the node's copy of the cluster's keys may still admit this call
+   * @param host the Host header of a REST call
    */
-  authorise(key: string | undefined, needed: Role, bearer?: Bearer, tolerated: KeyLag = "entries"): Authorisation {
-    const verdict = this.#authoriseByKnownKeys(key, needed, bearer);
+  authorise(
+    key: string | undefined,
+    needed: Role,
+    bearer?: Bearer,
+    tolerated: KeyLag = "entries",
+    host?: string,
+  ): Authorisation {
+    const verdict =
+      bearer === undefined ? this.#authoriseKey(key, needed, host) : this.#authoriseBearer(bearer, key, needed);
     const { lag = "none" } = this.#cluster;
     if (lag === "none" || !this.#dependsOnCluster(verdict, key, bearer)) return verdict;
     const isTolerated = LAGS.indexOf(lag) <= LAGS.indexOf(tolerated);
@@ -201,27 +215,41 @@ export class ApiKeys {
     return match([...this.#admins, ...this.#clients], sha256(key)) === undefined;
   }
 
-  #authoriseByKnownKeys(key: string | undefined, needed: Role, bearer: Bearer | undefined): Authorisation {
-    if (bearer !== undefined)
-      return "fault" in bearer ? refusedToken(bearer, key) : this.#authoriseBearer(bearer, needed);
+  #authoriseKey(key: string | undefined, needed: Role, host: string | undefined): Authorisation {
     const { roles } = this.#cluster;
     const isForClients = mayActAs("drawer", needed);
     if (!isForClients && this.#admins.length === 0 && !roles.has("operator") && !roles.has("administrator")) {
-      return refused("FORBIDDEN", "administrator requests are disabled: ADMIN_API_KEYS is not set on this node");
+      const disabled = refused(
+        "FORBIDDEN",
+        "administrator requests are disabled: ADMIN_API_KEYS is not set on this node",
+      );
+      return this.areMandatory ? disabled : this.#withoutSecret(disabled, key, host);
     }
-    const hasClients = this.tokens?.areNeeded === true || this.#clients.length > 0 || this.#cluster.isClosed;
     // `open`: this call needs no credentials, because it only reads or draws and keys aren't mandatory yet.
-    const open = isForClients && !hasClients;
-    if (key === undefined || key === "") {
-      return open ? this.#anonymous : refused("UNAUTHENTICATED", "this request requires an API key in X-API-Key");
-    }
-    if (open && this.#admins.length === 0 && roles.size === 0) return this.#anonymous;
-    return this.#compare(key, needed, open);
+    const open = isForClients && !this.areMandatory;
+    const hasKey = key !== undefined && key !== "";
+    // On a node without any key, there is nothing to compare with.
+    const hasHolders = !open || this.#admins.length > 0 || roles.size > 0;
+    const verdict = hasKey && hasHolders ? this.#compare(key, needed, open) : undefined;
+    if (verdict !== undefined) return isWellKnownKey(key) ? this.#withoutSecret(verdict, key, host) : verdict;
+    if (open) return this.#withoutSecret(this.#anonymous, key, host);
+    return hasKey ? unknownKey() : refused("UNAUTHENTICATED", "this request requires an API key in X-API-Key");
   }
 
-  /** Whether the cluster's keys have made API keys mandatory. */
-  get isClosed(): boolean {
-    return this.#cluster.isClosed;
+  /** Lets a verdict about a caller who has shown no secret stand only where none is needed. */
+  #withoutSecret(verdict: Authorisation, key: string | undefined, host: string | undefined): Authorisation {
+    const reason = keylessRefusal(this.#keyless, host);
+    return reason === undefined ? verdict : refused("UNAUTHENTICATED", secretNeeded(key, reason));
+  }
+
+  /** false: the node's address makes a key necessary, even if it has no client keys. */
+  get #servesKeyless(): boolean {
+    return keylessRefusal(this.#keyless, undefined) === undefined;
+  }
+
+  /** Whether clients need a key or a token wherever they call from. */
+  get areMandatory(): boolean {
+    return this.tokens?.areNeeded === true || this.#clients.length > 0 || this.#cluster.isClosed;
   }
 
   get isCatchingUp(): boolean {
@@ -244,18 +272,20 @@ export class ApiKeys {
     return current <= callsPerMinute ? undefined : resetMs;
   }
 
-  #compare(key: string, needed: Role, open: boolean): Authorisation {
-    if (key.length > KEY_LENGTH_MAX) return open ? this.#anonymous : unknownKey();
+  /** @returns undefined if the key is unknown */
+  #compare(key: string, needed: Role, open: boolean): Authorisation | undefined {
+    if (key.length > KEY_LENGTH_MAX) return undefined;
     const digest = sha256(key);
     const admin = match(this.#admins, digest);
     const client = match(this.#clients, digest);
     if (admin !== undefined) return admin.authorisation;
     if (client !== undefined) return requireRole(client.authorisation, "drawer", needed);
     const held = this.#cluster.find(digest.toString("hex"));
-    return held === undefined ? (open ? this.#anonymous : unknownKey()) : this.#authoriseClusterKey(held, needed, open);
+    return held && this.#authoriseClusterKey(held, needed, open);
   }
 
-  #authoriseBearer(bearer: Exclude<Bearer, { fault: string }>, needed: Role): Authorisation {
+  #authoriseBearer(bearer: Bearer, key: string | undefined, needed: Role): Authorisation {
+    if ("fault" in bearer) return refusedToken(bearer, key);
     if ("keyId" in bearer) {
       const held = this.#cluster.findById(bearer.keyId);
       const ended = "the API key that this token was issued for has expired or was revoked";
@@ -286,7 +316,7 @@ export class ApiKeys {
       ok: true,
       principal: name,
       // As with keys from settings: this client may have called anonymously before.
-      earlierPrincipals: [...formerNames, ...(open ? [] : [ANONYMOUS])],
+      earlierPrincipals: [...formerNames, ...(open && this.#servesKeyless ? [] : [ANONYMOUS])],
       keyId: held.id,
       ...(limits.callsPerMinute === 0 ? {} : { callsPerMinute: limits.callsPerMinute }),
       ...(isRestricted ? { isRestricted: true } : {}),

@@ -1,5 +1,6 @@
 import type { ClusterKeys, KeySettings } from "./api-keys.js";
 import { secretsOf } from "./caller-name.js";
+import { keylessRefusal, LOOPBACK_ONLY } from "./keyless.js";
 
 const CLUSTER_KEY = "a key created with `folio keys`";
 
@@ -8,16 +9,17 @@ const CLUSTER_KEY = "a key created with `folio keys`";
  * that API_KEYS or ADMIN_API_KEYS is empty by accident.
  */
 export function describeKeyRequirements(
-  { clients, admins }: KeySettings,
+  { clients, admins, keyless = LOOPBACK_ONLY }: KeySettings,
   { roles, isClosed }: Pick<ClusterKeys, "roles" | "isClosed">,
   hasTokens: boolean,
 ): string {
   const token = hasTokens ? ["a token"] : [];
   const clientAlternatives = [...(isClosed ? [CLUSTER_KEY] : []), ...token].join(" or ");
   const administratorAlternatives = [...(roles.has("administrator") ? [CLUSTER_KEY] : []), ...token].join(" or ");
+  const otherwise = keylessRefusal(keyless, undefined) === undefined ? "no API key" : "an administrator's key";
   const forClients =
     clients.length === 0
-      ? `client calls need ${clientAlternatives || "no API key"} (API_KEYS is empty)`
+      ? `client calls need ${clientAlternatives || otherwise} (API_KEYS is empty)`
       : `client calls need an API key (${describeKeys(clients)} in API_KEYS)`;
   const forAdministrators =
     admins.length === 0

@@ -1,7 +1,7 @@
 import type { JWTPayload } from "jose";
 import { propertiesOf } from "../../lib/properties.js";
 import { isTenant } from "../../sequence/public/names.js";
-import { isRole, ROLES, type Role } from "./roles.js";
+import { ROLES, type Role } from "./roles.js";
 
 export interface TokenSettings {
   readonly issuer: string;
@@ -10,8 +10,8 @@ export interface TokenSettings {
   readonly keysUrl: string;
   /** The claim with the roles. If no claim has this exact name, dots select nested claims. */
   readonly rolesClaim: string;
-  /** Maps the provider's names to roles, and no other name counts. Absent: the claim has Folio's own names. */
-  readonly roles?: ReadonlyMap<string, Role>;
+  /** Maps the provider's names to roles, and no other name counts. */
+  readonly roles: ReadonlyMap<string, Role>;
   /** The claim with the tenant that a token is restricted to, named like `rolesClaim`. Absent: tokens have no tenant. */
   readonly tenantClaim?: string;
 }
@@ -37,10 +37,7 @@ export function callerOf(payload: JWTPayload, settings: TokenSettings): TokenCal
   if (principal === undefined) return { fault: "its subject is empty or too long" };
   const roles = rolesOf(payload, settings);
   const role = ROLES.findLast((one) => roles.includes(one));
-  if (role === undefined) {
-    const expected = settings.roles === undefined ? `roles ${ROLES.join(", ")}` : "names in JWT_ROLES";
-    return { fault: `its ${rolesClaim} claim contains none of the ${expected}` };
-  }
+  if (role === undefined) return { fault: `its ${rolesClaim} claim contains none of the names in JWT_ROLES` };
   if (tenantClaim === undefined) return { principal, role };
   const claimed = readClaim(payload, tenantClaim);
   // Only an administrator may omit the claim, so that a provider's mistake doesn't give access to every tenant.
@@ -76,9 +73,8 @@ function principalOf({ sub, client_id: client }: JWTPayload): string | undefined
 
 function rolesOf(payload: JWTPayload, { rolesClaim, roles }: TokenSettings): readonly Role[] {
   const claimed = readClaim(payload, rolesClaim);
-  const isSplit = typeof claimed === "string" && (roles === undefined || SCOPE_CLAIMS.includes(rolesClaim));
+  const isSplit = typeof claimed === "string" && SCOPE_CLAIMS.includes(rolesClaim);
   const listed = isSplit ? claimed.split(" ") : [claimed].flat();
-  if (roles === undefined) return listed.map(String).filter(isRole);
   const names = listed.flatMap((one) =>
     isObject(one) ? Object.keys(one).filter((name) => isGranted(one[name])) : [textOf(one)],
   );

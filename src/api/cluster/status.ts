@@ -17,7 +17,7 @@ const link = Type.Object({
 
 /** Only kinds are sent, without their values, so they reveal no address or path that the sentence leaves out. */
 function causesOf(field: string) {
-  const description = `The causes of ${field}, as words that programs can compare; absent before 0.15.0`;
+  const description = `The causes of ${field}, as words that programs can compare`;
   return Type.Optional(Type.Array(Type.String(), { description }));
 }
 
@@ -43,11 +43,7 @@ const response = Type.Object({
   remedy: Type.Optional(Type.String({ description: "What to do; only present while the majority is lost" })),
   causes: causesOf("refusal, or of reason if refusal is empty"),
   remedy_causes: causesOf("remedy"),
-  time: Type.Optional(
-    Type.String({
-      description: "The cluster's current time, by which it dates numbers (RFC 3339); absent before 0.14.0",
-    }),
-  ),
+  time: Type.String({ description: "The cluster's current time, by which it dates numbers (RFC 3339)" }),
   time_zone: Type.String({
     description: "The default time zone for sequences; empty if none is set, which means UTC",
   }),
@@ -131,13 +127,13 @@ const response = Type.Object({
     ),
   ),
   pause_after_restore: Type.Optional(
-    Type.Boolean({ description: "Whether this node has PAUSE_AFTER_RESTORE=true; absent before 0.23.0" }),
+    Type.Boolean({ deprecated: true, description: "Always true: a cluster that is skipping always pauses" }),
   ),
   draws_paused: Type.Optional(
     Type.Boolean({
       description:
-        "Whether this node rejects draws until the skipping has ended, because of PAUSE_AFTER_RESTORE. This doesn't " +
-        "affect healthy, ready or refusal. Absent before 0.23.0",
+        "Whether this node rejects draws until the skipping after a restore has ended. This doesn't " +
+        "affect healthy, ready or refusal",
     }),
   ),
   restored_from_archive: Type.Optional(
@@ -182,7 +178,7 @@ const response = Type.Object({
       links: Type.Optional(
         Type.Array(link, {
           description:
-            "The node's links to the voters, and for the responding node also to the learners; absent while it isn't heard, and before 0.13.0",
+            "The node's links to the voters, and for the responding node also to the learners; absent while it isn't heard",
         }),
       ),
     }),
@@ -237,7 +233,7 @@ export const GET_CLUSTER = defineEndpoint({
           applied_index: 31,
           match_index: 31,
           lag: 0,
-          version: "0.23.0",
+          version: "0.24.0",
           newest_level: 10,
         },
       ],
@@ -274,7 +270,7 @@ export const GET_CLUSTER = defineEndpoint({
       ...(view.skipping && {
         skipping: { restored_at: instantText(view.skipping.time), distance: view.skipping.distance },
       }),
-      pause_after_restore: view.pausesAfterRestore === true,
+      pause_after_restore: true,
       draws_paused: view.areDrawsPaused === true,
       ...(isOwner && view.isRestoredFromArchive === true && { restored_from_archive: true }),
       ...(isOwner && ignoredSettings.length > 0 && { ignored_settings: [...ignoredSettings] }),

@@ -3,7 +3,7 @@ import { errorText } from "../../lib/thrown.js";
 import type { ScopeValues } from "../../sequence/public/definitions.js";
 import { SITES_SEQUENCE } from "../schema/sites.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
-import { type DemoReport, pluralize } from "./report.js";
+import { DEMO_NAMES, type DemoReport, pluralize } from "./report.js";
 import { isCorrect, verdictStep, verdictText } from "./verdict.js";
 
 // The demos' names and the order of their steps match the dashboard of the multi-site service that Folio replaces.
@@ -29,7 +29,7 @@ export async function basicDemo(numbers: DemoNumbers): Promise<DemoReport> {
       ? "The numbers are consecutive across both sites."
       : `Two sites drew ${drawn.join(", ")}: ${verdictText(verdict)}.`;
   steps.push(`Drawn: ${drawn.join(", ")}`, verdictStep(verdict));
-  return { name: "Basic Sequence Generation Demo", steps, sequences: drawn, success, summary };
+  return { name: DEMO_NAMES.basic, steps, sequences: drawn, success, summary };
 }
 
 export interface Load {
@@ -51,7 +51,7 @@ export async function concurrentDemo(numbers: DemoNumbers, { callers, calls }: L
     verdictStep(verdict),
     `${Math.round((drawn.length / elapsedMs) * 1000)} numbers per second`,
   ];
-  return { name: "Concurrent Access Demo", steps, sequences: drawn, success, summary };
+  return { name: DEMO_NAMES.concurrent, steps, sequences: drawn, success, summary };
 }
 
 /** A document is abandoned, and the next one gets its number. */
@@ -85,7 +85,7 @@ export async function gapsDemo(numbers: DemoNumbers): Promise<DemoReport> {
   if (!isCorrect(verdict)) summary = `The numbers are wrong: ${verdictText(verdict)}.`;
   const success = isCorrect(verdict) && (isReused || isWaiting);
   steps.push(verdictStep(verdict), summary);
-  return { name: "Gap Management Demo", steps, sequences: drawn, success, summary };
+  return { name: DEMO_NAMES.gaps, steps, sequences: drawn, success, summary };
 }
 
 /** Draws as fast as possible, and reports throughput and latency. */
@@ -108,7 +108,7 @@ export async function loadDemo(numbers: DemoNumbers, load: Load): Promise<DemoRe
   ];
   const success = failures.length === 0 && isCorrect(verdict);
   const summary = `${pluralize(drawn.length, "number")} at ${perSecond} per second, ${verdictText(verdict)}.${failedText(failures)}`;
-  return { name: "Load Test Demo", steps, sequences: drawn, success, summary };
+  return { name: DEMO_NAMES.load, steps, sequences: drawn, success, summary };
 }
 
 function failedText(failures: readonly string[]): string {

@@ -6,7 +6,7 @@ import type { Command, CommandResult, Draw, Provenance } from "../../sequence/pu
 import type { Backend } from "../backend.js";
 import { afterCommit } from "../endpoint/after-commit.js";
 import { ownEvents } from "../endpoint/results.js";
-import { SITES_SEQUENCE } from "../schema/sites.js";
+import { noSitesSequence, SITES_SEQUENCE } from "../schema/sites.js";
 import { NumberCheck, type Receipt, type Verdict } from "./verdict.js";
 
 const RETRY_MS = 50;
@@ -34,8 +34,13 @@ export class DemoNumbers {
     this.#provenance = provenance;
   }
 
-  /** Creates the sequence if needed, with reuse of released numbers. @throws OperatingFailure */
+  /**
+   * Creates the sequence if needed, with reuse of released numbers.
+   * @throws OperatingFailure, or Problem NOT_FOUND if the sequence is missing and AUTO_CREATE is off
+   */
   async open(): Promise<void> {
+    const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
+    if (answer.kind === "absent" && answer.needsDefinition === true) throw noSitesSequence();
     await this.#propose({
       kind: "configure",
       provenance: this.#provenance,

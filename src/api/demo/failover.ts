@@ -4,7 +4,7 @@ import type { Administration } from "../../lib/administration.js";
 import { errorText } from "../../lib/thrown.js";
 import type { Backend, MemberView } from "../backend.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
-import { type DemoReport, pluralize } from "./report.js";
+import { DEMO_NAMES, type DemoReport, pluralize } from "./report.js";
 import { isCorrect, verdictStep, verdictText } from "./verdict.js";
 
 const CALLERS = 16;
@@ -30,7 +30,7 @@ export interface Failover {
 
 /** Kills the leader while numbers are drawn, and shows that draws continue. */
 export async function failoverDemo({ backend, administration, numbers, run, kill }: Failover): Promise<DemoReport> {
-  const name = "Failover Demo";
+  const name = DEMO_NAMES.failover;
   const present = backend.cluster().nodes.filter(({ reachable, kind }) => reachable && kind === "voter").length;
   const refused = (summary: string) => ({ name, steps: [summary], sequences: [], success: false, summary });
   if (present < 3)

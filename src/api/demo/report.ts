@@ -27,6 +27,14 @@ export interface DemoReport {
   readonly timeline?: Static<typeof timelineSchema>;
 }
 
+export const DEMO_NAMES = {
+  basic: "Basic Sequence Generation Demo",
+  concurrent: "Concurrent Access Demo",
+  gaps: "Gap Management Demo",
+  load: "Load Test Demo",
+  failover: "Failover Demo",
+} as const;
+
 /** Pluralizes: 1 number, 2 numbers. */
 export function pluralize(count: number, one: string): string {
   return `${count} ${one}${count === 1 ? "" : "s"}`;

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { type TProperties, Type } from "typebox";
+import { DRAWS_PAUSED } from "../../lib/restore-rule.js";
 import type { MemberView } from "../backend.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import type { DemoOptions } from "../rest/types.js";
@@ -12,7 +13,7 @@ import { SITES_SEQUENCE, utcMillis } from "../schema/sites.js";
 import { basicDemo, concurrentDemo, gapsDemo, loadDemo } from "./demos.js";
 import { DemoNumbers } from "./drawer.js";
 import { failoverDemo } from "./failover.js";
-import { type DemoReport, timelineSchema } from "./report.js";
+import { DEMO_NAMES, type DemoReport, timelineSchema } from "./report.js";
 
 const CALLERS_MAX = 256;
 const CALLS_MAX = 20_000;
@@ -45,7 +46,7 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
   return [
     defineEndpoint({
       ...route("demoBasic", "basic", "Draw six numbers for two sites", {}),
-      handler: (_request, context) => run(context, basicDemo),
+      handler: (_request, context) => run(context, DEMO_NAMES.basic, basicDemo),
     }),
     defineEndpoint({
       ...route("demoConcurrent", "concurrent", "Draw numbers from many callers concurrently", {
@@ -56,13 +57,13 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
         ),
       }),
       handler: ({ threads: callers = 4, requestsPerThread = 25 }, context) =>
-        run(context, (numbers) =>
+        run(context, DEMO_NAMES.concurrent, (numbers) =>
           concurrentDemo(numbers, { callers, calls: Math.min(CALLS_MAX, callers * requestsPerThread) }),
         ),
     }),
     defineEndpoint({
       ...route("demoGaps", "gaps", "Release a number and reuse it", {}),
-      handler: (_request, context) => run(context, gapsDemo),
+      handler: (_request, context) => run(context, DEMO_NAMES.gaps, gapsDemo),
     }),
     defineEndpoint({
       ...route("demoLoadTest", "load-test", "Run a load test that draws numbers as fast as possible", {
@@ -70,7 +71,7 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
         concurrentThreads: withPurpose(count(CALLERS_MAX, 10), "The number of concurrent callers"),
       }),
       handler: ({ totalRequests: calls = 1000, concurrentThreads: callers = 10 }, context) =>
-        run(context, (numbers) => loadDemo(numbers, { calls, callers })),
+        run(context, DEMO_NAMES.load, (numbers) => loadDemo(numbers, { calls, callers })),
     }),
     defineEndpoint({
       ...route("demoFailover", "failover", "Kill the leader while numbers are being drawn", {}),
@@ -78,7 +79,7 @@ export function demoEndpoints({ kill }: DemoOptions, authority: () => string | u
       handler: (_request, context) => {
         const { backend, administration, caller, reply } = context;
         const kill = (leader: MemberView) => killNode(leader, reply.request.headers["x-api-key"], authority());
-        return run(context, (numbers) =>
+        return run(context, DEMO_NAMES.failover, (numbers) =>
           failoverDemo({ backend, administration, numbers, run: `demo-${caller.requestId}`, kill }),
         );
       },
@@ -122,7 +123,16 @@ function route<Name extends string, Request extends TProperties>(
   } as const;
 }
 
-async function run({ backend, caller }: RestContext, demo: (numbers: DemoNumbers) => Promise<DemoReport>) {
+async function run(
+  { backend, caller }: RestContext,
+  name: string,
+  demo: (numbers: DemoNumbers) => Promise<DemoReport>,
+) {
+  // No draw could succeed, so no node is killed for nothing either.
+  if (backend.cluster().areDrawsPaused) {
+    const steps = [`ERROR: ${DRAWS_PAUSED}`];
+    return { name, steps, sequences: [], success: false, summary: DRAWS_PAUSED, timestamp: utcMillis(Date.now()) };
+  }
   const numbers = new DemoNumbers(backend, provenance({ clientId: "demo" }, caller));
   await numbers.open();
   const { steps, sequences, ...outcome } = await demo(numbers);

@@ -1,12 +1,12 @@
 import type { TProperties } from "typebox";
+import { rpcFields } from "../../generated/sequentialid/sequential_id.descriptor.js";
 import { SequentialIDServiceService } from "../../generated/sequentialid/sequential_id.js";
-import { invariant } from "../../lib/assert.js";
-import { snakeCase } from "../../sequence/public/names.js";
 import { callerKey } from "../auth/caller-key.js";
 import { type EndpointContext, type EndpointDependencies, runInContext } from "../endpoint/context.js";
 import type { Endpoint, Fields } from "../endpoint/endpoint.js";
 import { requestReader, toMessage } from "../endpoint/messages.js";
 import type { Rpc, RpcName } from "../endpoint/rpc.js";
+import { requireSameFields } from "./same-fields.js";
 
 /**
  * Builds the RPC for an endpoint from `defineEndpoint`. If the endpoint also has a REST route, its handler returns
@@ -17,14 +17,13 @@ export function endpointRpc(
   endpoint: Endpoint,
   dependencies: EndpointDependencies,
 ): Rpc<object, object> {
-  const { requestDeserialize, responseDeserialize } = SequentialIDServiceService[name];
-  const emptyResponse = responseDeserialize(Buffer.alloc(0));
-  requireSameFields(`the request of ${name}`, requestDeserialize(Buffer.alloc(0)), Object.keys(endpoint.request));
+  const emptyResponse = SequentialIDServiceService[name].responseDeserialize(Buffer.alloc(0));
+  requireSameFields(`the request of ${name}`, rpcFields[name].request, endpoint.request);
   if (endpoint.route !== undefined) {
-    const fields = Object.keys(Object(endpoint.response).properties);
+    const { properties } = Object(endpoint.response);
     // A gRPC response may omit the prefix, which the caller sent itself.
-    const expected = fields.filter((field) => field !== "prefix" || "prefix" in emptyResponse);
-    requireSameFields(`the response of ${name}`, emptyResponse, expected);
+    const omitted = "prefix" in properties && !("prefix" in emptyResponse) ? ["prefix"] : [];
+    requireSameFields(`the response of ${name}`, [...rpcFields[name].response, ...omitted], properties);
   }
   const handle = messageHandler(dependencies, endpoint.request, endpoint.handler);
   const { access, allowsRestrictedKeys } = endpoint;
@@ -53,13 +52,4 @@ export function messageHandler<Request extends TProperties, Response>(
     const call = { caller, writeOptions, readOptions, confirmAccess };
     return runInContext(dependencies, call, request, (context) => handler(request, context));
   };
-}
-
-/**
- * Fails at startup if a protobuf message and its schema have different fields. Such a field would be dropped silently.
- */
-function requireSameFields(subject: string, message: object, fields: readonly string[]): void {
-  const inMessage = Object.keys(message).map(snakeCase).sort().join(", ");
-  const inSchema = fields.toSorted().join(", ");
-  invariant(inMessage === inSchema, () => `${subject} has the fields ${inMessage}, but its schema has ${inSchema}`);
 }

@@ -12,7 +12,6 @@ import {
   type LastListed,
   type NumberRange,
   refused,
-  rulesAt,
   sizeOf,
 } from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
@@ -207,7 +206,7 @@ export const IMPORT_NUMBERS = defineEndpoint({
     const checkTexts = () => requireSameTexts(backend, prefix, before, commands, readOptions);
     await checkTexts();
     if (isDryRun) return toResponse(prefix, commands, await dryRunImport(backend, prefix, before, commands));
-    const withListEnds = withEnds(backend, commands, ends);
+    const withListEnds = withEnds(commands, ends);
     // Recording the list ends makes draws skip past them. If a row were then rejected, the ends would remain and could
     // leave a gap after the corrected list. So check all rows with a dry run first.
     if (withListEnds !== undefined) await dryRunImport(backend, prefix, [], commands);
@@ -269,11 +268,11 @@ async function requireSameTexts(
 
 /**
  * Adds the list ends to the first command, so that draws skip past the whole list while it is being imported.
- * @returns undefined if that command is the whole list, or the cluster's level doesn't support list ends yet
+ * @returns undefined if that command is the whole list
  */
-function withEnds(backend: Backend, commands: readonly Import[], ends: readonly LastListed[]): Import[] | undefined {
+function withEnds(commands: readonly Import[], ends: readonly LastListed[]): Import[] | undefined {
   const isNeeded = commands.length > 1 || ends.length > 1;
-  if (!isNeeded || !rulesAt(backend.cluster().level).notesListEnds) return undefined;
+  if (!isNeeded) return undefined;
   return commands.map((command, index) => (index === 0 ? { ...command, ends } : command));
 }
 
@@ -341,8 +340,7 @@ async function dryRunImport(
   before: readonly Import[],
   commands: readonly Import[],
 ): Promise<readonly Imported[]> {
-  const { level } = backend.cluster();
-  const query = { kind: "importDryRun", prefix, commands: [...before, ...commands], level } as const;
+  const query = { kind: "importDryRun", prefix, commands: [...before, ...commands] } as const;
   const { results } = await queryExisting(backend, query, "linearizable");
   // Ignore the results for `before`. Earlier calls have checked those numbers, and here they lack their dates and
   // documents, so they might be rejected.

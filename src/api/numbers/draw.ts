@@ -163,8 +163,13 @@ export function nextBody(drawn: DatedDraw, formatter: NumberFormatter): Static<t
 }
 
 const drawMessage = { ...drawRequest, idempotency_key: Type.Optional(idempotencyKeyField) };
-const readNext = requestReader(drawMessage);
-const readBatch = requestReader({ ...drawMessage, count: batchProperties.count, contiguous: Type.Optional(flagField) });
+/** The fields of the two RPCs' requests. */
+export const DRAW_RPC_REQUESTS = {
+  getNext: drawMessage,
+  getNextBatch: { ...drawMessage, count: batchProperties.count, contiguous: Type.Optional(flagField) },
+};
+const readNext = requestReader(DRAW_RPC_REQUESTS.getNext);
+const readBatch = requestReader(DRAW_RPC_REQUESTS.getNextBatch);
 
 /** GetNext and GetNextBatch. */
 export function drawRpcs(backend: DrawBackend): { readonly [Name in "getNext" | "getNextBatch"]: RpcNamed<Name> } {

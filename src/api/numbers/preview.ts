@@ -6,7 +6,7 @@ import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";
 import { DAY_EXPECTED, documentDateField, isDay, prefixField, previewCountField } from "../schema/fields.js";
-import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
+import { PAUSE, refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { invalidField, noSequence, refusalProblem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import { scopeProperties } from "../schema/requests.js";
@@ -50,10 +50,11 @@ export const PREVIEW_NUMBERS = defineEndpoint({
   handler: async ({ prefix, count = COUNT_DEFAULT, document_date: day = "", ...scope }, { backend }) => {
     if (day !== "" && !isDay(day)) throw invalidField("document_date", DAY_EXPECTED);
     const query = { kind: "preview", prefix, scope: requestScope(scope), count, date: parseCivilDate(day) } as const;
-    const { answer } = await backend.query(query, "linearizable");
+    const { answer, areDrawsPaused } = await backend.query(query, "linearizable");
     await checkTenant(backend, prefix);
     if (answer.kind === "absent") throw noSequence(prefix, answer);
-    const { fullNumbers, period, refusal } = answer;
+    const { period } = answer;
+    const { fullNumbers, refusal } = areDrawsPaused ? { fullNumbers: [], refusal: PAUSE } : answer;
     return { prefix, period, count: fullNumbers.length, full_numbers: [...fullNumbers], ...refusalFields(refusal) };
   },
 });

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { instantText } from "../../lib/time.js";
 import { snakeCase } from "../../sequence/public/names.js";
-import { type Reserved, rulesAt } from "../../sequence/public/requests.js";
+import type { Reserved } from "../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { createdField } from "../endpoint/number-formatter.js";
@@ -81,14 +81,10 @@ export const RESERVE = defineEndpoint({
     },
   },
   handler: async (request, context) => {
-    const { backend, propose, formatter, keyField = "idempotency_key" } = context;
+    const { propose, formatter, keyField = "idempotency_key" } = context;
     const { prefix, ttl_seconds, count = 1, binding, document_date: documentDate = "" } = request;
     if (documentDate !== "" && !isDay(documentDate)) throw invalidField("document_date", DAY_EXPECTED);
     const { idempotency_key: idempotencyKey } = request;
-    // Reject it as older nodes do, so that callers have one case to handle.
-    if (idempotencyKey !== undefined && !rulesAt(backend.cluster().level).keyPerCall) {
-      throw invalidField(keyField, "omitted: at this cluster's feature level, reservations don't support it");
-    }
     const fieldName = (field: string) => (field === "idempotencyKey" ? keyField : snakeCase(field));
     // With late binding, the reservation has no numbers yet: they are drawn when it is confirmed.
     const terms = { limitMs: ttl_seconds * 1000, late: binding === "late", scope: requestScope(request), documentDate };

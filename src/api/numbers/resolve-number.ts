@@ -7,7 +7,6 @@ import {
   type NumberRef,
   type Provenance,
   type Query,
-  rulesAt,
   toNumberRef,
 } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
@@ -72,13 +71,13 @@ export async function resolveNumber(
     throw conflict(found, "message_id", owner, `${what}: send message_id ${owner} to release the new draw`);
   }
   if (releasing !== undefined) await requireReleasable(found, backend);
-  return { ...toNumberRef(found), ...drawnSiteOf(found, backend), reservation: "" };
+  return { ...toNumberRef(found), ...drawnSiteOf(found), reservation: "" };
 }
 
 /** Tells apply a number's site if its counter doesn't, because the caller's key may be restricted to sites. */
-export function drawnSiteOf({ site, scopeKey }: FoundNumber, backend: NumberReader) {
+export function drawnSiteOf({ site, scopeKey }: FoundNumber) {
   const isShared = site !== "" && !scopeKey.startsWith("site=");
-  return isShared && rulesAt(backend.cluster().level).settlesByDrawnSite ? { drawnSite: normalized(site) } : undefined;
+  return isShared ? { drawnSite: normalized(site) } : undefined;
 }
 
 /**

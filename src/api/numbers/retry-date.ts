@@ -13,7 +13,7 @@ export interface DatedDraw extends Drawn {
 
 /**
  * Adds `currentDate` and `otherDate` to the results of retries. The dates are looked up after apply rather than in it,
- * so this works at every level and doesn't slow first attempts. Worker processes can't read the state, so their node
+ * so this doesn't slow first attempts. Worker processes can't read the state, so their node
  * does this for them.
  */
 export function withRetryDates(backend: Backend): DrawBackend {

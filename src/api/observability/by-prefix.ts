@@ -1,8 +1,8 @@
 import { localName } from "../../sequence/public/names.js";
 
 /**
- * Limits the number of labels. Any caller can create a sequence just by drawing from it, so only sequences that were
- * defined explicitly get their own label, up to this many.
+ * Limits the number of labels. With AUTO_CREATE, any caller can create a sequence by drawing from it, so only sequences
+ * that were defined explicitly get their own label, up to this many.
  */
 const LABELLED_PREFIXES_MAX = 100;
 const OTHER = "other";

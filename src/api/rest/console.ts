@@ -13,6 +13,7 @@ const BUNDLES = [
   "product-lists",
   "report-text",
   "samples",
+  "month-end-page",
   "shop-views",
   "zip",
 ];

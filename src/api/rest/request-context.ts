@@ -20,6 +20,11 @@ export function clientAddress(request: FastifyRequest, proxies: TrustedProxies |
     : proxies.clientAddress(peer, forwardedFor === undefined ? undefined : String(forwardedFor));
 }
 
+/** The Host header as it was sent. `request.host` would follow X-Forwarded-Host, which a web page can set. */
+export function hostHeader({ headers }: Pick<FastifyRequest, "headers">): string {
+  return headers.host ?? "";
+}
+
 /**
  * Reports each finished request, for metrics and logs.
  * @param noRoute the route label of requests that matched none

@@ -1,4 +1,5 @@
 import { Type } from "typebox";
+import { DRAWS_PAUSED } from "../../lib/restore-rule.js";
 import type { NextRefusal } from "../../sequence/public/requests.js";
 
 /** The fields by which a status or a preview says in advance that the next draw would be rejected, and why. */
@@ -10,6 +11,17 @@ export const refusalProperties = {
   }),
   refusal_code: Type.Union([Type.String(), Type.Null()], { description: "The code of that error, such as EXHAUSTED" }),
 };
+
+/** It comes before a sequence's own refusal, as in a draw. The sequence machine knows nothing of it. */
+export const PAUSE: NextRefusal = { code: "NOT_EXECUTED", detail: DRAWS_PAUSED };
+
+/** A status's next number, or the reason why the next draw would be rejected. */
+export function nextDraw(
+  status: { readonly nextFullNumber: string | undefined; readonly refusal: NextRefusal | undefined },
+  { areDrawsPaused }: { readonly areDrawsPaused?: boolean },
+): typeof status {
+  return areDrawsPaused ? { nextFullNumber: undefined, refusal: PAUSE } : status;
+}
 
 export function refusalFields(refusal: NextRefusal | undefined) {
   return { refusal: refusal?.detail ?? null, refusal_code: refusal?.code ?? null };

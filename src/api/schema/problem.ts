@@ -1,4 +1,4 @@
-import { OperatingFailure, ResponseError } from "../../lib/errors.js";
+import { DrawsPaused, OperatingFailure, ResponseError } from "../../lib/errors.js";
 import { localName, tenantOf } from "../../sequence/public/names.js";
 import type { Absent, Refused } from "../../sequence/public/requests.js";
 import type { Authorisation } from "../auth/api-keys.js";
@@ -70,7 +70,7 @@ export interface ProblemDetails {
   readonly kind?: string | undefined;
   /** When a retry may succeed. NOT_EXECUTED has a default. */
   readonly retryAfterMs?: number | undefined;
-  /** The underlying error, for the log only. */
+  /** The underlying error, for the log and an embedded node's retries. It is never sent. */
   readonly cause?: unknown;
   /** The rejected caller, for the log only. */
   readonly principal?: string | undefined;
@@ -161,23 +161,27 @@ export function authProblem({ refusal }: Authorisation & { readonly ok: false })
 }
 
 /** The error for reading a sequence that doesn't exist. */
-export function noSequence(prefix: string, { wasDeleted = false, copy }: Absent): Problem {
+export function noSequence(prefix: string, { wasDeleted = false, needsDefinition, copy }: Absent): Problem {
   const fact = wasDeleted ? `the sequence ${prefix} was deleted` : `the prefix ${prefix} was never used`;
   const remedy = `to create it from the per-tenant definition, import its old numbers or run folio tenants add ${tenantOf(prefix)}`;
   const isUnshared = tenantOf(prefix) !== "" && !wasDeleted;
   const unshared = isUnshared ? `, and there is no definition of ${localName(prefix)} with per_tenant to copy` : "";
-  const message = copy === undefined ? `${fact}${unshared}` : `${fact}: ${remedy}`;
+  const define =
+    needsDefinition && !wasDeleted ? `: to define it, run folio config set ${prefix} --template FORMAT` : "";
+  const message = copy === undefined ? `${fact}${unshared}${define}` : `${fact}: ${remedy}`;
   const errors = [
     { field: "prefix", expected: wasDeleted ? "an existing sequence" : "a prefix that was used before", message },
   ];
-  return new Problem("NOT_FOUND", message, { errors });
+  // A draw would be rejected with the same kind.
+  return new Problem("NOT_FOUND", message, { errors, kind: needsDefinition && "noSequence" });
 }
 
 /** Converts any error to a problem. An unexpected one becomes an INTERNAL_ERROR without details. */
 export function toProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
   if (error instanceof OperatingFailure) {
-    return new Problem(error.code, error.message, { retryAfterMs: error.retryAfterMs });
+    const cause = error instanceof DrawsPaused ? error : undefined;
+    return new Problem(error.code, error.message, { retryAfterMs: error.retryAfterMs, cause });
   }
   return new Problem("INTERNAL_ERROR", "the request failed; see this node's log for the reason", {
     cause: error,

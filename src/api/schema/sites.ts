@@ -1,9 +1,16 @@
 import { instantText } from "../../lib/time.js";
+import { Problem } from "./problem.js";
 
 // Shared by the multi-site service's routes (src/legacy) and the demonstrations, which draw from its sequence.
 
 /** The sequence that all sites share, unless a request names another. */
 export const SITES_SEQUENCE = "INVOICE";
+
+/** The error if the sites' sequence isn't defined and AUTO_CREATE is off. Its callers expect `gap_policy: reuse`. */
+export function noSitesSequence(): Problem {
+  const remedy = `define it with folio config set ${SITES_SEQUENCE} --gap-policy reuse`;
+  return new Problem("NOT_FOUND", `there is no sequence ${SITES_SEQUENCE}: ${remedy}`);
+}
 
 /** UTC with a fraction, without the zone. */
 export function utcMillis(time: number): string {

@@ -24,7 +24,7 @@ function describeFixedLimit(prefix: string, { date, profile }: NonNullable<Block
   return {
     problem:
       `draws dated before ${date} fail even if no number has that date any more, because a series only remembers ` +
-      "its last 62 dates (8 below level 17), and none from before an import",
+      "its last 62 dates, and none from before an import",
     remedy:
       "check that no number in use is dated after your next document, stop other callers, and void any released " +
       `number below the last one in use. Then switch the order off: ${off}. ` +

@@ -12,7 +12,7 @@ import {
   prefixField,
   prefixStartField,
 } from "../schema/fields.js";
-import { refusalFields, refusalProperties } from "../schema/next-refusal.js";
+import { nextDraw, refusalFields, refusalProperties } from "../schema/next-refusal.js";
 import { optional } from "../schema/purpose.js";
 import { nextPage, nullableText } from "../schema/responses.js";
 import { definitionJson, definitionResponse } from "./definition-schema.js";
@@ -76,10 +76,11 @@ export const LIST_SEQUENCES = defineEndpoint({
 
 /** A local read is enough: this node has just caught up to read the definitions. */
 async function shortStatus(backend: Backend, prefix: string) {
-  const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
+  const { answer, ...reading } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
   // Deleted meanwhile.
   if (answer.kind === "absent") return {};
-  const { nextFullNumber, refusal, totalGenerated } = answer;
+  const { totalGenerated } = answer;
+  const { nextFullNumber, refusal } = nextDraw(answer, reading);
   return {
     status: { next_full_number: nextFullNumber ?? null, ...refusalFields(refusal), total_generated: totalGenerated },
   };

@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
+import type { Consistency } from "../../lib/administration.js";
 import { propertiesOf } from "../../lib/properties.js";
 import {
   type Definition,
@@ -7,15 +8,10 @@ import {
   isSameValue,
   publicValue,
   SETTING_NAMES,
+  type SettingChange,
 } from "../../sequence/public/definitions.js";
-import {
-  type Configure,
-  type ConfigureDryRun,
-  changeForOlderMembers,
-  needsUpgrade,
-  refused,
-  rulesAt,
-} from "../../sequence/public/requests.js";
+import type { Configure, ConfigureDryRun } from "../../sequence/public/requests.js";
+import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestProvenance } from "../schema/caller.js";
 import { settingsExample } from "../schema/examples.js";
@@ -25,11 +21,13 @@ import { optional, withPurpose } from "../schema/purpose.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullable, nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
-import { configureCommand, currentLevel, joinWarnings, readAdvice, repeatsNumbers, startHint } from "./configure.js";
+import { configureCommand, joinWarnings, readAdvice, repeatsNumbers, startHint } from "./configure.js";
 import { definitionJson, settingProperties } from "./definition-schema.js";
+import { newZoneProblem } from "./new-zone.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { portalNotices } from "./portal-notices.js";
 import { otherMessages, outsideOverlaps, protectionsField, removedProtections } from "./protections.js";
+import { omitsTenantRequired, withTenantDefault } from "./tenant-default.js";
 import { ZoneCache } from "./zone-transitions.js";
 
 /** A plan has the same limits as a sequences file. */
@@ -109,26 +107,22 @@ export const PLAN_SEQUENCES = defineEndpoint({
   },
   handler: async (request, { backend, caller, shared }) => {
     const provenance = requestProvenance({}, caller);
-    const level = await currentLevel(backend);
-    const rules = rulesAt(level);
     const commands: Configure[] = [];
+    const complete = tenantDefaults(backend, commands);
     for (const { prefix, ...settings } of request.sequences) {
-      // Like a real request, omit a setting if it is too new for the cluster's level and only repeats its default.
-      const change = changeForOlderMembers(toSettingChange(settings), rules);
+      const change = await complete(prefix, toSettingChange(settings));
       commands.push({ ...configureCommand({ prefix, change }, shared(ZoneCache)), provenance });
-      // Computing a time zone's table of UTC offsets takes about 30 ms, so yield to the event loop after each.
-      if (settings.time_zone !== undefined) await setImmediate();
+      // Computing a time zone's table of UTC offsets takes about 30 ms, and even the other changes add up.
+      await setImmediate();
     }
-    const { answer } = await backend.query({ kind: "dryRun", commands, level }, "linearizable");
-    const outcomes = answer.outcomes.map((outcome, index) => {
-      const command = commands[index];
-      const isRefused = command !== undefined && needsUpgrade(command, outcome, rules);
-      return isRefused ? { ...outcome, result: refused("NOT_EXECUTED", "", "upgradeNeeded") } : outcome;
-    });
+    const { outcomes } = (await backend.query({ kind: "dryRun", commands }, "linearizable")).answer;
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).messages.values();
+    const zoneProblems = await Promise.all(commands.map((command) => newZoneProblem(backend, command, "time_zone")));
     const sequences = outcomes.map((outcome, index) => {
       const conflict = outcome.result.kind === "refused" ? undefined : conflicts.next().value;
+      const zoneProblem = zoneProblems[index];
+      if (zoneProblem !== undefined) return rejectedOutcome(outcome, zoneProblem.code, zoneProblem.message);
       const allowsOverlap = request.sequences[index]?.allow_overlap === true;
       return conflict === undefined || allowsOverlap
         ? describeOutcome(outcome)
@@ -143,7 +137,6 @@ export const PLAN_SEQUENCES = defineEndpoint({
       if (one === undefined || one.outcome === "refused" || result.kind === "refused") continue;
       const advice = await readAdvice(backend, result, outcome);
       const warnings = [advice.notice, advice.warning, portalNoticeOf(one.prefix)];
-      // An empty list tells the caller that this node has checked, unlike an older one.
       one.removed_protections = await removedProtections(backend, outcome, overlaps?.get(one.prefix));
       warnings.push(...otherMessages(one.removed_protections, joinWarnings(warnings)));
       const { warning } = definitionJson(result.definition, joinWarnings(warnings));
@@ -159,6 +152,21 @@ export const PLAN_SEQUENCES = defineEndpoint({
     return { sequences };
   },
 });
+
+/**
+ * Returns a function that adds the default of `tenant_required` to a change, unless the cluster or one of the plan's
+ * commands so far has defined its sequence.
+ */
+function tenantDefaults(backend: Backend, commands: readonly Configure[]) {
+  let consistency: Consistency = "linearizable";
+  return async (prefix: string, change: SettingChange): Promise<SettingChange> => {
+    if (!omitsTenantRequired(change) || commands.some((command) => command.prefix === prefix)) return change;
+    const { answer } = await backend.query({ kind: "definition", prefix }, consistency);
+    // The first read has made this node catch up.
+    consistency = "local";
+    return answer.kind === "absent" ? withTenantDefault(change) : change;
+  };
+}
 
 /** The prefixes that a plan names, for checking a restricted key. The body hasn't been validated yet. */
 function sequencesIn({ body }: { readonly body: unknown }): readonly unknown[] {

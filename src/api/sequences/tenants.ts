@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { tenantFindings } from "../../sequence/public/advice.js";
 import { ANY, withTenant } from "../../sequence/public/names.js";
-import { type Found, restartRefusal, rulesAt } from "../../sequence/public/requests.js";
+import { type Found, restartRefusal } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
@@ -68,8 +68,8 @@ const ADD_TENANT = defineEndpoint({
     tenant: tenantField,
     restart_deleted: optional(
       flagField,
-      "Also create sequences that were deleted, which can then repeat their numbers. If false, a deleted sequence " +
-        "fails the whole call. Defaults to true for administrators, and to false for operators",
+      "Also create sequences that were deleted, which can then repeat their numbers. Without it, a deleted sequence " +
+        "fails the whole call",
     ),
     ...authorProperties,
   },
@@ -87,20 +87,17 @@ const ADD_TENANT = defineEndpoint({
     ),
   }),
   example: { request: {}, response: { tenant: "acme", created: ["acme:INV"], existing: [], restarted: [] } },
-  handler: async ({ tenant, restart_deleted: option }, { backend, caller, propose }) => {
-    const { principal, isRestricted, isAdministrator = false } = caller;
+  handler: async ({ tenant, restart_deleted: mayRestart = false }, { backend, caller, propose }) => {
+    const { principal, isRestricted } = caller;
     if (isRestricted)
       throw new Problem("FORBIDDEN", `${principal} is restricted, so it can't add tenants`, { principal });
-    // For backward compatibility, an administrator who omits restart_deleted recreates deleted sequences. gRPC always
-    // sends the flag.
-    const mayRestart = option ?? isAdministrator;
     const { existing, missing } = await copiesOf(backend, tenant, mayRestart);
     // Warns about an id that is probably a mistake, such as "undefined", or "Acme" beside "acme".
     const [finding] = tenantFindings(await idsContaining(backend, tenant), [tenant]);
     const [created, restarted]: [string[], string[]] = [[], []];
     // `copiesOf` has checked for deleted sequences, but one can be created and deleted before our command is applied.
-    // With `keepsDeleted`, apply refuses to recreate it too. Only clusters whose level has that rule get the flag.
-    const guard = !mayRestart && rulesAt(backend.cluster().level).keepsDeleted && { keepsDeleted: true };
+    // With `keepsDeleted`, apply refuses to recreate it too.
+    const guard = !mayRestart && { keepsDeleted: true };
     for (const prefix of missing) {
       // As in a first draw, there is no overlap check: the per-tenant format was checked when it was defined.
       const command = { kind: "configure", prefix, change: {}, ifAbsent: true, onlyCopy: true, ...guard } as const;
@@ -111,7 +108,10 @@ const ADD_TENANT = defineEndpoint({
     }
     if (created.length + existing.length > 0)
       return { tenant, created, existing, restarted, ...(finding && { warning: finding.message }) };
-    throw new Problem("NOT_FOUND", "there is no per-tenant definition to copy: set per_tenant on a sequence first");
+    throw new Problem(
+      "NOT_FOUND",
+      "there is no per-tenant definition to copy: define a sequence with per_tenant first",
+    );
   },
 });
 

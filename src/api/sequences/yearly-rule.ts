@@ -22,7 +22,7 @@ export async function offerYearlyRule(error: unknown, move: Move, context: Endpo
 async function wouldRestart({ prefix, newValue }: Move, { backend, caller, writeOptions }: EndpointContext) {
   const provenance = requestProvenance({}, caller);
   const command = { kind: "configure", provenance, prefix, change: { resetRule: "yearly" }, ifAbsent: false } as const;
-  const query = { kind: "dryRun", commands: [command], level: backend.cluster().level } as const;
+  const query = { kind: "dryRun", commands: [command] } as const;
   const [outcome] = (await backend.query(query, "local", writeOptions)).answer.outcomes;
   const next = outcome?.nextNumbers[0];
   if (outcome?.before?.resetRule !== "never" || outcome.result.kind === "refused" || next === undefined) return false;

@@ -17,15 +17,16 @@ import {
 } from "../../api-calls/period-report.js";
 import type { Request } from "../../api-calls/responses.js";
 import { unconfirmedWarning } from "../../api-calls/unconfirmed.js";
-import { checkUnfinished } from "../../imports/unfinished.js";
+import { checkUnfinished } from "../../lists/unfinished.js";
 import { isPattern } from "../../sequence/public/names.js";
 import { LISTED_MAX } from "../../sequence/public/reports.js";
 import { BackupTarget } from "../base/backup-target.js";
-import { addServerOptions, type ConnectionOptions, connect, LONG_READ_DEADLINE_MS } from "../base/connection.js";
+import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf, type Outcomes } from "../base/define-command.js";
 import { asCommandFailure, createFolder } from "../base/file-errors.js";
 import { addDryRun, forEachSequence, PATTERN_HELP, previewOne } from "../base/many-sequences.js";
+import { checkTenant } from "../base/new-tenant.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { splitLines } from "../base/split-lines.js";
 import { CHECK, PERIOD_WRITE } from "../effects.js";
@@ -95,6 +96,7 @@ export function closeCommand() {
 async function close(prefix: string, typed: string, options: CloseOptions): Promise<void> {
   if (isPattern(prefix)) return closeMany(prefix, typed, options);
   const { period } = await withDates(prefix, { ...options, period: typed });
+  for (const warning of await checkTenant(connect(options), prefix)) process.stderr.write(`${formatCell(warning)}\n`);
   if (options.dryRun) return previewClose(prefix, period, typed, options);
   // A report is expensive. With --yes, a soft close takes its warnings from the one that it saves, since it can be undone.
   const reviewed = options.yes && !options.hard ? undefined : await review(prefix, period, options);
@@ -283,7 +285,7 @@ function readReport(
   options: ConnectionOptions,
 ): Promise<PeriodReport> {
   return withActivity(`Computing the report of ${sequence.prefix}`, () =>
-    connect(options, LONG_READ_DEADLINE_MS).call("reportPeriod", { ...sequence, period }),
+    connect(options).call("reportPeriod", { ...sequence, period }),
   );
 }
 

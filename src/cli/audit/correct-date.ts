@@ -1,4 +1,3 @@
-import { isUnsupported } from "../../api-calls/calls.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
 import { defineCommand } from "../base/define-command.js";
@@ -32,13 +31,10 @@ export function correctDateCommand() {
     const { documentDate } = await withDates(prefix, { ...options, documentDate: date });
     const request = { prefix, full_number: number, document_date: documentDate, reason, generated_by: generatedBy };
     const client = connect(options);
-    // A dry run returns the warnings about a suspicious date. Older nodes have no dry run, so nothing is asked there.
-    const dryRun = () =>
-      client
-        .call("correctDate", { ...request, dry_run: true }, { repeatability: "read" })
-        .catch((error: unknown) => (isUnsupported(error) ? undefined : Promise.reject(error)));
+    // A dry run returns the warnings about a suspicious date.
+    const dryRun = () => client.call("correctDate", { ...request, dry_run: true }, { repeatability: "read" });
     const asks = options.yes !== true && isInteractive();
-    const warnings = (asks && (await dryRun())?.warnings) || [];
+    const warnings = (asks && (await dryRun()).warnings) || [];
     if (warnings.length > 0) await requireYes(`${warnings.join(".\n")}.\nCorrect it anyway?`, "nothing was changed");
     const response = await client.call("correctDate", request);
     if (options.output !== "table") return writeRecord(options.output, response, CORRECTED_DATE_CSV);

@@ -10,7 +10,7 @@ import { collect, first, items, pages } from "../../api-calls/pages.js";
 import type { Request } from "../../api-calls/responses.js";
 import { fileStem, isPattern } from "../../sequence/public/names.js";
 import { BackupTarget, requireWritablePath } from "../base/backup-target.js";
-import { addServerOptions, connect, LONG_READ_DEADLINE_MS } from "../base/connection.js";
+import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrTime, noteZone, period, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { asCommandFailure } from "../base/file-errors.js";
@@ -178,7 +178,7 @@ export function summaryCommand() {
     async (prefix, options) => {
       const { period } = await withDates(prefix, options);
       const report = await withActivity(`Summarizing ${prefix}`, () =>
-        connect(options, LONG_READ_DEADLINE_MS).call("summariseNumbers", { prefix, period }),
+        connect(options).call("summariseNumbers", { prefix, period }),
       );
       writeListing(options.output, report, MONTHS);
     },

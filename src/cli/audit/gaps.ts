@@ -4,7 +4,7 @@ import { property } from "../../api-calls/json.js";
 import { first, PAGE, pages } from "../../api-calls/pages.js";
 import { seriesName } from "../../api-calls/period-report.js";
 import { readToday } from "../../api-calls/today.js";
-import { isAttempt, settlingAdvice } from "../../api-calls/unconfirmed.js";
+import { settlingAdvice } from "../../api-calls/unconfirmed.js";
 import { isPattern } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { period as calendarPeriod, dayOrTime, isRelative, noteZone, resolveDates, withDates } from "../base/dates.js";
@@ -61,16 +61,11 @@ function withSequence(prefix: string, listing: Listing): Listing {
   return { ...listing, columns: [["SEQUENCE", "prefix"], ...columns], names: [...names, "prefix"] };
 }
 
-/** Nodes before 0.16.0 only send the integer. */
-function counterOf(gap: unknown, end: "first" | "last"): unknown {
-  return property(gap, `${end}_counter_text`) ?? property(gap, `${end}_counter`);
-}
-
 const GAPS: Listing = {
   list: "gaps",
   columns: [
-    ["FROM", "first_full_number", (fullNumber, gap) => fullNumber ?? counterOf(gap, "first")],
-    ["TO", "last_full_number", (fullNumber, gap) => fullNumber ?? counterOf(gap, "last")],
+    ["FROM", "first_full_number", (fullNumber, gap) => fullNumber ?? property(gap, "first_counter_text")],
+    ["TO", "last_full_number", (fullNumber, gap) => fullNumber ?? property(gap, "last_counter_text")],
     ["COUNT", "count"],
     ["STATE", "state"],
     // A full number shows its site and period, but a skipped range only has counters.
@@ -140,10 +135,8 @@ export function unconfirmedCommand() {
     let advice: readonly string[] = [];
     await writePages(options, withSequence(prefix, listing), async function* (position) {
       for await (const page of pages(connect(options), "listUnconfirmed", { ...request, ...position })) {
-        // Nodes before 0.19.0 can't filter.
-        const numbers = options.onlyAttempts ? page.numbers.filter(isAttempt) : page.numbers;
-        advice = settlingAdvice(numbers);
-        yield { ...page, numbers };
+        advice = settlingAdvice(page.numbers);
+        yield page;
       }
     });
     if (options.output === "table") for (const paragraph of advice) process.stderr.write(`${paragraph}\n`);

@@ -1,8 +1,9 @@
 import { Command } from "@commander-js/extra-typings";
-import { checkUnfinished } from "../../imports/unfinished.js";
+import { checkUnfinished } from "../../lists/unfinished.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf, type Outcomes } from "../base/define-command.js";
+import { checkTenant } from "../base/new-tenant.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { LISTING, PERIOD_WRITE } from "../effects.js";
 import { NO_SEQUENCE, SEQUENCE_READ_CODES, TOO_MANY_CLOSINGS, WRITE_CODES } from "../exit-codes.js";
@@ -76,8 +77,9 @@ async function change(prefix: string, typed: string, mode: string, options: Clos
   const { period } = await withDates(prefix, { ...options, period: typed });
   const request = { prefix, period, mode, reason: options.reason, client_id: options.clientId };
   const client = connect(options);
-  const warnings = mode === "open" ? [] : (await checkUnfinished(client, prefix, period)).warnings;
-  for (const warning of warnings) process.stderr.write(`${formatCell(warning)}\n`);
+  const ofTenant = await checkTenant(client, prefix);
+  const unfinished = mode === "open" ? [] : (await checkUnfinished(client, prefix, period)).warnings;
+  for (const warning of [...ofTenant, ...unfinished]) process.stderr.write(`${formatCell(warning)}\n`);
   const body = await client.call("closePeriod", request);
   if (options.output === "table") writeLine(body.message);
   else writeRecord(options.output, body, CLOSING_CSV);

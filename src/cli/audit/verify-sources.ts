@@ -4,9 +4,9 @@ import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { getBOMEncoding, legacyHookDecode, TextDecoder } from "@exodus/bytes/encoding-lite.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { unicodeEncoding } from "../../lib/text-encoding.js";
 import { asCommandFailure, explainFileError } from "../base/file-errors.js";
 
 /** A file to check. */
@@ -18,8 +18,7 @@ export interface Source {
   readonly stream?: Readable;
 }
 
-/** JSON starts with ASCII characters, so this many bytes reveal its encoding. */
-const ENCODING_BYTES = 4;
+const BYTE_ORDER_MARK_BYTES_MAX = 3;
 const START_BYTES = 400;
 const HEAD_BYTES = 1024 * 1024;
 const PIPED_BYTES_MAX = 256 * 1024 * 1024;
@@ -58,13 +57,8 @@ export async function toSource(path: string): Promise<Source> {
 
 /** A backup or a ZIP file may contain such lines too, but also has zero bytes. */
 function isExport(head: Buffer): boolean {
-  const text = decodeStart(head);
+  const text = legacyHookDecode(head);
   return !text.includes("\0") && NDJSON.test(text);
-}
-
-function decodeStart(start: Buffer): string {
-  const encoding = unicodeEncoding(start.subarray(0, ENCODING_BYTES));
-  return encoding === undefined ? start.toString("latin1") : new TextDecoder(encoding).decode(start);
 }
 
 async function* joined(head: readonly Buffer[], rest: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
@@ -115,22 +109,19 @@ export function openText(source: Source): Readable {
  */
 export async function* asUtf8(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
-  let isFirst = true;
   for await (const chunk of withLongStart(input)) {
-    const encoding = isFirst ? unicodeEncoding(chunk.subarray(0, ENCODING_BYTES)) : undefined;
-    if (encoding !== undefined) decoder = new TextDecoder(encoding);
-    isFirst = false;
-    yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
+    decoder ??= new TextDecoder(getBOMEncoding(chunk) ?? "utf-8");
+    yield Buffer.from(decoder.decode(chunk, { stream: true }));
   }
   if (decoder !== undefined) yield Buffer.from(decoder.decode());
 }
 
-/** Joins the first chunks, because a pipe may deliver too few bytes to reveal the encoding. */
+/** Joins the first chunks, because a pipe may deliver only part of a byte order mark. */
 async function* withLongStart(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let start: Buffer | undefined = Buffer.alloc(0);
   for await (const chunk of input) {
     const bytes: Buffer = start?.length ? Buffer.concat([start, chunk]) : chunk;
-    start = start !== undefined && bytes.length < ENCODING_BYTES ? bytes : undefined;
+    start = start !== undefined && bytes.length < BYTE_ORDER_MARK_BYTES_MAX ? bytes : undefined;
     if (start === undefined) yield bytes;
   }
   if (start !== undefined) yield start;
@@ -138,10 +129,10 @@ async function* withLongStart(input: AsyncIterable<Buffer>): AsyncGenerator<Buff
 
 /** The first characters of a file, which show its kind. */
 export async function readStart({ path, content, stream }: Source): Promise<string> {
-  if (content !== undefined) return decodeStart(content.subarray(0, START_BYTES));
+  if (content !== undefined) return legacyHookDecode(content.subarray(0, START_BYTES));
   if (stream !== undefined) return "";
   try {
-    return decodeStart(await buffer(createReadStream(path, { end: START_BYTES - 1 })));
+    return legacyHookDecode(await buffer(createReadStream(path, { end: START_BYTES - 1 })));
   } catch (error) {
     throw asCommandFailure(explainFileError(path, error));
   }

@@ -15,6 +15,8 @@ export interface Trust {
   readonly key_vouched: boolean;
 }
 
+const NOT_VOUCHED =
+  "--key vouched for nothing, so this file fails: no valid signature by one of its keys covers it. An export or a backup needs a signed --checkpoint.";
 const NO_KEY = "No --key was given, so anyone could have signed. Get the key from Folio's operator, and pass it.";
 
 /** Spaces separate keys too, because PowerShell can pass KEY1,KEY2 on as "KEY1 KEY2". */
@@ -43,6 +45,11 @@ export function trustIn(signingKeys: readonly string[], given: TrustedKeys): Tru
   };
 }
 
+/** A user who passes --key asks for proof, so a file fails if none of those keys vouches for it. */
+export function isTrusted({ key_given: isGiven, key_vouched: isVouched }: Trust): boolean {
+  return !isGiven || isVouched;
+}
+
 /** One unsigned or unreadable file is enough for --key not to vouch for the whole set. */
 export function trustInAll(files: readonly Trust[], given: TrustedKeys): Trust {
   const keys = new Set(files.flatMap((file) => file.signing_keys));
@@ -57,15 +64,12 @@ export function writeTrust(
   const subject = isValid ? "Signed" : "Compared with a checkpoint signed";
   for (const key of keys) writeLine(formatCell(`${subject} with the key ${key}`));
   if (isVouched) writeLine(`--key vouched for ${keys.length === 1 ? "this key" : "these keys"}.`);
-  else if (isGiven) writeLine("--key vouched for nothing: no valid signature by one of its keys covers this file.");
+  else if (isGiven) writeLine(NOT_VOUCHED);
   else if (keys.length > 0) writeLine(NO_KEY);
 }
 
 /** Follows "All 12 files are valid", which may be the only line that an auditor reads. */
-export function writeTrustInAll(files: readonly (Trust & { readonly file: string })[], given: TrustedKeys): void {
-  const others = files.filter((file) => !file.key_vouched).map(({ file }) => formatCell(file));
-  if (given === undefined) {
-    if (files.some((file) => file.signing_keys.length > 0)) writeLine(NO_KEY);
-  } else if (others.length === 0) writeLine("--key vouched for every file.");
-  else writeLine(`--key vouched for nothing in ${others.length} of them: ${others.join(", ")}`);
+export function writeTrustInAll(files: readonly Trust[], given: TrustedKeys): void {
+  if (given !== undefined) writeLine("--key vouched for every file.");
+  else if (files.some((file) => file.signing_keys.length > 0)) writeLine(NO_KEY);
 }

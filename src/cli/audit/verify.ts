@@ -3,8 +3,8 @@ import { expandZone } from "../../api/sequences/zone-transitions.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { countCells, fingerprint, type PeriodReport, periodName } from "../../api-calls/period-report.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
 import { folioCommand } from "../../lib/shell-word.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
 import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/offline.js";
 import { CLUSTER } from "../../sequence/public/names.js";
 import { verifyAuditorFile } from "../../verify/auditor-file.js";
@@ -38,6 +38,7 @@ import {
 } from "./verify-sources.js";
 import {
   collectKeys,
+  isTrusted,
   requireSomeKey,
   type Trust,
   trustIn,
@@ -46,6 +47,8 @@ import {
   writeTrustInAll,
 } from "./verify-trust.js";
 
+const ENCODINGS = "in UTF-8 or in UTF-16 with a byte order mark";
+
 function declareVerify() {
   const command = defineCommand("verify", {
     effect: CHECK,
@@ -53,7 +56,7 @@ function declareVerify() {
       0: "every file is intact",
       1: "a file could not be read, or the output could not be saved",
       2: "invalid command or value, no public key in --key, a missing or unsupported file, a damaged backup or ZIP file, or a --checkpoint file that is invalid, has an untrusted key or is for another sequence",
-      4: "a file was altered, is incomplete, or doesn't match its signature or checkpoint",
+      4: "a file was altered, is incomplete, or doesn't match its signature or checkpoint, or no signature by --key covers it",
     },
   })
     .description("check that an export or a closed period's audit file is unchanged and complete; works offline")
@@ -71,7 +74,7 @@ function declareVerify() {
     .option("--part", "accept a partial export (made with --from or --period)")
     .option(
       "--key <public-key>",
-      "only accept checkpoints signed with this key, from `folio checkpoints --keys`; may be repeated, or a comma-separated list",
+      "require a signature by this key, from `folio checkpoints --keys`; may be repeated, or a comma-separated list",
       collectKeys,
     );
   return addOutputOption(command).addHelpText(
@@ -175,8 +178,9 @@ async function verifyOne(source: Source, saved: readonly SavedCheckpoints[], opt
   if (checkpoints.length > 0 && !checkpoints.some(({ prefix }) => prefix === report.prefix)) {
     throw new CommandFailure(exitCode.usage, `none of the checkpoints belongs to ${report.prefix}`);
   }
-  const isValid = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
+  const isIntact = report.faults.length === 0 && report.accounts.every(({ missing }) => missing.length === 0);
   const trust = trustIn(report.signingKeys, options.key);
+  const isValid = isIntact && isTrusted(trust);
   if (options.output === "table") {
     writeReport(report);
     for (const note of isValid ? notes : []) writeLine(formatCell(note));
@@ -266,8 +270,7 @@ async function verifyExport(
   }
   const found = chain.end();
   if (found.prefix === "") {
-    const hint =
-      "Only NDJSON exports can be verified, not CSV or xlsx. To create one, run: folio export PREFIX FILE.ndjson";
+    const hint = `Only NDJSON exports can be verified, not CSV or xlsx. They must be ${ENCODINGS}. To create one, run: folio export PREFIX FILE.ndjson`;
     throw new CommandFailure(exitCode.usage, `${path} contains no exported records. ${hint}`);
   }
   const relevant = reports.filter(({ own }) => own.prefix === found.prefix);
@@ -325,10 +328,10 @@ async function verifyBackup(source: Source, checkpoints: readonly SignedCheckpoi
   }
   const { entries, last, provenTo, signingKeys, faults } = found.end();
   const trust = trustIn(signingKeys, key);
-  const isValid = faults.length === 0;
+  const isValid = faults.length === 0 && isTrusted(trust);
   if (output === "table") {
     for (const fault of faults) writeLine(fault);
-    if (!isValid) writeLine(`${entries} entries up to ${last ?? 0}, ${faults.length} faults.`);
+    if (faults.length > 0) writeLine(`${entries} entries up to ${last ?? 0}, ${faults.length} faults.`);
     else writeVerdict({ what: `${entries} entries`, unit: "entry", provenTo, last: last ?? 0 });
     writeTrust(trust, isValid);
   }
@@ -358,7 +361,9 @@ function collect(file: string, before: readonly string[]): readonly string[] {
 async function loadCheckpoints(path: string, keys: TrustedKeys): Promise<SavedCheckpoints> {
   try {
     const { body, hasRepeatedField } = (await parseReportFile(openText({ path }))) ?? {};
-    if (body === undefined) throw new CheckpointFault("invalid JSON: expected a response from GET /checkpoints");
+    if (body === undefined) {
+      throw new CheckpointFault(`invalid JSON: expected a response from GET /checkpoints, ${ENCODINGS}`);
+    }
     if (hasRepeatedField) throw new CheckpointFault("a field appears twice, so the file was edited");
     const checkpoints = parseCheckpoints(body, keys);
     return { checkpoints, report: isReport(body) ? body : undefined };

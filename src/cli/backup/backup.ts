@@ -1,6 +1,5 @@
 import type { FileHandle } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import { isUnsupported } from "../../api-calls/calls.js";
 import { FolioError } from "../../client/error.js";
 import { backupPaths, pruneBackups, sweepPartials, verifyBackup } from "../../recovery/backup-folder.js";
 import { BackupTarget } from "../base/backup-target.js";
@@ -119,11 +118,7 @@ async function backUp(path: string, options: BackupOptions, pathIfStale = path) 
  */
 async function downloadState(options: BackupOptions) {
   const client = connect(options);
-  const download = (consistency: "linearizable" | "local") =>
-    client.download("downloadBackup", { consistency }).catch((error: unknown) => {
-      if (!isUnsupported(error, "consistency")) throw error;
-      return client.download("downloadBackup", {});
-    });
+  const download = (consistency: "linearizable" | "local") => client.download("downloadBackup", { consistency });
   try {
     return { ...(await download("linearizable")), mayBeStale: false };
   } catch (error) {

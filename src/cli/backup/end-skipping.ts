@@ -1,15 +1,15 @@
-import { type Api, isUnsupported } from "../../api-calls/calls.js";
+import type { Api } from "../../api-calls/calls.js";
 import type { Body } from "../../api-calls/responses.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand } from "../base/define-command.js";
-import { isInteractive, requireYes } from "../base/prompt.js";
+import { requireConsent } from "../base/prompt.js";
 import { REPEATABLE_WRITE } from "../effects.js";
 import { WRITE_CODES } from "../exit-codes.js";
 import { writeLine, writeRecord } from "../output/output.js";
 
-/** The counters that haven't skipped since the restore. Older nodes report neither field. */
-type Pending = Partial<Pick<Body<"getSkipping">, "counters" | "more">>;
+/** The counters that haven't skipped since the restore. */
+type Pending = Pick<Body<"getSkipping">, "counters" | "more">;
 
 /**
  * Printed whenever the skipping ends. Otherwise the user would take an empty list of counters to mean that there is no
@@ -24,13 +24,13 @@ export function endSkippingCommand() {
   const command = defineCommand("end-skipping", { effect: REPEATABLE_WRITE, exitCodes: WRITE_CODES })
     .description("end a restore's skipping and pause without the checks of finish-restore (administrators)")
     .requiredOption("--reason <text>", "the reason to record in the audit trail (required)")
-    .option("-y, --yes", "don't ask about counters that could repeat numbers; scripts are never asked")
+    .option("-y, --yes", "confirm that counters could repeat numbers; a script needs this if any could")
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio end-skipping --reason 'all lists are imported'",
   ]).action(async ({ reason, clientId, yes, ...options }) => {
     const client = connect(options);
-    const accepted = isInteractive() && yes !== true ? await confirm(client) : "";
+    const accepted = yes ? "" : await confirm(client);
     const body = await client.call("endSkipping", { reason, client_id: clientId });
     const risk = body.was_skipping ? describeRisk(body) : "";
     if (risk !== "" && risk !== accepted) process.stderr.write(`${risk}Import their lists before their next draw.\n`);
@@ -43,13 +43,10 @@ export function endSkippingCommand() {
 
 /** Asks if there is a risk. @returns the risk that the operator accepted */
 async function confirm(client: Api): Promise<string> {
-  const pending = await client
-    .call("getSkipping", {})
-    .catch((error) => (isUnsupported(error) ? {} : Promise.reject(error)));
-  const risk = describeRisk(pending);
+  const risk = describeRisk(await client.call("getSkipping", {}));
   if (risk === "") return risk;
   process.stderr.write(risk);
-  await requireYes(
+  await requireConsent(
     "End the skipping anyway?",
     "nothing was changed: first redo any lost changes to your sequences, and then import their lists with folio finish-restore",
   );
@@ -58,12 +55,9 @@ async function confirm(client: Api): Promise<string> {
 
 /** @returns "" if no existing counter depends on the skipping */
 function describeRisk({ counters, more }: Pending): string {
-  if (counters?.length === 0 && more !== true) return "";
-  const names = counters?.map(({ prefix, period, scope_key }) => [prefix, period, scope_key].filter(Boolean).join(" "));
-  const lines = [
-    ...(names ?? ["(this node is too old to name them)"]),
-    ...(more === true ? ["(there may be more: the search reached its limit)"] : []),
-  ];
+  if (counters.length === 0 && !more) return "";
+  const names = counters.map(({ prefix, period, scope_key }) => [prefix, period, scope_key].filter(Boolean).join(" "));
+  const lines = [...names, ...(more ? ["(there may be more: the search reached its limit)"] : [])];
   return (
     "These counters haven't skipped yet, and have had no import since the restore. Without the skipping, they can repeat lost numbers:\n" +
     lines.map((line) => `  ${escapeInvisible(line)}\n`).join("")

@@ -30,10 +30,8 @@ function declareRecover() {
     .addOption(
       new Option(
         "--safety-distance <count>",
-        "how many numbers each counter skips, so that numbers in the lost data aren't issued again",
-      )
-        .argParser(safetyDistance)
-        .default(0),
+        "how many numbers each counter skips, so that numbers in the lost data aren't issued again (required)",
+      ).argParser(safetyDistance),
     )
     .addOption(idDistanceOption())
     .option("--no-next-steps", "don't print instructions for starting the node")
@@ -47,10 +45,12 @@ export function recoverCommand() {
   return declareRecover().action(async (options) => {
     // `localPorts` gives the recovery code this machine's files. The callback runs before anything is changed, with
     // the `outlook`: what this node has, and what may be lost.
-    const recovered = await recover(localPorts(terminal), options, async (outlook) => {
+    // Without a distance, it only gets as far as the callback, because the outlook helps to choose one.
+    const request = { ...options, safetyDistance: options.safetyDistance ?? 0 };
+    const recovered = await recover(localPorts(terminal), request, async (outlook) => {
       if (isForScript()) process.stderr.write(`${surveyLines(outlook).join("\n")}\n`);
       writeOutlook(outlook);
-      if (options.yes === undefined) await confirm();
+      await confirm(options);
     }).catch((error: unknown) => {
       if (isForScript() && !(error instanceof CommanderError)) process.stderr.write(`${failureLine(error)}\n`);
       return asFailure(error);
@@ -62,15 +62,15 @@ export function recoverCommand() {
 }
 
 const HELP = `
-If a majority can come back, start it instead: nothing is lost. Otherwise run this on each survivor without confirming, and choose
+If a majority can come back, start it instead: nothing is lost. Otherwise run this on each survivor without --safety-distance, and choose
 the one with the highest "log ends at entry". If the command fails or is interrupted, no node starts there until you run it again.
 It then resumes with the larger of both safety distances. If BACKUP_TO is set, it says whether a restore would lose less. It also
 skips the numbers in that archive, which it replays in TMPDIR.
 
-Afterwards, run folio finish-restore, which needs a safety distance of at least 1. docs/operations/disasters.md has all the steps.
+Draws are paused afterwards, until you run folio finish-restore. docs/operations/disasters.md has all the steps.
 
 Examples:
-  $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1
+  $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1 --safety-distance 1000
   $ folio recover --new-cluster --data-dir ./data/node-1 --node-id 1 --safety-distance 1000 --yes`;
 
 /** Written to stderr: it is for the operator's decision, not part of the result. */
@@ -81,15 +81,15 @@ function writeOutlook({ facts, losses, alternative, resumption }: Outlook): void
   if (resumption !== undefined) notice(resumption);
 }
 
-async function confirm(): Promise<void> {
+async function confirm({ safetyDistance, yes }: RecoverOptions): Promise<void> {
+  if (yes && safetyDistance !== undefined) return;
   // A script asks the operator itself. This error sets the exit code and prints nothing.
   if (isForScript()) throw new CommanderError(exitCode.usage, "folio.unconfirmed", "not confirmed");
-  if (!process.stdin.isTTY) {
-    throw new CommandFailure(
-      exitCode.usage,
-      "nothing was changed: pass --yes to confirm when not running in a terminal",
-    );
-  }
+  const missing = [
+    !yes && !process.stdin.isTTY && "pass --yes to confirm when not running in a terminal",
+    safetyDistance === undefined && "add --safety-distance with more than any sequence may have lost",
+  ].filter(Boolean);
+  if (missing.length > 0) throw new CommandFailure(exitCode.usage, `nothing was changed: ${missing.join(", and ")}`);
   if ((await ask('Continue with only this node\'s data? Type "yes": ')) === "yes") return;
   throw new CommandFailure(exitCode.usage, "nothing was changed: not confirmed");
 }

@@ -4,7 +4,6 @@ import { DistanceNeeded, type Preview, previewRestore, type Restored, restore } 
 import { dayOrTime, localZone, resolveDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { version as entryIndex, nodeId, safetyDistance } from "../base/option-values.js";
-import { isInteractive, requireYes } from "../base/prompt.js";
 import { LOCAL_WRITE } from "../effects.js";
 import { LOCAL_CODES } from "../exit-codes.js";
 import { addOutputOption, writeJson, writeLine, writeRecord } from "../output/output.js";
@@ -19,7 +18,7 @@ function declareRestore() {
     exitCodes: {
       ...LOCAL_CODES,
       1: "the archive or a data folder is damaged, or could not be read or written",
-      2: "invalid command, value or folder, a missing or damaged backup file, a choice such as --safety-distance is needed, or not confirmed",
+      2: "invalid command, value or folder, a missing or damaged backup file, or a choice such as --safety-distance is needed",
       4: "the folder is in use or not empty, or this restore isn't safe; the message says why",
     },
   })
@@ -42,7 +41,7 @@ function declareRestore() {
       new Option(
         "--safety-distance <count>",
         "how many numbers each counter skips; pass more than were drawn since the backup, or auto to use the suggested value " +
-          "(required for an archive; defaults to 0 for a file)",
+          "(required, except with --dry-run or --drill)",
       ).argParser((text) => (text === "auto" ? text : safetyDistance(text))),
     )
     .addOption(idDistanceOption())
@@ -76,7 +75,7 @@ function declareRestore() {
     )
     .option("--keep-keys", "keep the backup's API keys; by default they are revoked")
     .option("--no-next-steps", "don't print instructions for starting the node")
-    .option("-y, --yes", "skip the confirmation prompt for a file without --safety-distance")
+    .option("-y, --yes", "has no effect, because this command never asks")
     .option("--dry-run", "verify and describe the source without restoring it");
   return addOutputOption(command).addHelpText("after", HELP);
 }
@@ -87,7 +86,7 @@ export function restoreCommand() {
   return declareRestore().action(async (source, options) => {
     // `localPorts` gives the recovery code this machine's files and settings. It has nothing to do with network
     // ports.
-    const [ports, order] = [localPorts(terminal), { ...options, source, confirm: () => confirmNoDistance(options) }];
+    const [ports, order] = [localPorts(terminal), { ...options, source }];
     if (options.dryRun) return writePreview(await previewRestore(ports, order).catch(asFailure), options);
     const restored = await restore(ports, order).catch((error: unknown) => {
       // The user must choose a safety distance, and the preview has the figures for that.
@@ -108,7 +107,7 @@ before-restore-*. Every restore also skips the numbers in BACKUP_TO, if that is 
 The backup's API keys are revoked, since keys that were revoked after it was taken would work again. Start the node with
 ADMIN_API_KEYS, and create new ones once the lost numbers are imported. If no key has been revoked since, you can use --keep-keys.
 
-Afterwards, run folio finish-restore. docs/operations/disasters.md has all the steps.
+Draws are paused afterwards, until you run folio finish-restore. docs/operations/disasters.md has all the steps.
 
 Examples:
   $ folio restore s3://backups/folio --dry-run
@@ -124,18 +123,6 @@ function untilTime(text: string): number {
   const time = Date.parse(to);
   if (Number.isNaN(time)) throw new InvalidArgumentError("Expected a time such as 2026-12-18T14:30:00Z.");
   return time;
-}
-
-/**
- * At a terminal, asks before a backup file is restored without a safety distance. A script finds the same warning in
- * the result. A drill's node serves no clients, so it needs no distance.
- */
-async function confirmNoDistance({ safetyDistance, drill, yes }: RestoreOptions): Promise<void> {
-  if (safetyDistance !== undefined || drill || yes || !isInteractive()) return;
-  await requireYes(
-    "Warning: without --safety-distance, the numbers drawn since this backup can be issued again, and nothing will pause. Importing them needs a distance of at least 1.\nRestore it anyway?",
-    "nothing was changed: add --safety-distance with more than any sequence has drawn since the backup",
-  );
 }
 
 function writePreview({ facts, advice, warnings }: Preview, { output }: RestoreOptions): void {

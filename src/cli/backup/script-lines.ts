@@ -4,7 +4,7 @@ import { type Outlook, provesUnusable } from "../../recovery/recover.js";
 // The data that the scripts in cluster/ decide by: cluster/README.md#what-the-scripts-read. A script may be from another
 // release than the image, so never rename or reorder anything here. New fields go at the end of their line.
 
-/** A variable, because the images of earlier releases would reject an unknown option. */
+/** Whether a script runs the command, and wants the lines below. */
 export function isForScript(): boolean {
   return process.env["FOLIO_SCRIPT"] === "true";
 }
@@ -25,7 +25,6 @@ export function surveyLines({ known, facts }: Outlook): string[] {
 export function failureLine(error: unknown): string {
   if (isAboutBackupTo(error)) return "@failed archive";
   if (error instanceof FolderInUse) return "@failed in-use";
-  // Not another kind of `@failed`: 0.15.0's script for Kubernetes skips a volume after any kind that it doesn't know.
   return provesUnusable(error) ? "@failed other proven=true" : "@unreadable";
 }
 

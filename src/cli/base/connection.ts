@@ -2,13 +2,16 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import { type Command, type CommandUnknownOpts, Option } from "@commander-js/extra-typings";
-import { bodyOf, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
+import { type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { defaultRetryLimits } from "../../client/failover.js";
 import { FolioRestClient } from "../../client/rest/client.js";
+import { originOf, withReplayed } from "../../client/rest/core.js";
+import { httpFetch, trustedFetch } from "../../client/rest/fetch.js";
 import { plainList, plainText } from "../../config/parsers.js";
+import { isBlockedPort } from "../../lib/net/blocked-ports.js";
 import { errorText } from "../../lib/thrown.js";
 import { withTrustedIntermediates } from "../../lib/tls/authorities.js";
 import { CLUSTER_FOLDER, localServers } from "../launcher/control.js";
@@ -65,9 +68,6 @@ export function resolveServers(options: Pick<ConnectionOptions, "server" | "ca">
   return { servers, ca: ca === undefined ? undefined : readCertificate(ca) };
 }
 
-/** The default deadline of a report or summary. It is for nodes before 0.15.0, which are silent while they work. */
-export const LONG_READ_DEADLINE_MS = 600_000;
-
 /** @param presetMs the timeout if the user sets none */
 export function connect(options: ConnectionOptions, presetMs?: number) {
   return byName(connectRest(options, presetMs), options.deadline);
@@ -77,10 +77,10 @@ export function connect(options: ConnectionOptions, presetMs?: number) {
 export function byName(client: FolioRestClient, deadlineMs?: number) {
   return {
     call: callWith<CallOptions>(async (call, options) => {
-      if (call.isLongRead) return bodyOf(call, await client.longRead(call, deadlineMs));
+      if (call.isLongRead) return withReplayed(await client.longRead(call, deadlineMs));
       // A read can always be retried. By default, a change isn't sent again once it may have executed.
       const repeatability = call.method === "GET" ? "read" : "once";
-      return bodyOf(call, await client.answer({ ...call, repeatability, ...options }));
+      return withReplayed(await client.answer({ ...call, repeatability, ...options }));
     }),
     download: downloadWith(({ path, query }) => client.download(path, query, deadlineMs)),
   };
@@ -88,13 +88,20 @@ export function byName(client: FolioRestClient, deadlineMs?: number) {
 
 export function connectRest(options: ConnectionOptions, presetMs = defaultRetryLimits.deadlineMs): FolioRestClient {
   const { servers, ca } = resolveServers(options);
-  return new FolioRestClient({
+  const blocked = servers.filter((server) => isBlockedPort(Number(originOf(server).port)));
+  // No node will ever answer at a blocked port, so there is nothing to wait for.
+  const isBlocked = blocked.length === servers.length;
+  const settings = {
     servers,
     deadlineMs: options.deadline ?? presetMs,
-    retry: { waitsForNodes: options.deadline !== undefined },
+    retry: { waitsForNodes: options.deadline !== undefined && !isBlocked },
     ...credentialsOf(options),
     ...(ca === undefined ? {} : { ca }),
-  });
+  };
+  // Only `fetch` rejects such a port, and so tells the user that browsers and the clients can't use it either. And
+  // on Node.js 24.0 to 24.4, only `fetch` obeys NODE_USE_ENV_PROXY.
+  const needsFetch = blocked.length > 0 || Boolean(process.env["NODE_USE_ENV_PROXY"]);
+  return new FolioRestClient(settings, needsFetch ? trustedFetch(ca) : httpFetch(ca));
 }
 
 type Credentials = Pick<ConnectionOptions, "apiKey" | "token">;

@@ -10,7 +10,7 @@ import { formatCell } from "../output/tables.js";
 import { type ConnectionOptions, connect } from "./connection.js";
 import { type OptionsOf, optionGroup } from "./define-command.js";
 import { createFolder } from "./file-errors.js";
-import { isInteractive, requireYes } from "./prompt.js";
+import { requireConsent } from "./prompt.js";
 import { countOutcomes, describeOutcomes, groupNotes, isOutage, type Row } from "./sequence-outcomes.js";
 
 /** A command that asks for confirmation declares its own --yes. */
@@ -133,7 +133,7 @@ export async function forEach<Sequence extends Named>(
   if (run !== undefined && !options.dryRun && planned > 0) {
     if (task.question !== undefined && !options.yes) {
       print();
-      await confirm(task.question(planned));
+      await requireConsent(task.question(planned));
     }
     if (folder !== undefined) await createFolder(folder);
     await eachPlanned("finished", rows, failures, atOnce, async (sequence, row) => {
@@ -150,11 +150,6 @@ export async function forEach<Sequence extends Named>(
     : "Fix what failed before you run this again";
   const sentences = [describeOutcomes(all), task.rerunProblem?.(all) ?? advice, task.caution];
   throw new CommandFailure(first, sentences.filter(Boolean).join(". "));
-}
-
-async function confirm(question: string): Promise<void> {
-  if (isInteractive()) return requireYes(question, "nothing was changed");
-  throw new CommandFailure(exitCode.usage, "nothing was changed: pass --yes to confirm when not running in a terminal");
 }
 
 /**

@@ -4,12 +4,11 @@ import { readConfig } from "../../api-calls/format-history.js";
 import { type Resolved, resolveSettings, type Settings } from "../../api-calls/typed-counters.js";
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { propertiesOf } from "../../lib/properties.js";
 import { mapCounters, plainCounter, typedCounters } from "../../sequence/public/formats.js";
 import { connect } from "./connection.js";
 import type { ManyOptions } from "./many-sequences.js";
 import { counter } from "./option-values.js";
-import { isInteractive, requireYes } from "./prompt.js";
+import { requireConsent } from "./prompt.js";
 
 export const COUNTER_HELP = "an integer, the counter's text such as AC698, or a full number";
 
@@ -23,46 +22,33 @@ interface Typed<Value> {
   readonly plain: Value | undefined;
   /** Reads the counters in the sequence's format. */
   resolve(): Promise<Resolved<Value>>;
-  /** Replaces the usual question at a terminal. */
+  /** Replaces the usual question. */
   confirm?(value: Value, isAmbiguous: boolean): Promise<void>;
 }
 
 /** The exit codes of the rejections that a misread counter can cause. */
 const REJECTIONS: readonly number[] = [exitCode.usage, exitCode.notFound, exitCode.conflict];
 
-/**
- * Runs a command with the counters that the user typed. If digits have two readings, a terminal asks first. A script
- * with plain digits is warned afterwards, so that a failed read can't prevent its change or alter its exit code.
- */
+/** Runs a command with the counters that the user typed. Digits with two readings must be confirmed first. */
 export async function withTyped<Value>(
   { plain, resolve, confirm }: Typed<Value>,
   options: ManyOptions,
   run: (value: Value) => Promise<void>,
 ): Promise<void> {
-  if (plain === undefined || isInteractive()) {
-    const { value, warnings } = await resolve().catch((error: unknown) => {
-      // Digits need no format, and the command itself reports a missing sequence or permission more exactly.
-      const isLeftToCommand = !(error instanceof FolioError) || isRejection(error) || error.code === "FORBIDDEN";
-      if (plain === undefined || !isLeftToCommand) throw error;
-      return { value: plain, warnings: [] };
-    });
-    writeWarnings(warnings);
-    if (confirm !== undefined && isInteractive()) await confirm(value, warnings.length > 0);
-    else if (warnings.length > 0) await confirmReading(options);
-    return run(value);
-  }
-  const warn = async () => writeWarnings((await resolve().catch(() => undefined))?.warnings ?? []);
-  await run(plain).catch(async (error: unknown) => {
-    if (isRejection(error)) await warn();
-    throw error;
+  const { value, warnings } = await resolve().catch((error: unknown) => {
+    // Digits need no format, and the command itself reports a missing sequence or permission more exactly.
+    const isLeftToCommand = !(error instanceof FolioError) || isRejection(error) || error.code === "FORBIDDEN";
+    if (plain === undefined || !isLeftToCommand) throw error;
+    return { value: plain, warnings: [] };
   });
-  await warn();
+  writeWarnings(warnings);
+  if (confirm !== undefined) await confirm(value, warnings.length > 0);
+  else if (warnings.length > 0) await confirmReading(options);
+  return run(value);
 }
 
-function isRejection(error: unknown): boolean {
-  return REJECTIONS.includes(
-    error instanceof FolioError ? exitCodeOf(error.code) : Number(propertiesOf(error)["exitCode"]),
-  );
+function isRejection({ code }: FolioError): boolean {
+  return REJECTIONS.includes(exitCodeOf(code));
 }
 
 /** Like `withTyped`, for the counters among a sequence's settings. */
@@ -81,14 +67,14 @@ export function withTypedSettings(
   return withTyped({ plain, resolve }, options, run);
 }
 
-/** Whether a change may wait for the user's answer. */
-export function mayAsk({ yes, dryRun }: ManyOptions): boolean {
-  return isInteractive() && !yes && !dryRun;
+/** Whether a risky change still has to be confirmed. */
+export function needsConsent({ yes, dryRun }: ManyOptions): boolean {
+  return !yes && !dryRun;
 }
 
 /** Follows a warning about digits with two readings. @throws CommandFailure if declined */
 export async function confirmReading(options: ManyOptions): Promise<void> {
-  if (mayAsk(options)) await requireYes("Continue with the first reading?", "nothing was changed");
+  if (needsConsent(options)) await requireConsent("Continue with the first reading?");
 }
 
 export function writeWarnings(warnings: readonly string[]): void {

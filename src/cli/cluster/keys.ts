@@ -1,6 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
-import { isUnsupported } from "../../api-calls/calls.js";
 import { first, items } from "../../api-calls/pages.js";
 import type { Body } from "../../api-calls/responses.js";
 import { plainList } from "../../config/parsers.js";
@@ -42,17 +41,15 @@ const NEW_KEY_EFFECT: Effect = {
   ifUnsaved: "The key was created and can't be shown again, but `folio keys rotate NAME` creates another",
 };
 
-/** `folio keys [list|create|rotate|change|revoke]`. The former names `make` and `end` still work. */
+/** `folio keys [list|create|rotate|change|revoke]`. */
 export function keysCommand() {
   return new Command("keys")
     .description("manage API keys and their permissions (administrators)")
     .addCommand(listCommand(), { isDefault: true })
-    .addCommand(createCommand("create"))
+    .addCommand(createCommand())
     .addCommand(rotateCommand())
     .addCommand(changeCommand())
-    .addCommand(revokeCommand("revoke"))
-    .addCommand(createCommand("make"), { hidden: true })
-    .addCommand(revokeCommand("end"), { hidden: true })
+    .addCommand(revokeCommand())
     .hook("preSubcommand", rejectUnknownCommand)
     .addHelpText("after", ROLES_HELP);
 }
@@ -88,9 +85,9 @@ const addPermissionOptions = optionGroup((command: Command) =>
     .option("-y, --yes", "skip the confirmation prompt if this makes API keys mandatory"),
 );
 
-function createCommand(commandName: string) {
+function createCommand() {
   const command = addPermissionOptions(
-    defineCommand(commandName, { effect: NEW_KEY_EFFECT, exitCodes: NEW_KEY_CODES })
+    defineCommand("create", { effect: NEW_KEY_EFFECT, exitCodes: NEW_KEY_CODES })
       .description("create a client's first API key; the key is shown only once")
       .argument("<name>", "the client's name in the audit trail"),
   );
@@ -140,8 +137,8 @@ function changeCommand() {
   );
 }
 
-function revokeCommand(commandName: string) {
-  const command = defineCommand(commandName, { effect: checkFirst("keys list"), exitCodes: KEY_CHANGE_CODES })
+function revokeCommand() {
+  const command = defineCommand("revoke", { effect: checkFirst("keys list"), exitCodes: KEY_CHANGE_CODES })
     .description("revoke all keys of a client immediately")
     .argument("<name>", "the client");
   return addServerOptions(command, ["FOLIO_API_KEY=admin-demo folio keys revoke erp"]).action(async (name, options) => {
@@ -152,13 +149,9 @@ function revokeCommand(commandName: string) {
 /** Creating the first non-administrator key locks out every client without a key. @throws CommandFailure if that is declined */
 async function warnOfLockout(role: string | undefined, options: ConnectionOptions & Permissions): Promise<void> {
   if (role === undefined || role === "administrator") return;
-  const keys = await connect(options)
-    .call("listKeys", { with_keyless: true })
-    .catch((error: unknown) => {
-      if (!isUnsupported(error)) throw error;
-    });
+  const keys = await connect(options).call("listKeys", { with_keyless: true });
   // The node only sends this warning while clients can still call without a key.
-  const warning = keys?.keyless?.warning;
+  const warning = keys.keyless?.warning;
   if (warning === undefined) return;
   process.stderr.write(`Warning: ${warning}.\n`);
   if (isInteractive() && !options.yes) await requireYes("Make keys mandatory?", "nothing was changed");

@@ -1,5 +1,5 @@
 import { stat, statfs } from "node:fs/promises";
-import { type Api, isUnsupported } from "../../api-calls/calls.js";
+import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { collect, first, items, pages } from "../../api-calls/pages.js";
@@ -13,7 +13,6 @@ import type { NodeReport } from "../../doctor/node-report.js";
 import { outageVerdict, readyAddresses } from "../../doctor/outage.js";
 import { THIS_MACHINE } from "../../doctor/own-clock.js";
 import { portalNotes } from "../../doctor/portals.js";
-import { pauseNotes } from "../../doctor/restore.js";
 import { runtimeNotes } from "../../doctor/runtime.js";
 import { recheckOutage } from "../../doctor/second-look.js";
 import { formatSecurityReport, securityReport } from "../../doctor/security-report.js";
@@ -21,6 +20,7 @@ import { settingNotes } from "../../doctor/settings.js";
 import { signingKeyNotes } from "../../doctor/signing-keys.js";
 import { readStops } from "../../doctor/stops.js";
 import { readOverlaps, readTypos } from "../../doctor/typos.js";
+import { nameNotes } from "../../doctor/unclear-names.js";
 import { readOpenEnds } from "../../doctor/unfinished-imports.js";
 import { ARCHIVE } from "../../lib/advice.js";
 import { ChoiceNeeded } from "../../lib/recovery-errors.js";
@@ -85,7 +85,6 @@ export function doctorCommand() {
       ...(hasResumed ? [RESUMED] : []),
       ...archiveNotes(reports),
       ...settingNotes(reports),
-      ...pauseNotes(reports),
       ...signingKeyNotes(reports),
       ...accessNotes(reports).map(formatFinding),
       ...callerNotes(reports),
@@ -136,14 +135,15 @@ function connectUntil(options: ConnectionOptions, endsAt: number): Api {
 }
 
 /** Runs the checks at once, so that a slow one doesn't use up the others' time. */
-async function checkNumbers(client: Api, reports: readonly NodeReport[]) {
+async function checkNumbers(client: Api, _reports: readonly NodeReport[]) {
   const notes: Record<"repeats" | "stops" | "typos", string[]> = { repeats: [], stops: [], typos: [] };
-  const [ofTenants, ofPortals, ...findings] = await Promise.all([
+  const [ofTenants, ofNames, ofPortals, ...findings] = await Promise.all([
     tenantNotes(client),
+    nameNotes(client),
     portalNotes(client),
     numbersIssuedTwice(client, notes.repeats),
     // Sequences that will soon reject draws, because their numbers run out or their validity ends.
-    readStops(client, reports, notes.stops),
+    readStops(client, notes.stops),
     // Sequences that can issue the same number. This check and those below ignore a key that can't read all sequences,
     // because the check for numbers issued twice already reports it.
     readOverlaps(client, FORBIDDEN),
@@ -151,7 +151,7 @@ async function checkNumbers(client: Api, reports: readonly NodeReport[]) {
     // Imports that were begun and never finished.
     readOpenEnds(client, FORBIDDEN),
   ]);
-  return { findings: findings.flat(), notes: [...ofTenants, ...ofPortals, ...Object.values(notes).flat()] };
+  return { findings: findings.flat(), notes: [...ofTenants, ...ofNames, ...ofPortals, ...Object.values(notes).flat()] };
 }
 
 /**
@@ -186,7 +186,7 @@ async function tenantNotes(client: Api): Promise<string[]> {
     const findings = tenantFindings(ids, ids, open !== undefined);
     return findings.slice(0, NOTES_MAX).map(({ message }) => message);
   } catch (error) {
-    return isUnsupported(error) ? [] : [`couldn't check the tenants' ids: ${errorText(error)}`];
+    return [`couldn't check the tenants' ids: ${errorText(error)}`];
   }
 }
 
@@ -232,7 +232,6 @@ async function numbersIssuedTwice(client: Api, notes: string[]): Promise<readonl
     }
     return findings;
   } catch (error) {
-    if (isUnsupported(error)) return [];
     const problem = `couldn't check for numbers issued twice: ${errorText(error)}`;
     return [
       ...findings,

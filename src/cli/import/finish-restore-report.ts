@@ -1,12 +1,12 @@
 // What `folio finish-restore` prints.
 
 import type { Body } from "../../api-calls/responses.js";
-import { seriesName } from "../../imports/importing/plan.js";
-import { describeDates } from "../../imports/importing/preview.js";
-import { FINDING_TEXTS, type Finding } from "../../imports/reconciling/findings.js";
-import { REPAIR_KINDS, type Repair, type RepairKind } from "../../imports/restoring/repairs.js";
-import type { Review } from "../../imports/restoring/review.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
+import { seriesName } from "../../lists/importing/plan.js";
+import { describeDates } from "../../lists/importing/preview.js";
+import { FINDING_TEXTS, type Finding } from "../../lists/reconciling/findings.js";
+import { REPAIR_KINDS, type Repair, type RepairKind } from "../../lists/restoring/repairs.js";
+import type { Review } from "../../lists/restoring/review.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
 import { type Listing, type OutputFormat, writeLine, writeListing } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
 import { warn } from "./list-options.js";
@@ -14,6 +14,7 @@ import { findingJson } from "./reconcile.js";
 
 /** Of each kind of difference, the text shows this many. JSON has more. */
 const SHOWN_MAX = 10;
+const RESTARTS_SHOWN_MAX = 100;
 
 type Pending = Pick<Body<"getSkipping">, "counters" | "more">;
 
@@ -23,6 +24,8 @@ const SEQUENCES: Listing = {
   names: ["prefix", "rows", "to_import", "to_void", "to_redate", "differences", "agrees"],
 };
 
+export const ENDED_MEANWHILE = "The skipping was ended while this command ran, so draws have resumed.";
+
 /** Prints text as the command goes on, or JSON or CSV at its end. */
 export class RestoreReport {
   readonly #lines: string[] = [];
@@ -30,6 +33,8 @@ export class RestoreReport {
   #planned: readonly Review[] = [];
   #checked: ReadonlyMap<string, Review> | undefined;
   #pending: Pending | undefined;
+  /** Undefined without --except. */
+  #unchecked: number | undefined;
 
   constructor(readonly output: OutputFormat) {}
 
@@ -51,6 +56,31 @@ export class RestoreReport {
         : []),
       ...(pending === undefined ? [] : skippingWarnings(pending, reviews)),
     ]);
+  }
+
+  /** Says what --except leaves out. @param restarts the sequences that may have begun a counter after the backup */
+  except(unchecked: number, restarts: readonly string[]): void {
+    this.#unchecked = unchecked;
+    this.note(`Because of --except, ${describeUnchecked(unchecked)}.`);
+    if (restarts.length === 0) return;
+    this.note(
+      "Warning: these excepted sequences may have begun a counter after the backup. Once the skipping ends, such a counter would start again, and repeat its numbers, unless a list has them:",
+    );
+    for (const restart of restarts.slice(0, RESTARTS_SHOWN_MAX)) this.note(`  ${restart}`);
+    if (restarts.length > RESTARTS_SHOWN_MAX) this.note(`  … and ${restarts.length - RESTARTS_SHOWN_MAX} more`);
+  }
+
+  get unchecked(): number {
+    return this.#unchecked ?? 0;
+  }
+
+  /** The verdict if nothing differs. It claims only what was checked. */
+  get agreement(): string {
+    const count = this.#planned.reduce((sum, review) => sum + this.#latest(review).awaited, 0);
+    const rows = count === 1 ? "was drawn for a row that still waits" : "were drawn for rows that still wait";
+    const awaited = count === 0 ? "" : ` ${counted(count, "number")} ${rows}.`;
+    if (this.#unchecked === undefined) return `All lists agree with Folio.${awaited}`;
+    return `The listed numbers agree with Folio.${awaited} Because of --except, ${describeUnchecked(this.#unchecked)}.`;
   }
 
   /** The user must see the preview before the question, whatever the format. */
@@ -78,7 +108,7 @@ export class RestoreReport {
     const body = { agrees, written: this.#checked !== undefined, skipping_ended: hasEnded, sequences };
     writeListing(
       this.output,
-      { ...body, pending_counters: counters, more_pending: more, notes: this.#notes },
+      { ...body, unchecked: this.unchecked, pending_counters: counters, more_pending: more, notes: this.#notes },
       SEQUENCES,
     );
     if (this.output === "csv") warn(this.#lines);
@@ -99,15 +129,20 @@ export class RestoreReport {
     return { import: count("import"), void: count("void"), redate: count("redate") };
   }
 
+  #latest(planned: Review): Review {
+    return this.#checked?.get(planned.prefix) ?? planned;
+  }
+
   #toJson(planned: Review) {
     const { prefix, rows, closedRows, repairs } = planned;
-    const now = this.#checked?.get(prefix) ?? planned;
+    const now = this.#latest(planned);
     const { differences } = now;
     const made = this.#made(planned);
     return {
       prefix,
       rows,
       rows_in_closed_periods: closedRows,
+      drawn_for_waiting_rows: now.awaited,
       to_import: repairs.counts.import,
       to_void: repairs.counts.void,
       to_redate: repairs.counts.redate,
@@ -136,6 +171,10 @@ function isQuiet({ repairs, differences, warnings }: Review): boolean {
 
 function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+export function describeUnchecked(count: number): string {
+  return `${counted(count, "number")} ${count === 1 ? "wasn't" : "weren't"} checked`;
 }
 
 function reviewLines({ prefix, rows, closedRows, repairs, differences, warnings }: Review): readonly string[] {

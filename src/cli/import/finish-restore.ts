@@ -3,12 +3,14 @@ import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { collect, items } from "../../api-calls/pages.js";
-import { ApplicationLists } from "../../imports/restoring/application-lists.js";
-import { findRestore } from "../../imports/restoring/open-months.js";
-import { type Repair, repair } from "../../imports/restoring/repairs.js";
-import { PART_ROWS, type Review, reviewSequence } from "../../imports/restoring/review.js";
-import { Spool } from "../../imports/restoring/spool.js";
-import { encodingHint } from "../../imports/spreadsheet/encoding.js";
+import { ApplicationLists } from "../../lists/restoring/application-lists.js";
+import { isExcepted, type ListedDefinition, possibleRestarts } from "../../lists/restoring/exceptions.js";
+import { findRestore } from "../../lists/restoring/open-months.js";
+import { type Repair, repair } from "../../lists/restoring/repairs.js";
+import { PART_ROWS, type Review, reviewSequence } from "../../lists/restoring/review.js";
+import { shareReads } from "../../lists/restoring/shared-reads.js";
+import { Spool } from "../../lists/restoring/spool.js";
+import { encodingHint } from "../../lists/spreadsheet/encoding.js";
 import { ANY, isPrefix, selects, sortKey } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrTime, noteZone, withDates } from "../base/dates.js";
@@ -17,7 +19,13 @@ import { isInteractive, requireYes } from "../base/prompt.js";
 import { REPEATABLE_WRITE } from "../effects.js";
 import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
 import { Progress } from "../output/progress.js";
-import { describeRepairs, RestoreReport, whyUnfinished } from "./finish-restore-report.js";
+import {
+  describeRepairs,
+  describeUnchecked,
+  ENDED_MEANWHILE,
+  RestoreReport,
+  whyUnfinished,
+} from "./finish-restore-report.js";
 import {
   addTextOptions,
   connectForList,
@@ -42,7 +50,7 @@ function declareFinishRestore() {
     .description(
       "after a restore or recovery, compare your applications' lists with Folio, import what was lost, and end the skipping (administrators)",
     )
-    .argument("<files...>", "each application's complete list, with the columns of docs/examples/export.sql")
+    .argument("<files...>", "each application's complete list, as folio table list writes it")
     .option("-y, --yes", "don't ask for confirmation; required in scripts")
     .option(
       "--except <sequences>",
@@ -98,16 +106,24 @@ async function finishRestore(paths: readonly string[], options: FinishOptions): 
   try {
     for (const path of paths) {
       const name = displayName(path);
-      const { count, assumedEncoding } = await withFileName(path, () => lists.add(path, name));
-      job.report.note(`${name}: ${count} ${count === 1 ? "row" : "rows"}`);
+      const { count, waiting, assumedEncoding } = await withFileName(path, () => lists.add(path, name));
+      job.report.note(`${name}: ${describeRows(count, waiting)}`);
       if (assumedEncoding !== undefined) job.report.note(`${name}: ${encodingHint(assumedEncoding)}`);
     }
-    const reviews = await reviewAll(job, await choosePrefixes(job));
+    const { except = [] } = options;
+    const known = (await collect(items(client, "listSequences", { with_status: except.length > 0 }))).entries;
+    const reviews = await reviewAll(job, choosePrefixes(job, known), known);
     job.report.preview(reviews, isSkipping ? pending : undefined);
+    if (except.length > 0)
+      job.report.except(countUnchecked(known, reviews), isSkipping ? possibleRestarts(except, known) : []);
     await (dryRun ? endDryRun(job, reviews) : finish(job, reviews));
   } finally {
     for (const spool of [lists, ...job.spools]) spool.close();
   }
+}
+
+function describeRows(numbered: number, waiting: number): string {
+  return `${numbered} ${numbered === 1 ? "row" : "rows"}${waiting === 0 ? "" : `, and ${waiting} waiting`}`;
 }
 
 interface Job {
@@ -119,24 +135,29 @@ interface Job {
   readonly report: RestoreReport;
 }
 
-function isExcepted({ except = [] }: FinishOptions, prefix: string): boolean {
-  return except.some((pattern) => selects(pattern, prefix));
-}
-
 /** Every sequence that has rows, or whose numbers must be in a list. */
-async function choosePrefixes({ client, options, lists, report }: Job): Promise<readonly string[]> {
-  const known = (await collect(items(client, "listSequences", {}))).entries.map(({ prefix }) => prefix);
-  const all = [...new Set([...known, ...lists.prefixes])].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
-  for (const pattern of options.except ?? []) {
+function choosePrefixes({ options, lists, report }: Job, known: readonly ListedDefinition[]): readonly string[] {
+  const { except = [] } = options;
+  const prefixes = new Set([...known.map(({ prefix }) => prefix), ...lists.prefixes]);
+  const all = [...prefixes].sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1));
+  for (const pattern of except) {
     if (!all.some((prefix) => selects(pattern, prefix)))
       report.note(`Warning: --except ${pattern} matches no sequence.`);
   }
-  return all.filter((prefix) => lists.countOf(prefix) > 0 || !isExcepted(options, prefix));
+  return all.filter((prefix) => lists.countOf(prefix) > 0 || !isExcepted(except, prefix));
 }
 
+/** An excepted sequence without rows isn't read at all, so every number that it has issued counts. */
+function countUnchecked(known: readonly ListedDefinition[], reviews: readonly Review[]): number {
+  const reviewed = new Map(reviews.map(({ prefix, unchecked }) => [prefix, unchecked]));
+  return known.reduce((sum, { prefix, status }) => sum + (reviewed.get(prefix) ?? status?.total_generated ?? 0), 0);
+}
+
+/** @param known definitions that were just read */
 async function reviewAll(
   { client, options, isSkipping, lists, spools }: Job,
   prefixes: readonly string[],
+  known: readonly ListedDefinition[] = [],
 ): Promise<Review[]> {
   const spool = new Spool<Repair>();
   spools.push(spool);
@@ -149,6 +170,7 @@ async function reviewAll(
   };
   const downloader = connect(options, IMPORT_DEADLINE_MS);
   const restoreId = isSkipping ? await findRestore(client) : undefined;
+  const reader = await shareReads(client, known);
   const reviews = new Map<string, Review>();
   const review = async (prefix: string) => {
     const { to: asOf } = await withDates(prefix, { ...options, ...(options.asOf && { to: options.asOf }) });
@@ -161,10 +183,10 @@ async function reviewAll(
       restoreId,
       asOf,
       onRead,
-      isExcepted: isExcepted(options, prefix),
+      isExcepted: isExcepted(options.except ?? [], prefix),
       partRows: PART_ROWS,
     };
-    reviews.set(prefix, await reviewSequence(client, prefix, settings));
+    reviews.set(prefix, await reviewSequence(reader, prefix, settings));
     if (lists.countOf(prefix) <= PART_ROWS) onRead(lists.countOf(prefix));
   };
   await eachSequence(prefixes, (prefix) => lists.countOf(prefix), review);
@@ -193,12 +215,27 @@ async function eachSequence<Item>(
   for (const item of all) if (!isSmall(item)) await work(item);
 }
 
-function endDryRun({ report, isSkipping }: Job, reviews: readonly Review[]): void {
+/** Another run may have ended the skipping since this one began. */
+async function hasEndedMeanwhile({ client, isSkipping }: Job): Promise<boolean> {
+  if (!isSkipping) return false;
+  // Unlike a node's status, this is never out of date. Only a dry run may have a key that can't read it.
+  const current = await unless(FORBIDDEN, client.call("getSkipping", {}));
+  return !(current?.skipping ?? (await client.call("getCluster", {})).skipping !== undefined);
+}
+
+async function differenceFailure(job: Job, reviews: readonly Review[]): Promise<CommandFailure> {
+  const hasEnded = await hasEndedMeanwhile(job);
+  const why = whyUnfinished(reviews, { isSkipping: job.isSkipping && !hasEnded });
+  return new CommandFailure(exitCode.conflict, hasEnded ? `${why} ${ENDED_MEANWHILE}` : why);
+}
+
+async function endDryRun(job: Job, reviews: readonly Review[]): Promise<void> {
+  const { report, isSkipping } = job;
   const repairs = describeRepairs(reviews);
   const differs = reviews.some(({ differences }) => !differences.isEmpty);
   // A cluster that wasn't restored has lost nothing, so whatever a restore would write is a fault of the lists.
   const isWrong = !isSkipping && repairs !== "";
-  const agreed = repairs === "" ? "All lists agree with Folio." : `Without --dry-run, this would ${repairs}.`;
+  const agreed = repairs === "" ? report.agreement : `Without --dry-run, this would ${repairs}.`;
   report.end({
     verdict: `Nothing was changed.${differs || isWrong ? "" : ` ${agreed}`}`,
   });
@@ -206,7 +243,7 @@ function endDryRun({ report, isSkipping }: Job, reviews: readonly Review[]): voi
     const problem = `the lists differ from Folio. After a restore, they would ${repairs}`;
     throw new CommandFailure(exitCode.conflict, `${problem}. Check the query, and pass --as-of if clients are drawing`);
   }
-  if (differs) throw new CommandFailure(exitCode.conflict, whyUnfinished(reviews, { isSkipping }));
+  if (differs) throw await differenceFailure(job, reviews);
 }
 
 async function finish(job: Job, planned: readonly Review[]): Promise<void> {
@@ -222,19 +259,31 @@ async function finish(job: Job, planned: readonly Review[]): Promise<void> {
   const reviews = repairs === "" ? planned : await repairAll(job, planned);
   if (reviews.some(({ differences, repairs }) => !differences.isEmpty || !repairs.isEmpty)) {
     report.end({});
-    throw new CommandFailure(exitCode.conflict, whyUnfinished(reviews, { isSkipping: true }));
+    throw await differenceFailure(job, reviews);
   }
+  if (!mayEnd && (await hasEndedMeanwhile(job)))
+    return report.end({ verdict: `${report.agreement} ${ENDED_MEANWHILE}` });
   if (options.keepPaused) {
     const next = "The skipping goes on: run this again without --keep-paused to end it.";
-    return report.end({ verdict: `All lists agree with Folio. ${next}` });
+    return report.end({ verdict: `${report.agreement} ${next}` });
   }
   if (!options.yes && !mayEnd) {
     report.end({});
     throw new CommandFailure(exitCode.conflict, NOT_ASKED);
   }
-  const request = { reason: "all lists agree", client_id: options.clientId };
+  const request = { reason: auditReason(job), client_id: options.clientId };
   await client.call("endSkipping", request, { repeatability: "idempotent" });
-  report.end({ hasEnded: true, verdict: "All lists agree with Folio. The skipping has ended." });
+  report.end({ hasEnded: true, verdict: `${report.agreement} The skipping has ended.` });
+}
+
+/** Keeps the reason within the API's limit, however many sequences are excepted. */
+const EXCEPTED_CHARACTERS_MAX = 400;
+
+function auditReason({ options: { except }, report }: Job): string {
+  if (except === undefined) return "all lists agree";
+  const all = except.join(",");
+  const named = all.length > EXCEPTED_CHARACTERS_MAX ? `${all.slice(0, EXCEPTED_CHARACTERS_MAX)}…` : all;
+  return `the listed numbers agree; ${describeUnchecked(report.unchecked)}, because of --except ${named}`;
 }
 
 /** Makes the repairs, and then compares their sequences again. @returns the state of all sequences afterwards */

@@ -3,12 +3,13 @@ import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, errorCause, FORBIDDEN } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
-import { findLostRange, voidAdvice } from "../../imports/after-restore.js";
-import { continuationAdvice } from "../../imports/deleted.js";
-import type { SeriesList } from "../../imports/importing/group-by-series.js";
-import { type LostId, roundedIds } from "../../imports/importing/lost-ids.js";
-import { findProblem, type ImportPlan, type ImportRun } from "../../imports/importing/plan.js";
-import { planList } from "../../imports/importing/plan-list.js";
+import { findLostRange, voidAdvice } from "../../lists/after-restore.js";
+import { continuationAdvice } from "../../lists/deleted.js";
+import type { SeriesList } from "../../lists/importing/group-by-series.js";
+import { type LostId, roundedIds } from "../../lists/importing/lost-ids.js";
+import { movedDateNotes, zoneProblem } from "../../lists/importing/moved-dates.js";
+import { findProblem, type ImportPlan, type ImportRun } from "../../lists/importing/plan.js";
+import { planList } from "../../lists/importing/plan-list.js";
 import {
   correctionLines,
   correctionWarnings,
@@ -22,16 +23,16 @@ import {
   planLines,
   skippedLines,
   sourceLines,
-} from "../../imports/importing/preview.js";
-import { type Counts, dryRunImport, type Sender } from "../../imports/importing/send.js";
-import { nearMissesJson, nearMissProblem } from "../../imports/near-misses.js";
-import { fileNames, type JoinedList } from "../../imports/read-files.js";
-import type { Finding } from "../../imports/reconciling/findings.js";
-import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
-import { type Tally, withLeftOut } from "../../imports/tally.js";
-import { creationLines, readSingleTarget, readTarget, type Target } from "../../imports/target.js";
-import { type UnfinishedImport, unfinishedLines } from "../../imports/unfinished.js";
+} from "../../lists/importing/preview.js";
+import { type Counts, dryRunImport, type Sender } from "../../lists/importing/send.js";
+import { nearMissesJson, nearMissProblem } from "../../lists/near-misses.js";
+import { fileNames, type JoinedList } from "../../lists/read-files.js";
+import type { Finding } from "../../lists/reconciling/findings.js";
+import { readDocumentUse } from "../../lists/reconciling/issued-numbers.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
+import { type Tally, withLeftOut } from "../../lists/tally.js";
+import { creationLines, readSingleTarget, readTarget, type Target } from "../../lists/target.js";
+import { type UnfinishedImport, unfinishedLines } from "../../lists/unfinished.js";
 import { CLOSING_MODES, type Definition, daysOfPeriod, dayText } from "../../sequence/public/definitions.js";
 import { localName, tenantOf } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
@@ -117,10 +118,11 @@ async function importNumbers(prefix: string, path: string, more: readonly string
   };
   const report = (outcome: Outcome) => {
     if (output === "table") return;
-    const remarks = [...dateLines(plan, target.today), ...documentLines(plan, list)];
+    const remarks = [...dateLines(plan, target.today), ...movedDateNotes(target, plan), ...documentLines(plan, list)];
     const notes = [...creation, ...list.notes, ...remarks, ...outcomeLines(target, plan, outcome)];
     writeListing(output, { prefix, ...toJson(plan, outcome), ...sourceJson(list), notes }, SERIES);
-    const leftOut = output === "csv" ? [...list.notes, ...leftOutLines(plan.tally)] : [];
+    const leftOut =
+      output === "csv" ? [...list.notes, ...movedDateNotes(target, plan), ...leftOutLines(plan.tally)] : [];
     warn([
       ...idWarnings(plan.runs),
       ...(isWritten ? [] : nearMissWarnings(plan)),
@@ -128,10 +130,14 @@ async function importNumbers(prefix: string, path: string, more: readonly string
       ...leftOut,
     ]);
   };
-  show(planLines(plan, list, target.today, true));
+  show([...planLines(plan, list, target.today, true), ...movedDateNotes(target, plan)]);
   // The import stops if the list contradicts itself, if it shows that a restore lost a granted range, or if it has
   // "misfits": numbers that don't belong to the sequence.
-  const problem = findProblem(plan) ?? (await findLostRange(client, prefix, plan.tally)) ?? findMisfits(plan, options);
+  const problem =
+    findProblem(plan) ??
+    (await findLostRange(client, prefix, plan.tally)) ??
+    findMisfits(plan, options) ??
+    (isWritten ? zoneProblem(target, plan) : undefined);
   if (problem !== undefined) {
     report(NOT_CHECKED);
     throw new CommandFailure(exitCode.usage, `${fileNames(list)}: ${problem}`);
@@ -220,7 +226,8 @@ async function importTenants(pattern: string, paths: readonly string[], given: I
 
 async function prepareTenant(client: Api, target: Target, list: JoinedList, options: ImportOptions, note: Note) {
   const plan = await withFileName(fileNames(list), () => planList(client, target, list, options));
-  note([...creationLines(target.config), ...planLines(plan, list, target.today, false)], toJson(plan, NOT_CHECKED));
+  const lines = [...planLines(plan, list, target.today, false), ...movedDateNotes(target, plan)];
+  note([...creationLines(target.config), ...lines], toJson(plan, NOT_CHECKED));
   const [misfit] = plan.misfits;
   const example =
     misfit === undefined || (options.skipOthers && plan.series.length > 0)
@@ -229,7 +236,8 @@ async function prepareTenant(client: Api, target: Target, list: JoinedList, opti
   const problem =
     findProblem(plan) ??
     (await findLostRange(client, target.config.prefix, plan.tally)) ??
-    findMisfits(plan, options)?.concat(example);
+    findMisfits(plan, options)?.concat(example) ??
+    (options.write ? zoneProblem(target, plan) : undefined);
   if (problem !== undefined) throw new CommandFailure(exitCode.usage, problem);
   const { expected, write } = await prepare(client, target, list, plan, options, note);
   const { counts, corrections, closed } = expected;
@@ -392,8 +400,6 @@ function sourceJson(list: JoinedList): object {
     ...columnsJson(list),
     sheets: sheets.map(({ name, isRead, isHidden }) => ({ name, read: isRead, hidden: isHidden })),
     assumed_encoding: assumedEncoding ?? null,
-    // Always null, and only kept for scripts that read it. An unreadable date now stops the import with an error.
-    date_fault: null,
   };
 }
 

@@ -1,4 +1,4 @@
-import type { JoinedList, ReadOptions } from "../../imports/read-files.js";
+import type { JoinedList, ReadOptions } from "../../lists/read-files.js";
 import { exitWithSignal, stopSignals } from "../base/signals.js";
 
 /** Waits for an import, and says what is left to do if a signal ends it. */

@@ -3,29 +3,28 @@ import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { waitingForRateLimit } from "../../api-calls/rate-limit.js";
-import { COLUMN_ROLES, type ColumnRole } from "../../imports/number-lists/column-names.js";
-import { DATE_ORDERS } from "../../imports/number-lists/parse-date.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { COLUMN_ROLES, type ColumnRole } from "../../lists/number-lists/column-names.js";
+import { DATE_ORDERS } from "../../lists/number-lists/parse-date.js";
 import {
   type Answer,
   answerFlags,
   ListQuestion,
   type Question,
   withAnswer,
-} from "../../imports/number-lists/question.js";
-import { NoRows } from "../../imports/number-lists/table.js";
+} from "../../lists/number-lists/question.js";
+import { NoRows } from "../../lists/number-lists/table.js";
 import {
-  emptyList,
   type JoinedList,
   type ListedSequence,
   type ListFile,
   type ReadOptions,
   readListFiles,
-} from "../../imports/read-files.js";
-import type { MonthExport } from "../../imports/reconciling/period-numbers.js";
-import { ListError } from "../../imports/spreadsheet/errors.js";
-import { LIST_BYTES_MAX, readListFile } from "../../imports/spreadsheet/read-file.js";
-import { SPLIT_ADVICE } from "../../imports/spreadsheet/rows.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
+} from "../../lists/read-files.js";
+import type { MonthExport } from "../../lists/reconciling/period-numbers.js";
+import { ListError } from "../../lists/spreadsheet/errors.js";
+import { LIST_BYTES_MAX, readListFile } from "../../lists/spreadsheet/read-file.js";
+import { SPLIT_ADVICE } from "../../lists/spreadsheet/rows.js";
 import { type ConnectionOptions, connect } from "../base/connection.js";
 import { optionGroup } from "../base/define-command.js";
 import { ask, isInteractive } from "../base/prompt.js";
@@ -120,17 +119,12 @@ function toFailure(error: ListError): CommandFailure {
   return new (error instanceof NoRows ? EmptyFiles : CommandFailure)(exitCode.usage, error.message);
 }
 
-export interface ListOptions extends ReadOptions {
-  /** The user says that the list has everything, so one without rows says that there is nothing. */
-  readonly complete?: true;
-}
-
 /**
  * Reads the files. At a terminal it asks about each ambiguity; a script gets an error that names the option.
  * @returns the list, and the options with the answers added
  * @throws CommandFailure that names the file
  */
-export async function readList<Options extends ListOptions>(
+export async function readList<Options extends ReadOptions>(
   paths: readonly string[],
   sequence: ListedSequence,
   given: Options,
@@ -140,7 +134,6 @@ export async function readList<Options extends ListOptions>(
     try {
       return { list: await readListFiles(files, sequence, options), options };
     } catch (error) {
-      if (error instanceof NoRows && options.complete) return { list: emptyList(files), options };
       if (!(error instanceof ListError)) throw error;
       const answer = error instanceof ListQuestion && isInteractive() ? await askUser(error.question) : undefined;
       if (answer === undefined) throw toFailure(error);

@@ -1,22 +1,29 @@
+import { Option } from "@commander-js/extra-typings";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { readFormats } from "../../api-calls/format-history.js";
-import { describeDates, sourceLines } from "../../imports/importing/preview.js";
-import { nearMissesJson } from "../../imports/near-misses.js";
-import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../imports/read-files.js";
-import { type CompareOptions, compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
-import { describeOmissions, type Omission, sortOmissions, UNCOUNTED } from "../../imports/reconciling/coverage.js";
-import type { Finding } from "../../imports/reconciling/findings.js";
+import { describeDates, sourceLines } from "../../lists/importing/preview.js";
+import { nearMissesJson } from "../../lists/near-misses.js";
+import { fileNames, type JoinedList, type ListedSequence, withDocumentColumns } from "../../lists/read-files.js";
+import {
+  type CompareOptions,
+  compareList,
+  describeFinding,
+  tabulated,
+  withCompleteness,
+} from "../../lists/reconciling/compare.js";
+import { describeOmissions, type Omission, sortOmissions, UNCOUNTED } from "../../lists/reconciling/coverage.js";
+import type { Finding } from "../../lists/reconciling/findings.js";
 import {
   type ComparedPeriod,
   describePeriod,
   distinctPeriods,
   whyWrongPeriod,
-} from "../../imports/reconciling/period-check.js";
-import type { Reconciliation } from "../../imports/reconciling/reconcile.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
-import { withLeftOut } from "../../imports/tally.js";
-import { readComparedSequence } from "../../imports/target.js";
+} from "../../lists/reconciling/period-check.js";
+import type { Reconciliation } from "../../lists/reconciling/reconcile.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
+import { withLeftOut } from "../../lists/tally.js";
+import { readComparedSequence } from "../../lists/target.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrTime, noteZone, period, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
@@ -49,7 +56,7 @@ function declareReconcile() {
     )
     .option(
       "--period <period>",
-      "the year, quarter, month, week or day that the list covers, such as 2026-02; it must have every number with such a document date, for the sites in it",
+      "the year, quarter, month, week or day that the list covers, such as 2026-02; it must have every number with such a document date",
       period,
     )
     .option(
@@ -58,7 +65,13 @@ function declareReconcile() {
     )
     .option(
       "--complete",
-      "the list has every number in use, within --period if given: a tenant, site or year without rows is a difference, and a list with only a header is accepted",
+      "the list has every number in use: a tenant, site or year without rows is a difference, and a list with only a header is accepted; the default with --period",
+    )
+    .addOption(
+      new Option(
+        "--partial",
+        "with --period, only expect the numbers of the tenants and sites that have rows",
+      ).conflicts("complete"),
     )
     .option("--no-documents", "don't compare documents")
     .option("--no-dates", "don't compare dates")
@@ -68,7 +81,8 @@ function declareReconcile() {
     "folio reconcile INV export.xlsx --number-column Belegnummer --as-of 2027-01-01T00:00:00Z",
     "folio reconcile INV ledger-february.csv --period 2026-02 --period-only --skip-others",
     "folio reconcile '*:INV' all-customers.csv --tenant-column Company",
-    "folio reconcile '*:INV' december.csv --tenant-column Company --period 2026-12 --complete",
+    "folio reconcile '*:INV' december.csv --tenant-column Company --period 2026-12",
+    "folio reconcile INV berlin-december.csv --period 2026-12 --partial",
   ]);
 }
 
@@ -82,8 +96,9 @@ async function reconcile(
   prefix: string,
   path: string,
   more: readonly string[],
-  given: ReconcileOptions,
+  typed: ReconcileOptions,
 ): Promise<void> {
+  const given = withCompleteness(typed);
   if (given.periodOnly && given.period === undefined)
     throw new CommandFailure(exitCode.usage, "--period-only needs --period, such as --period 2026-02");
   noteZone(given.asOf);

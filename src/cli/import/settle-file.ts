@@ -7,10 +7,10 @@ import { type ExitCode, exitCode, exitCodeOf } from "../../api-calls/exit-code.j
 import { readFormats } from "../../api-calls/format-history.js";
 import { list as listIn, property } from "../../api-calls/json.js";
 import { FolioError } from "../../client/error.js";
-import { sourceLines } from "../../imports/importing/preview.js";
-import { readDashTwins } from "../../imports/other-formats.js";
-import { documentColumns, fileNames, type JoinedList, type ListedSequence } from "../../imports/read-files.js";
-import { readDocumentUse } from "../../imports/reconciling/issued-numbers.js";
+import { sourceLines } from "../../lists/importing/preview.js";
+import { readDashTwins } from "../../lists/other-formats.js";
+import { documentColumns, fileNames, type JoinedList, type ListedSequence } from "../../lists/read-files.js";
+import { readDocumentUse } from "../../lists/reconciling/issued-numbers.js";
 import {
   type Action,
   type Cause,
@@ -18,10 +18,10 @@ import {
   type NumberRows,
   type PlannedNumber,
   planNumber,
-} from "../../imports/settling/plan.js";
-import { changedRanges, rangeLines, rangesJson } from "../../imports/settling/ranges.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
-import { type Tally, withLeftOut } from "../../imports/tally.js";
+} from "../../lists/settling/plan.js";
+import { changedRanges, rangeLines, rangesJson } from "../../lists/settling/ranges.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
+import { type Tally, withLeftOut } from "../../lists/tally.js";
 import type { ConnectionOptions } from "../base/connection.js";
 import { type OptionsOf, optionGroup } from "../base/define-command.js";
 import { type AuthorOptions, authorFields } from "../base/scope-options.js";

@@ -4,16 +4,16 @@ import { exitCode } from "../../api-calls/exit-code.js";
 import { formatKey, parseDefinition } from "../../api-calls/format-history.js";
 import { first, items } from "../../api-calls/pages.js";
 import type { Definition } from "../../api-calls/responses.js";
-import { hasNumber } from "../../imports/match-numbers.js";
-import type { ListedNumber } from "../../imports/number-lists/number-list.js";
-import { answerFlags } from "../../imports/number-lists/question.js";
-import { readDashTwins } from "../../imports/other-formats.js";
-import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } from "../../imports/read-files.js";
-import { abridge, type Line } from "../../imports/spreadsheet/rows.js";
-import { Tally } from "../../imports/tally.js";
-import { findMisspeltTenants } from "../../imports/target.js";
+import { hasNumber } from "../../lists/match-numbers.js";
+import type { ListedNumber } from "../../lists/number-lists/number-list.js";
+import { answerFlags } from "../../lists/number-lists/question.js";
+import { readDashTwins } from "../../lists/other-formats.js";
+import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } from "../../lists/read-files.js";
+import { abridge, type Line } from "../../lists/spreadsheet/rows.js";
+import { Tally } from "../../lists/tally.js";
+import { findMisspeltTenants } from "../../lists/target.js";
 import { ANY, isPattern, isTenant, localName, tenantOf, withTenant } from "../../sequence/public/names.js";
-import { type ListOptions, readList } from "./list-options.js";
+import { readList } from "./list-options.js";
 
 /**
  * At most this many of the tenants' own formats are used to find the number column. Each tenant's rows are then parsed
@@ -52,7 +52,7 @@ export async function requireOwnNumbers(client: Api, prefix: string): Promise<vo
  * can't be used. If the list is complete, the tenants that it lacks get an empty one.
  * @throws CommandFailure if the list can't be read, or a number has no tenant
  */
-export async function readTenantLists<Options extends ListOptions>(
+export async function readTenantLists<Options extends ReadOptions>(
   client: Api,
   pattern: string,
   paths: readonly string[],
@@ -104,7 +104,7 @@ async function readShared(client: Api, name: string, copies: ReadonlyMap<string,
   const shared = await unless(copies.size > 0 ? ["NOT_FOUND", "FORBIDDEN"] : [], read);
   const [first, ...others] = [...(shared?.per_tenant ? [shared] : []), ...copies.values()];
   if (first === undefined) {
-    const message = `${name} isn't shared with tenants: run folio config set ${name} --per-tenant first`;
+    const message = `${name} isn't shared with tenants: run folio config set ${name} --per-tenant --tenant-required first`;
     throw new CommandFailure(exitCode.notFound, message);
   }
   const main = parseDefinition(name, first);

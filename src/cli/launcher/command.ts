@@ -7,10 +7,12 @@ import {
   InvalidArgumentError,
   Option,
 } from "@commander-js/extra-typings";
+import { DEMO_ADMIN_KEY } from "../../api/auth/keyless.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { FolioError } from "../../client/error.js";
 import { FolioRestClient } from "../../client/rest/client.js";
 import { nodeEnvironment, variableNames, variableNotices } from "../../config/config.js";
+import { ConfigError } from "../../config/parsers.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { byName } from "../base/connection.js";
@@ -21,7 +23,7 @@ import { stopSignals } from "../base/signals.js";
 import { rejectUnknownCommand } from "../base/unknown-command.js";
 import { LOCAL_WRITE } from "../effects.js";
 import { LOCAL_CODES } from "../exit-codes.js";
-import { type AdminKeys, adminKey, readAdminKeys } from "./admin-keys.js";
+import { type AdminKeys, readAdminKeys } from "./admin-keys.js";
 import {
   askLauncher,
   CLUSTER_FOLDER,
@@ -42,6 +44,7 @@ import {
   SERVICE_PORTS,
   ServicePorts,
   storePorts,
+  whyPortIsBlocked,
 } from "./ports.js";
 import type { Absence } from "./readiness.js";
 import { LocalStores } from "./stores.js";
@@ -70,7 +73,7 @@ function row(cluster: LocalCluster, id: number): string {
   return `  node ${id}   REST ${cluster.rest(id)}   gRPC ${cluster.grpc(id)}   log ${cluster.logPath(id)}`;
 }
 
-function stockRows({ stores, stockOffset }: Layout): string {
+function stockRows({ stores, stockOffset }: Layout, adminKey: string): string {
   if (stores === 0) return "";
   const at = (port: number) => `http://127.0.0.1:${port}`;
   const { stock, metrics } = inventoryPorts(stockOffset);
@@ -95,14 +98,16 @@ function banner(cluster: LocalCluster, info: BannerInfo, options: Layout): strin
   const [curl, trust] = ca === undefined ? ["curl", ""] : [`curl --cacert ${ca}`, ` --ca ${ca}`];
   const json = `-H ${shellQuote("Content-Type: application/json")} -d`;
   const canFailOver = serving.length >= 3 && !/false|0/i.test(process.env["DEMO_ENABLED"] ?? "");
-  const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/dashboard?key=${adminKey}\n`;
+  const isDemoKey = admins.secret === DEMO_ADMIN_KEY;
+  const signIn = isDemoKey ? `?key=${DEMO_ADMIN_KEY}` : "";
+  const demo = `\nKill the leader and watch the numbers continue:\n  ${first}/console/#/dashboard${signIn}\n`;
   return `
 Folio is up: ${serving.length < members ? `${serving.length} of ` : ""}${formatNodeCount(members)}, one cluster. Ctrl-C stops it. Your data is kept in ${dataDir}.
 
   Console             ${first}/console/
 
 ${rows.join("\n")}
-${stockRows(options)}
+${stockRows(options, isDemoKey ? DEMO_ADMIN_KEY : "YOUR_KEY")}
   API documentation   ${first}/swagger
   Keys                draws need ${nodeEnvironment(process.env)["API_KEYS"] ? "a key from API_KEYS" : "no key"}; ${admins.description}
   Reachable from      this machine only; to allow others, see docs/security.md
@@ -153,7 +158,7 @@ function declareCluster() {
       "after",
       "\nNode i serves REST on 8079+i, gRPC on 9089+i and peers on 7069+i, all on 127.0.0.1. Other settings of a node " +
         "\n(LOG_LEVEL, API_KEYS, ELECTION_TIMEOUT_MS, ...) are taken from the environment. The administrator's key is " +
-        `${adminKey}.\nKeys in ADMIN_API_KEYS work as well.\n\n` +
+        `${DEMO_ADMIN_KEY},\nunless you set your own in ADMIN_API_KEYS.\n\n` +
         "With --stores, stock is on 8081 and its metrics on 9080, stores are on 8083 to 8086 and their pages on 3010 to " +
         `\n3013; the node ports then move up by ${NODES_MOVE_BY}.`,
     )
@@ -263,18 +268,34 @@ async function runCluster(chosen: ClusterOptions): Promise<number> {
   // With --stores, the stock service needs port 8081, which is also node 2's. So the nodes move to higher ports.
   const stockOffset = chosen.portOffset;
   const options = { ...chosen, stockOffset, portOffset: stockOffset + (chosen.stores > 0 ? NODES_MOVE_BY : 0) };
+  // Check this before the folder records the offset, which can't be changed afterwards.
+  const blocked = whyPortIsBlocked(httpPorts(options));
+  if (blocked !== undefined) {
+    process.stderr.write(`folio cluster: ${blocked}: choose another --port-offset\n`);
+    return exitCode.usage;
+  }
   try {
     const admins = readAdminKeys(nodeEnvironment(process.env));
     const members = await saveOrCheckLayout(options.dataDir, options);
     const certificates = options.tls === true ? await createCertificates(options.dataDir) : undefined;
     return await new ClusterRun({ ...options, admins }, members, certificates).untilStopped();
   } catch (error) {
-    const isUsage = error instanceof FolderFailure;
+    const isUsage = error instanceof FolderFailure || error instanceof ConfigError;
     if (!(error instanceof LaunchError || error instanceof FolioError || isUsage)) throw error;
     const hint = error instanceof PortTaken ? portAdvice(chosen) : "";
     process.stderr.write(`folio cluster: ${error.message}${hint}\n`);
     return isUsage ? exitCode.usage : exitCode.unexpected;
   }
+}
+
+/** The ports that the launcher, the commands or a browser call. */
+function httpPorts({ nodes, stores, portOffset, stockOffset }: Omit<ResolvedOptions, "admins">): readonly number[] {
+  const ofNodes = Array.from({ length: nodes }, (_, place) => localPorts(place + 1, portOffset).rest);
+  const ofStores = Array.from({ length: stores }, (_, place) => [
+    localPorts(STORE_NODES + place + 1, portOffset).rest,
+    ...Object.values(storePorts(place + 1, stockOffset)),
+  ]);
+  return [...ofNodes, ...ofStores.flat(), ...(stores > 0 ? [inventoryPorts(stockOffset).stock] : [])];
 }
 
 /** Advice for a port that is in use, usually by a cluster that was started earlier. */
@@ -425,11 +446,12 @@ class ClusterRun {
     const serving = this.#cluster.ids.filter((id) => absent.every((absence) => absence.id !== id));
     this.#phase = "serving";
     await this.#control.open();
+    const { admins } = this.#options;
     const timeZone = await fetchTimeZone(
       serving.map((id) => this.#cluster.rest(id)),
+      admins.secret,
       this.#certificates?.ca,
     );
-    const { admins } = this.#options;
     const info = { serving, timeZone, certs: this.#certificates?.folder, services: this.#services, admins };
     this.#say(banner(this.#cluster, info, this.#options));
     // Printed last, so that it doesn't scroll away.
@@ -518,8 +540,8 @@ function formerMemberNotice(id: number, dataDir: string): string {
 }
 
 /** The cluster's actual time zone. TIME_ZONE only applies to a new cluster. */
-async function fetchTimeZone(servers: readonly string[], ca: string | undefined): Promise<string> {
-  const client = new FolioRestClient({ servers, apiKey: adminKey, ...(ca === undefined ? {} : { ca }) });
+async function fetchTimeZone(servers: readonly string[], apiKey: string, ca: string | undefined): Promise<string> {
+  const client = new FolioRestClient({ servers, apiKey, ...(ca === undefined ? {} : { ca }) });
   const cluster = await byName(client).call("getCluster", {});
   return cluster.time_zone || "UTC (default; set TIME_ZONE for a new cluster to change it)";
 }

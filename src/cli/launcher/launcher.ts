@@ -1,6 +1,8 @@
 import { existsSync, renameSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { secretsOf } from "../../api/auth/caller-name.js";
+import { readKeyList } from "../../config/key-lists.js";
 import { ownProcessors, workerCountFor } from "../../config/worker-count.js";
 import { makeUnsyncedDirectory } from "../../lib/atomic-file.js";
 import { fileStamp } from "../../lib/time.js";
@@ -15,7 +17,7 @@ import {
   type NodeRun,
   nodeCommand,
 } from "./node-process.js";
-import { type NodePorts, requireFreePorts } from "./ports.js";
+import { type NodePorts, requireFreePorts, whyPortIsBlocked } from "./ports.js";
 import {
   type Absence,
   type Condition,
@@ -168,7 +170,8 @@ export class LocalCluster {
     let id = 1;
     while (this.#ids.has(id)) id += 1;
     await requireFreePorts([id], this.#options.ports, host);
-    const obstacle = whyNoQuorum(await this.#fetchView(this.ids), this.#isDown);
+    const obstacle =
+      whyPortIsBlocked([this.#options.ports(id).rest]) ?? whyNoQuorum(await this.#fetchView(this.ids), this.#isDown);
     if (obstacle !== undefined) throw new LaunchError(`cannot add a node: ${obstacle}`);
     this.#setAside(id);
     this.#ids.add(id);
@@ -399,7 +402,7 @@ export class LocalCluster {
 
   /** The API may need a key, and an administrator's always works. */
   #access(id: number): NodeAccess {
-    const [apiKey = ""] = this.#environment(id)["ADMIN_API_KEYS"]?.split(",") ?? [];
+    const [apiKey = ""] = secretsOf(readKeyList("ADMIN_API_KEYS", this.#environment(id)).keys);
     return { origin: this.rest(id), apiKey, ca: this.#options.ca };
   }
 
@@ -489,7 +492,7 @@ function nodeEnvironment(
     ...discovery,
     // The nodes share this machine's processors, unless the user sets a count for all of them.
     FRONT_PROCESSES: process.env["FRONT_PROCESSES"] ?? String(workerCountFor(ownProcessors() / nodes)),
-    DATA_DIR: findDataDir(dataDir, id),
+    DATA_DIR: resolve(findDataDir(dataDir, id)),
     ...(typeof env === "function" ? env(id) : env),
   };
 }

@@ -1,4 +1,5 @@
 import { createServer, type Server } from "node:net";
+import { isBlockedPort } from "../../lib/net/blocked-ports.js";
 import { LaunchError, PortTaken } from "./errors.js";
 
 /** Where one node listens. */
@@ -50,6 +51,12 @@ export async function whyPortIsTaken(port: number, host: string): Promise<string
   } catch (error) {
     return (error as NodeJS.ErrnoException).code ?? String(error);
   }
+}
+
+/** @param ports the HTTP ports that are needed @returns why one of them can't be used; undefined if all can */
+export function whyPortIsBlocked(ports: readonly number[]): string | undefined {
+  const port = ports.find(isBlockedPort);
+  return port === undefined ? undefined : `fetch and browsers block port ${port}`;
 }
 
 /** @param what needs the port @throws LaunchError, or PortTaken if another process listens there */

@@ -1,6 +1,13 @@
-import { Option } from "@commander-js/extra-typings";
+import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { defaultRetryLimits } from "../../client/failover.js";
+import { Database, WHOLE_TABLE_STATEMENT_MS } from "../../number-rows/database.js";
+import { readDatabaseSettings, setupFailure } from "../../number-rows/database-settings.js";
+import { dryRun, isReady } from "../../number-rows/dry-run.js";
+import type { Layout } from "../../number-rows/layout.js";
+import { serveMetrics } from "../../number-rows/metrics.js";
+import { Numbering, pageMsMax } from "../../number-rows/numbering.js";
+import { Waits } from "../../number-rows/waits.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { port } from "../base/option-values.js";
@@ -8,24 +15,21 @@ import { stopSignals } from "../base/signals.js";
 import { REPEATABLE_WRITE } from "../effects.js";
 import { UNAVAILABLE, WRITE_CODES } from "../exit-codes.js";
 import { writeRecord } from "../output/output.js";
-import { Database } from "./database.js";
-import { readDatabaseSettings, setupFailure } from "./database-settings.js";
-import { DRY_RUN_STATEMENT_MS, dryRun, isReady, writeDryRun } from "./dry-run.js";
-import { columnNames, type Layout, prefixName } from "./layout.js";
-import { serveMetrics } from "./metrics.js";
-import { Numbering, pageMsMax } from "./numbering.js";
-import { Waits } from "./waits.js";
+import { writeDryRun } from "./dry-run-report.js";
+import { addTableOptions, layoutOf } from "./options.js";
 
 /** How long the last page may take after a signal. Docker kills a container after 10 s. */
 const STOP_MS = 5000;
 /** PostgreSQL's timeouts can't be longer than 24 days. */
 const IDLE_MS_MAX = 86_400_000;
 const LOOPBACK = "127.0.0.1";
+const INSTANT = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 
 const HELP = `
 The table or view needs the columns id, prefix, number, final_at and dated, and may have site, partition and
 document_type. If yours have other names, use --columns. Set DATABASE_URL, or PGHOST, PGUSER and so on.
-Stop every copy of this command before any import, and before you change its table, --columns or --prefix.
+The table also needs the guard that folio table guard prints.
+Stop every copy of this command before you import old numbers, and before you change its table, --columns or --prefix.
 docs/number-rows.md has the steps.`;
 
 const log = (line: string) => void process.stderr.write(`${line}\n`);
@@ -43,20 +47,19 @@ function declareNumberRows() {
     exitCodes: {
       ...WRITE_CODES,
       0: "stopped by a signal; with --once, every row has its number",
-      2: "invalid command or database settings, or the table can't be numbered",
-      4: "with --once, some rows are still waiting; with --dry-run, a sequence would draw nothing, or could repeat a number",
+      2: "invalid command or database settings, or the table can't be numbered, or lacks its guard",
+      4: "with --once, some rows are still waiting; with --dry-run, the table lacks its guard, or a sequence would draw nothing or could repeat a number",
       6: `with --once or --dry-run, the database is down or read-only, or ${UNAVAILABLE}; safe to retry`,
     },
-  })
-    .description("number the final rows of a PostgreSQL table, until stopped")
-    .argument("<table>", "the table or view, written as in SQL")
-    .option(
-      "--columns <pairs>",
-      "your own column names, such as id=uuid,number=invoice_no; site= leaves that column out",
-      columnNames,
-    )
-    .option("--prefix <prefix>", "the sequence of every row, for a table without a prefix column", prefixName)
+  }).description("number the final rows of a PostgreSQL table, until stopped");
+  const withOptions = addTableOptions(command)
     .option("--touch <column>", "set this timestamp when saving a number, in UTC if it has no time zone")
+    .option("--unguarded", "number a table without a guard, if you can't alter it or a view computes its final_at")
+    .option(
+      "--switched-at <time>",
+      "rows that were final before this time, such as 2026-12-01T08:00:00Z, may have drawn with other ids",
+      pastInstant,
+    )
     .option("--dry-run", "show what would be numbered and which indexes are missing, and exit")
     .option("--once", "number the rows that are waiting now, print how many, and exit")
     .addOption(
@@ -64,7 +67,17 @@ function declareNumberRows() {
     )
     .option("--metrics-host <address>", `the address that the metrics listen on; default: ${LOOPBACK}`)
     .addHelpText("after", HELP);
-  return addServerOptions(command, EXAMPLES);
+  return addServerOptions(withOptions, EXAMPLES);
+}
+
+/** The option stays in a service's settings, so it takes no time whose meaning depends on the day or the machine. */
+function pastInstant(text: string): number {
+  const timeMs = INSTANT.test(text) ? Date.parse(text) : Number.NaN;
+  if (Number.isNaN(timeMs))
+    throw new InvalidArgumentError("Expected a time with its zone, such as 2026-12-01T08:00:00Z.");
+  if (timeMs > Date.now())
+    throw new InvalidArgumentError("It is in the future, so a wrong cluster wouldn't be noticed.");
+  return timeMs;
 }
 
 type Options = OptionsOf<typeof declareNumberRows>;
@@ -74,10 +87,10 @@ export function numberRowsCommand() {
     if (options.metricsHost !== undefined && options.metricsPort === undefined) {
       throw setupFailure("--metrics-host needs --metrics-port");
     }
-    const layout = { name, columns: options.columns, prefix: options.prefix, touch: options.touch };
+    const layout = { ...layoutOf(name, options), isUnguarded: options.unguarded, switchedAtMs: options.switchedAt };
     const idleMs = Math.min(pageMsMax(options.deadline ?? defaultRetryLimits.deadlineMs), IDLE_MS_MAX);
     const env = { ...process.env };
-    const statementMs = options.dryRun ? DRY_RUN_STATEMENT_MS : undefined;
+    const statementMs = options.dryRun ? WHOLE_TABLE_STATEMENT_MS : undefined;
     const database = new Database(() => readDatabaseSettings(env), idleMs, statementMs);
     try {
       if (!options.dryRun) return await numberRows(layout, database, idleMs, options);
@@ -93,10 +106,20 @@ export function numberRowsCommand() {
 async function numberRows(layout: Layout, database: Database, idleMs: number, options: Options): Promise<void> {
   const { once, metricsPort, metricsHost } = options;
   const folio = connect(options);
-  const waits = new Waits(() => performance.now(), log);
+  const now = () => performance.now();
+  const waits = new Waits(now, log);
   const { stop, release } = stopOnSignal(once ? exitCode.conflict : exitCode.ok);
   const countsWaiting = metricsPort !== undefined;
-  const numbering = new Numbering({ layout, database, folio, waits, stop, lockWaitMsMax: 2 * idleMs, countsWaiting });
+  const numbering = new Numbering({
+    layout,
+    database,
+    folio,
+    waits,
+    stop,
+    now,
+    lockWaitMsMax: 2 * idleMs,
+    countsWaiting,
+  });
   let closeMetrics: (() => void) | undefined;
   try {
     if (metricsPort !== undefined) {

@@ -78,8 +78,8 @@ export function reserveCommand() {
 }
 
 /**
- * Reserves under a key, so that the user can retry after an unknown outcome. The command doesn't retry by itself,
- * because an older node may ignore the key. If a node rejects a key that the user didn't ask for, it is left out.
+ * Reserves under a key, so that the user can retry after an unknown outcome. If the cluster remembers too many keys,
+ * one that the user didn't ask for is left out.
  */
 function reserve(options: ReserveOptions, request: Request<"reserve">) {
   const client = connect(options);
@@ -158,7 +158,7 @@ function declareSettle(verb: Verb, description: string, exitCodes: ExitCodes) {
     .argument(acceptsReservations ? "<prefix-or-reservation>" : "<prefix>", what)
     .argument("[number]", "the full number; omit it if you pass --counter or --file")
     .option("--counter <counter>", `the number's counter: ${COUNTER_HELP}`, counterOrText)
-    .option("-y, --yes", "skip the confirmation prompt for digits with two readings")
+    .option("-y, --yes", "confirm digits with two readings; a script needs this for them")
     .option(
       "--period <period>",
       "the counter's period, such as 2026 or 2026-11; default: that of --message-id, or the current one",

@@ -1,5 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
-import { unfinishedLines } from "../../imports/unfinished.js";
+import { unfinishedLines } from "../../lists/unfinished.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand } from "../base/define-command.js";
 import { addScopeOptions, scopeFields } from "../base/scope-options.js";

@@ -3,13 +3,13 @@ import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import type { Body } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
-import { restartWarnings } from "../../imports/deleted.js";
-import { describeMisspelling, findMisspeltTenants } from "../../imports/target.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { restartWarnings } from "../../lists/deleted.js";
+import { describeMisspelling, findMisspeltTenants } from "../../lists/target.js";
 import { isTenant } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
-import { isInteractive, requireYes } from "../base/prompt.js";
+import { requireConsent } from "../base/prompt.js";
 import { REPEATABLE_WRITE } from "../effects.js";
 import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
 import { writeCsv, writeJson, writeLine, writeRecord } from "../output/output.js";
@@ -66,8 +66,9 @@ async function addTenants(first: string, more: readonly string[], options: AddOp
 }
 
 async function addTenant(client: Api, id: string, options: AddOptions): Promise<Body<"addTenant">> {
-  // Repeating the call changes nothing, so the client may retry it.
-  const request = { tenant: id, client_id: options.clientId, restart_deleted: options.restartDeleted };
+  // Repeating the call changes nothing, so the client may retry it. The flag is always sent, because during a rolling
+  // upgrade, a node may take its absence for consent.
+  const request = { tenant: id, client_id: options.clientId, restart_deleted: options.restartDeleted === true };
   const added = await client.call("addTenant", request, { repeatability: "idempotent" });
   for (const prefix of added.restarted) warn(`${prefix} starts again from its first number.`);
   if (options.output !== "table") return added;
@@ -76,7 +77,7 @@ async function addTenant(client: Api, id: string, options: AddOptions): Promise<
   return added;
 }
 
-/** Warns about ids that look like mistakes, and about deleted sequences. At a terminal, it asks before it restarts those. @returns whether the user agreed */
+/** Warns about ids that look like mistakes, and about deleted sequences. @returns whether the user agreed to restart those */
 async function warnBeforeAdding(client: Api, ids: readonly string[], options: AddOptions): Promise<boolean> {
   for (const finding of await findMisspeltTenants(client, ids)) {
     const { tenant, like } = finding;
@@ -87,8 +88,8 @@ async function warnBeforeAdding(client: Api, ids: readonly string[], options: Ad
   }
   const deleted = await restartWarnings(client, ids);
   for (const warning of deleted) warn(warning);
-  if (deleted.length === 0 || options.restartDeleted || !isInteractive()) return false;
-  await requireYes("Start over, and repeat numbers?", "nothing was added");
+  if (deleted.length === 0 || options.restartDeleted) return false;
+  await requireConsent("Start over, and repeat numbers?", "nothing was added");
   return true;
 }
 

@@ -1,6 +1,7 @@
 import type { Api } from "../../api-calls/calls.js";
 import { property } from "../../api-calls/json.js";
 import type { Planned } from "../../api-calls/responses.js";
+import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
 import { localName, tenantOf } from "../../sequence/public/names.js";
 import { type Change, planFor } from "./changes.js";
 
@@ -31,7 +32,17 @@ export async function planInOrder(client: Api, changes: readonly Change[], follo
   return rejections(best) < rejections(given) ? best : given;
 }
 
-export async function planSteps(client: Api, changes: readonly Change[]): Promise<readonly Step[]> {
+/** There may be more copies than one plan can hold. */
+export async function planInBatches(client: Api, changes: readonly Change[]): Promise<readonly Step[]> {
+  const bytesMax = changes.reduce((most, change) => Math.max(most, Buffer.byteLength(JSON.stringify(change))), 1);
+  const size = Math.max(1, Math.min(SEQUENCES_MAX, Math.floor(FILE_BYTES_MAX / bytesMax)));
+  const steps: Step[] = [];
+  for (let at = 0; at < changes.length; at += size)
+    steps.push(...(await planSteps(client, changes.slice(at, at + size))));
+  return steps;
+}
+
+async function planSteps(client: Api, changes: readonly Change[]): Promise<readonly Step[]> {
   const plan = await planFor(client, changes);
   return changes.map(({ prefix, settings }, index) => ({ prefix, settings, planned: plan[index] as Planned }));
 }

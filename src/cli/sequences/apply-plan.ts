@@ -4,14 +4,13 @@ import { unless } from "../../api-calls/errors.js";
 import { parseDefinition } from "../../api-calls/format-history.js";
 import { property } from "../../api-calls/json.js";
 import type { Definition } from "../../api-calls/responses.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
-import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
 import { type FileEntry, leftOutProblem, resolveEntries } from "../../node/bootstrap/sequences-file.js";
 import { DEFINITION_SETTINGS, isSameValue, SETTING_NAMES } from "../../sequence/public/definitions.js";
 import { plainCounter, typedCounters } from "../../sequence/public/formats.js";
 import { localName, tenantOf } from "../../sequence/public/names.js";
 import { connect } from "../base/connection.js";
-import { planInOrder, planSteps, type Step } from "./apply-order.js";
+import { planInBatches, planInOrder, type Step } from "./apply-order.js";
 import type { Change, ChangeOptions } from "./changes.js";
 import { type Copies, describeLeftAlone, readCopies } from "./copies.js";
 import { isExported } from "./portable.js";
@@ -94,7 +93,7 @@ function forEntry(step: Step, { leftOut, settings }: FileEntry, hasOpenOverlap: 
 
 /**
  * Plans the file's own entries. A tenant's entry with its own format stays above a shared definition that it
- * contradicts: such a file worked before 0.16.0, and gave the numbers that it describes.
+ * contradicts: such a file gives the numbers that it describes.
  */
 async function planListed(client: Api, sequences: readonly Change[], followers: readonly string[]) {
   const steps = await planInOrder(client, sequences, new Set(followers));
@@ -204,16 +203,6 @@ async function staleCopyWarnings(steps: readonly Step[], entries: readonly FileE
   return [
     `without --update-copies, the tenants' copies keep their old settings (${abridge(outdated)}). Once the shared definition has changed, update them with folio config set ${pattern}`,
   ];
-}
-
-/** There may be more copies than one plan can hold. */
-async function planInBatches(client: Api, changes: readonly Change[]): Promise<readonly Step[]> {
-  const bytesMax = changes.reduce((most, change) => Math.max(most, Buffer.byteLength(JSON.stringify(change))), 1);
-  const size = Math.max(1, Math.min(SEQUENCES_MAX, Math.floor(FILE_BYTES_MAX / bytesMax)));
-  const steps: Step[] = [];
-  for (let at = 0; at < changes.length; at += size)
-    steps.push(...(await planSteps(client, changes.slice(at, at + size))));
-  return steps;
 }
 
 /** `null` is the same as leaving a setting out, although many tools use it to remove one. */

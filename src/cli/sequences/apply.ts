@@ -4,14 +4,14 @@ import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { localDayReader } from "../../api-calls/local-day.js";
 import type { Planned } from "../../api-calls/responses.js";
 import { FolioError, type FolioErrorCode } from "../../client/error.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
 import { readTextFile, SequencesFileError } from "../../node/bootstrap/read-text.js";
 import { type FileEntry, parseEntries } from "../../node/bootstrap/sequences-file.js";
 import { localName } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
-import { requireYes } from "../base/prompt.js";
-import { confirmReading, mayAsk, writeWarnings } from "../base/typed-counters.js";
+import { canAsk, requireYes } from "../base/prompt.js";
+import { confirmReading, needsConsent, writeWarnings } from "../base/typed-counters.js";
 import { checkFirst } from "../effects.js";
 import { PARTLY_DONE, WRITE_CODES } from "../exit-codes.js";
 import { writeCsv, writeJson, writeLine } from "../output/output.js";
@@ -38,7 +38,10 @@ function declareApply() {
     .addOption(new Option("--check", "like --dry-run, but exit with 4 if a setting differs").implies({ dryRun: true }))
     .option("--update-copies", "pass a shared definition's changes on to the copies that still have its old values")
     .addOption(keepProtectionsOption())
-    .option("-y, --yes", "skip the confirmation prompts; scripts only get the warnings")
+    .option(
+      "-y, --yes",
+      "skip the confirmation prompts; a script needs this for a range below the counter, a deleted sequence, a removed protection, or digits with two readings",
+    )
     .option("--client-id <text>", "the client id to record in the audit trail");
   return addServerOptions(command, [
     "FOLIO_API_KEY=admin-demo folio apply sequences.yaml --dry-run",
@@ -55,8 +58,7 @@ export function applyCommand() {
     const name = isInput ? "standard input" : path;
     try {
       const entries = parseEntries(await readTextFile(isInput ? process.stdin : path));
-      // Once standard input has ended, it can't answer a question.
-      await apply(name, entries, isInput ? { ...options, yes: true } : options);
+      await apply(name, entries, options);
     } catch (error) {
       throw error instanceof SequencesFileError
         ? new CommandFailure(exitCode.usage, `${name}: ${error.message}`)
@@ -79,7 +81,7 @@ async function apply(path: string, entries: readonly FileEntry[], options: Apply
   writeWarnings(filePlan.warnings);
   for (const planned of plan) writeWarnings(await planWarnings(client, planned));
   if (isApplied) checkProtections(plan, options);
-  if (isApplied && mayAsk(options)) await confirm(filePlan, plan, options);
+  if (isApplied && needsConsent(options)) await confirm(filePlan, plan, options);
   if (isApplied) await applyChanges(filePlan, options);
   if (options.output === "json") writeJson({ applied: isApplied, sequences: plan });
   else if (options.output === "csv")
@@ -132,7 +134,8 @@ function zoneError(error: unknown, entries: readonly FileEntry[]): SequencesFile
 async function confirm({ isAmbiguous, copies }: FilePlan, plan: readonly Planned[], options: ApplyOptions) {
   if (isAmbiguous) await confirmReading(options);
   await confirmPlan(plan);
-  if (![...copies.values()].some((shared) => shared.copies.length > 0)) return;
+  // Updating the copies can't repeat a number, so a script isn't stopped for it.
+  if (!canAsk() || ![...copies.values()].some((shared) => shared.copies.length > 0)) return;
   const changed = differing(plan);
   await requireYes(`Change ${changed.length} sequences (${abridge(changed)})?`, "nothing was changed");
 }

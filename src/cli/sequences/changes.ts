@@ -3,11 +3,11 @@ import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import type { Planned } from "../../api-calls/responses.js";
-import { continuationAdvice } from "../../imports/deleted.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
+import { continuationAdvice } from "../../lists/deleted.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
 import { connect } from "../base/connection.js";
 import type { ManyOptions } from "../base/many-sequences.js";
-import { requireYes } from "../base/prompt.js";
+import { requireConsent } from "../base/prompt.js";
 
 // How `config set` and `apply` preview, confirm and make a change of a definition.
 
@@ -54,8 +54,7 @@ export function keepProtectionsOption() {
 export function checkProtections(plan: readonly Planned[], { keepProtections }: ChangeOptions): void {
   if (!keepProtections) return;
   const changing = plan.filter(({ outcome }) => outcome === "created" || outcome === "changed");
-  const problems = changing.flatMap(({ prefix, repeats_numbers: isRestart, removed_protections: removed }) => {
-    if (removed === undefined) return "the node is too old to check protections";
+  const problems = changing.flatMap(({ prefix, repeats_numbers: isRestart, removed_protections: removed = [] }) => {
     return isRestart ? `${prefix} was deleted by force` : removed.map(({ message }) => message);
   });
   if (problems.length === 0) return;
@@ -66,7 +65,7 @@ export function checkProtections(plan: readonly Planned[], { keepProtections }: 
 /** Follows the plan's warnings. @throws CommandFailure if declined */
 export async function confirmPlan(plan: readonly Planned[]): Promise<void> {
   for (const question of new Set(plan.map(questionFor))) {
-    if (question !== undefined) await requireYes(question, "nothing was changed");
+    if (question !== undefined) await requireConsent(question);
   }
 }
 

@@ -5,9 +5,9 @@ import { exitCode } from "../../api-calls/exit-code.js";
 import { parseDefinition } from "../../api-calls/format-history.js";
 import { collect, items } from "../../api-calls/pages.js";
 import type { Definition } from "../../api-calls/responses.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { systemPause } from "../../lib/system-clock.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
 import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
 import { NumbersInUse, SETTING_NAMES, type SettingName, SPAN_SETTINGS } from "../../sequence/public/definitions.js";
 import { COUNTER_SETTINGS, unambiguousCounter } from "../../sequence/public/formats.js";
@@ -125,8 +125,7 @@ function settingsOf(config: Definition): object {
       }),
     );
   const names = SETTING_NAMES.filter((name) => !derived.includes(name)).map((name) => PUBLIC_NAMES[name].rest);
-  // An older node lacks the newer settings.
-  return withTexts(names.filter((name) => name in config).map((name) => [name, config[name]]));
+  return withTexts(names.map((name) => [name, config[name]]));
 }
 
 /** The sequences that these could overlap with: those of the same tenants, and those without a tenant. */

@@ -1,11 +1,10 @@
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { addedGapsWarning, addRange, removeRange } from "../../api-calls/ranges.js";
 import type { Definition } from "../../api-calls/responses.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { dayOrNone, withDates } from "../base/dates.js";
 import { defineCommand } from "../base/define-command.js";
-import { isInteractive, requireYes } from "../base/prompt.js";
+import { requireConsent } from "../base/prompt.js";
 import { counterOrText, withTypedSettings, writeWarnings } from "../base/typed-counters.js";
 import { DEFINITION_WRITE } from "../effects.js";
 import { NO_SEQUENCE, WRITE_CODES } from "../exit-codes.js";
@@ -41,7 +40,7 @@ export function addRangeCommand() {
     .argument("<maximum>", "the range's last number, as a counter or in full", counterOrText)
     .option("--valid-from <date>", "the first valid document date, such as 2027-01-01 or tomorrow", dayOrNone)
     .option("--valid-until <date>", "the last valid document date, such as 2027-06-30 or 30.06.2027", dayOrNone)
-    .option("-y, --yes", "skip the confirmation prompt for a range below the counter, or digits with two readings")
+    .option("-y, --yes", "confirm a range below the counter, or digits with two readings; a script needs this for them")
     .option(...CLIENT_ID);
   return addServerOptions(command, ["folio config add-range FE 501 600 --valid-until 2027-06-30"]).action(
     async (prefix, start, maximum, options) => {
@@ -53,7 +52,7 @@ export function addRangeCommand() {
           valid_from: validFrom,
           valid_until: validUntil,
         };
-        if (isInteractive() && !options.yes) await confirmGaps(await addedGapsWarning(connect(options), prefix, range));
+        if (!options.yes) await confirmGaps(await addedGapsWarning(connect(options), prefix, range));
         await writeRanges(options, await addRange(connect(options), prefix, range, options.clientId));
       });
     },
@@ -72,7 +71,7 @@ export function removeRangeCommand() {
     .description("remove a range that is used up or was added by mistake (operators)")
     .argument("<prefix>", "the sequence")
     .argument("<start>", "the range's first number, as a counter or in full", counterOrText)
-    .option("-y, --yes", "skip the confirmation prompt for digits with two readings")
+    .option("-y, --yes", "confirm digits with two readings; a script needs this for them")
     .option(...CLIENT_ID);
   return addServerOptions(command, ["folio config remove-range FE 101"]).action(async (prefix, start, options) => {
     await withTypedSettings(prefix, { start }, options, async (ends) => {
@@ -83,7 +82,9 @@ export function removeRangeCommand() {
 
 /** Asks for confirmation if a new range would create gaps, because removing the range again wouldn't undo them. */
 async function confirmGaps(warning: string | undefined): Promise<void> {
-  if (warning) await requireYes(`Warning: ${escapeInvisible(warning)}.\nAdd it anyway?`, "nothing was changed");
+  if (!warning) return;
+  writeWarnings([`${warning}.`]);
+  await requireConsent("Add it anyway?");
 }
 
 async function writeRanges(

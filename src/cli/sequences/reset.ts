@@ -1,22 +1,21 @@
 import { randomUUID } from "node:crypto";
 import { orShared } from "../../api-calls/audit-reader.js";
 import type { Api } from "../../api-calls/calls.js";
-import { FORBIDDEN, rejectsKey, unless } from "../../api-calls/errors.js";
+import { unless } from "../../api-calls/errors.js";
 import { parseDefinition, readConfig } from "../../api-calls/format-history.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
-import type { Body, Request } from "../../api-calls/responses.js";
+import type { Request } from "../../api-calls/responses.js";
 import { currentPeriod, type Resolved, requireCounter } from "../../api-calls/typed-counters.js";
 import { FolioError } from "../../client/error.js";
-import { checkNewSequence } from "../../imports/target.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { scopeKeyOf } from "../../sequence/public/definitions.js";
 import { plainCounter } from "../../sequence/public/formats.js";
-import { tenantOf } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { period, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
+import { checkTenant, LEFT_TO_THE_CHANGE } from "../base/new-tenant.js";
 import { version } from "../base/option-values.js";
-import { isInteractive, requireYes } from "../base/prompt.js";
+import { requireConsent } from "../base/prompt.js";
 import { addScopeOptions, type ScopeOptions, scopeFields } from "../base/scope-options.js";
 import { COUNTER_HELP, counterOrText, withTyped } from "../base/typed-counters.js";
 import { remoteWrite } from "../effects.js";
@@ -47,7 +46,7 @@ function declareReset() {
     .option("--force", "allow repeating issued numbers, which forgets all of the series' documents")
     .option(
       "-y, --yes",
-      "skip the confirmation prompt for a value with more digits than the format has, or with two readings",
+      "confirm a value with more digits than the format has, or with two readings; a script needs this for them",
     )
     .option("--expected-version <version>", "fail unless this is the definition's current version", version)
     .option("--reset-key <key>", "running the command again with this key changes nothing; generated if omitted")
@@ -65,7 +64,7 @@ export function resetCommand() {
   return declareReset().action(async (prefix, text, options) => {
     const client = connect(options);
     const { period } = await withDates(prefix, options);
-    await checkTenant(client, prefix);
+    for (const warning of await checkTenant(client, prefix)) warn(warning);
     const newValue = plainCounter(text);
     const typed = {
       plain: newValue === undefined ? undefined : { prefix, newValue, period },
@@ -89,16 +88,14 @@ async function reset(client: Api, { prefix, newValue, period }: Move, options: R
   });
   const next = await readNextNumber(client, prefix, options, period);
   writeRecord(options.output, { ...body, next_full_number: next }, RESET_CSV);
-  if (!isInteractive()) await warnScript(client, prefix, body, options);
 }
 
-/** Retries under a key. If the cluster is too old for a key that the user didn't ask for, it is left out. */
+/** Sends the reset under a key, so that a retry doesn't reset the counter twice. */
 async function sendOnce(client: Api, givenKey: string | undefined, request: Request<"resetCounter">) {
   const key = givenKey ?? randomUUID();
   try {
     return await client.call("resetCounter", { ...request, reset_key: key }, { repeatability: "idempotent" });
   } catch (error) {
-    if (givenKey === undefined && rejectsKey(error, "reset_key")) return client.call("resetCounter", request);
     if (error instanceof FolioError && error.code === "OUTCOME_UNKNOWN") error.message += `; its --reset-key is ${key}`;
     throw error;
   }
@@ -130,15 +127,6 @@ interface Move {
   readonly period: string | undefined;
 }
 
-/** Errors that the checks ignore, because the reset itself reports them more exactly. */
-const LEFT_TO_THE_RESET = ["NOT_FOUND", "VALIDATION_ERROR", ...FORBIDDEN];
-
-/** A reset creates a tenant's sequence if it doesn't exist. @throws CommandFailure if the tenant looks misspelt */
-async function checkTenant(client: Api, prefix: string): Promise<void> {
-  const config = tenantOf(prefix) === "" ? undefined : await unless(LEFT_TO_THE_RESET, readConfig(client, prefix));
-  if (config !== undefined) for (const warning of await checkNewSequence(client, config)) warn(warning);
-}
-
 /** Says what the reset would cost, and asks about a value that looks mistyped. @throws CommandFailure if declined */
 async function confirm(
   client: Api,
@@ -146,10 +134,10 @@ async function confirm(
   isAmbiguous: boolean,
   options: ResetOptions,
 ): Promise<void> {
-  const config = await unless(LEFT_TO_THE_RESET, readConfig(client, prefix));
+  const config = await unless(LEFT_TO_THE_CHANGE, readConfig(client, prefix));
   if (config === undefined) return;
   const request = { ...orShared(prefix), ...scopeFields(options) };
-  const status = await unless(LEFT_TO_THE_RESET, client.call("getStatus", request));
+  const status = await unless(LEFT_TO_THE_CHANGE, client.call("getStatus", request));
   // The status only has the current period's counter.
   const current = !period || period === status?.period ? status?.current_counter : undefined;
   if (options.force && (current === undefined || newValue < current)) warn(`Warning: ${FORCED_RESET_WARNING}`);
@@ -157,18 +145,7 @@ async function confirm(
   const tooWide = widthWarning(config, newValue, current);
   if (tooWide !== undefined) warn(`Warning: ${tooWide}`);
   const isDoubtful = isAmbiguous || (tooWide !== undefined && !options.force);
-  if (isDoubtful && !options.yes)
-    await requireYes(`Reset it anyway, to the counter ${newValue}?`, "nothing was changed");
-}
-
-/** A script gets the warnings afterwards, so that a failed read can't prevent its reset or change its exit code. */
-async function warnScript(client: Api, prefix: string, done: Body<"resetCounter">, { force }: ResetOptions) {
-  const { old_value: oldValue, new_value: newValue } = done;
-  if (force && newValue < oldValue) warn(`Warning: ${FORCED_RESET_WARNING}`);
-  const gainsDigits = String(newValue + 1).length > String(Math.max(0, oldValue)).length;
-  const config = gainsDigits ? await readConfig(client, prefix).catch(() => undefined) : undefined;
-  const tooWide = config && widthWarning(config, newValue, oldValue);
-  if (tooWide) warn(`Warning: ${tooWide}`);
+  if (isDoubtful && !options.yes) await requireConsent(`Reset it anyway, to the counter ${newValue}?`);
 }
 
 function warn(line: string): void {

@@ -8,19 +8,20 @@ import type { ClusterView } from "../../api/backend.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { type Config, loadConfig, nodeEnvironment, variableNotices } from "../../config/config.js";
 import { ConfigError, quoted } from "../../config/parsers.js";
+import { requirePeerTls } from "../../config/peer-port.js";
 import { withSecretFiles } from "../../config/secret-files.js";
-import { addVariables, earlierDataDirs, readSettingsFile, requireKeysKept } from "../../config/settings-file.js";
+import { addVariables, readSettingsFile, requireKeysKept } from "../../config/settings-file.js";
 import { founderWarnings } from "../../config/single-node-check.js";
 import { workerCount } from "../../config/worker-count.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { ListenFailure } from "../../lib/errors.js";
+import { isBlockedPort } from "../../lib/net/blocked-ports.js";
 import { asError, errorText } from "../../lib/thrown.js";
 import { claimNodeIdentity } from "../../node/join/membership.js";
 import { type RunningNode, startNode } from "../../node/node.js";
 import type { NodeOptions } from "../../node/options.js";
 import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../node/telemetry/logger.js";
 import { WORKER_MARKER } from "../../node/workers/messages.js";
-import { hasData } from "../../raft/data-dir/local-folders.js";
 import { Interrupted } from "../../raft/host.js";
 import { StorageFailure } from "../../raft/offline.js";
 import { isFolderHanging } from "../../recovery/archive/target.js";
@@ -28,6 +29,7 @@ import { defineCommand } from "../base/define-command.js";
 import { stopSignals } from "../base/signals.js";
 import { LOCAL_WRITE } from "../effects.js";
 import { buildProgram, runProgram } from "../program.js";
+import { findDataDir, requireFixedDataDir, requireNoDataLeftBehind } from "./data-dir.js";
 import { keepTicksFast } from "./fast-ticks.js";
 import { collectLessOften } from "./heap-growth.js";
 
@@ -73,35 +75,31 @@ export function nodeCommand(version: string, saveCode?: () => void) {
       .action(({ env }, command) => {
         // A worker inherits the node's variables. The file may have changed since, or have been a pipe.
         const hasFile = env !== undefined && process.env[WORKER_MARKER] === undefined;
-        const earlierDirs = hasFile ? readVariables(env, command) : [];
-        return runNode(version, earlierDirs, saveCode);
+        const hasOwnDataDir = process.env["DATA_DIR"] !== undefined;
+        if (hasFile) readVariables(env, command);
+        return runNode(version, { isDataDirFromFile: hasFile && !hasOwnDataDir }, saveCode);
       })
   );
 }
 
-/** @returns the data folders that an earlier version may have used with this file */
-function readVariables(file: string, command: CommandUnknownOpts): readonly string[] {
+function readVariables(file: string, command: CommandUnknownOpts): void {
   try {
     const settings = readSettingsFile(file);
-    // There is no log yet, and an ignored line may be the reason why there won't be one.
-    for (const warning of settings.warnings) process.stderr.write(`folio: ${quoted(file)}: ${warning}\n`);
     requireKeysKept(process.env, settings);
-    const earlierDirs = earlierDataDirs(process.env, settings);
     addVariables(process.env, settings);
-    return earlierDirs;
   } catch (error) {
-    return command.error(`folio: ${quoted(file)} cannot be read: ${errorText(error)}`, { exitCode: exitCode.usage });
+    command.error(`folio: ${quoted(file)} cannot be read: ${errorText(error)}`, { exitCode: exitCode.usage });
   }
 }
 
 const HELP = `
 See docs/configuration.md for all variables and their defaults. A new cluster's first start needs every node in PEERS:
 
-  NODE_ID=1 PEERS=1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 HOST=10.0.0.1 folio node
+  NODE_ID=1 PEERS=1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 HOST=10.0.0.1 DATA_DIR=/data PEER_TLS_DIR=/tls folio node
 
 To add a node to a running cluster (it joins as a learner, and becomes a voter unless VOTER=false):
 
-  NODE_ID=4 JOIN=10.0.0.1:7070,10.0.0.2:7070 HOST=10.0.0.4 folio node`;
+  NODE_ID=4 JOIN=10.0.0.1:7070,10.0.0.2:7070 HOST=10.0.0.4 DATA_DIR=/data PEER_TLS_DIR=/tls folio node`;
 
 function isListenFailure(failure: Error): boolean {
   // The REST server passes on the system's error, which names the address.
@@ -147,12 +145,18 @@ function endBySignal(code: number): void {
   process.kill(process.pid, code === exitCode.ok ? "SIGTERM" : "SIGKILL");
 }
 
-async function runNode(version: string, earlierDirs: readonly string[], saveCode?: () => void): Promise<void> {
+async function runNode(
+  version: string,
+  { isDataDirFromFile }: { readonly isDataDirFromFile: boolean },
+  saveCode?: () => void,
+): Promise<void> {
   keepTicksFast();
   silenceGrpc();
   const env = orExit(() => withSecretFiles(nodeEnvironment(process.env)));
   const config = orExit(() => resolveConfig(env));
-  orExit(() => requireNoDataLeftBehind(config.dataDir, earlierDirs));
+  orExit(() => requirePeerTls(config));
+  if (isDataDirFromFile) orExit(() => requireNoDataLeftBehind(config.dataDir, env));
+  orExit(() => requireFixedDataDir(config, env));
   if (process.env[WORKER_MARKER] !== undefined) return runWorker(config);
   const level = config.logLevel;
   const output = new LineOutput(lineDescriptor(process.stdout), (dropped) => logDropped(logger, dropped));
@@ -239,6 +243,11 @@ async function loadWorkerPool(config: Config, output: LineOutput, logger: Logger
 function warnAboutSettings(config: Config, env: NodeJS.ProcessEnv, logger: Logger): void {
   for (const { variable, message } of variableNotices(env)) logger.warn({ variable }, message);
   for (const warning of founderWarnings(config, env)) logger.warn(warning);
+  if (isBlockedPort(config.port)) {
+    logger.warn(
+      `fetch and browsers block PORT ${config.port}, so the console and folio's commands can't call it directly`,
+    );
+  }
   if (env["DATA_DIR"] && config.dataDir !== env["DATA_DIR"]) logger.warn(otherSpelling(config, env["DATA_DIR"]));
 }
 
@@ -316,62 +325,4 @@ class Systemd {
   #send(assignment: string): void {
     if (this.#relay?.writableNeedDrain === false) this.#relay.write(`${assignment}\n`);
   }
-}
-
-/**
- * Signs that DATA_DIR was written for a shell but never expanded: ~, $HOME, %APPDATA%, a comment or quotes. Also
- * matches invisible characters.
- */
-const SHELL_SYNTAX = /^~|\$\{?\w|%\w+%|\s#|^["'“‘]|["'”’]$|\p{C}/u;
-
-/**
- * Finds a node's data folder. A differently spelled folder with data wins over an empty one: Folio 0.1 treated quotes
- * and spaces in DATA_DIR as part of the name, and a node that started empty would issue its numbers again.
- *
- * @param meant DATA_DIR without surrounding quotes and spaces
- * @param written DATA_DIR exactly as set in the environment
- * @throws ConfigError
- */
-export function findDataDir(meant: string, written = meant): string {
-  if (written === meant && hasData(meant)) return meant;
-  const spellings = new Set([meant, written, ...commonSpellings(meant)]);
-  const [found, other] = [...spellings].filter(hasData);
-  if (found !== undefined && other !== undefined) {
-    throw new ConfigError(
-      "DATA_DIR",
-      `DATA_DIR is ${quoted(written)}, and both ${quoted(found)} and ${quoted(other)} contain a node's data; ` +
-        "only one may: move the outdated folder elsewhere.",
-    );
-  }
-  if (found === undefined && SHELL_SYNTAX.test(meant)) {
-    throw new ConfigError(
-      "DATA_DIR",
-      `DATA_DIR is ${quoted(meant)}; expected a plain path, without ~, variables, quotes or comments.`,
-    );
-  }
-  return found ?? meant;
-}
-
-function commonSpellings(meant: string): readonly string[] {
-  // How earlier versions read a settings file that was saved in an encoding such as Windows-1252.
-  const misdecoded = meant.replace(/\P{ASCII}/gu, "\ufffd");
-  const quotedOnes = [meant, `"${meant}"`, `'${meant}'`];
-  return [...quotedOnes.flatMap((text) => [text, `${text}\r`, `${text} `]), ` ${meant}`, misdecoded];
-}
-
-/**
- * An earlier version may have missed DATA_DIR or NODE_ID in the settings file, and kept its data in the default folder.
- * A node that now started in an empty folder would issue its numbers again.
- * @throws ConfigError
- */
-function requireNoDataLeftBehind(dataDir: string, earlierDirs: readonly string[]): void {
-  const used = hasData(dataDir) ? undefined : earlierDirs.find(hasData);
-  if (used === undefined) return;
-  throw new ConfigError(
-    "DATA_DIR",
-    `The data folder ${quoted(dataDir)} is empty, but ${quoted(used)} contains a node's data. Folio 0.20 and earlier ` +
-      "could misread this settings file and use that folder, so starting empty could repeat numbers. " +
-      `Set DATA_DIR to ${quoted(used)}, or move that folder's contents into ${quoted(dataDir)}. ` +
-      "If the data isn't this node's, set DATA_DIR in the environment for the first start.",
-  );
 }

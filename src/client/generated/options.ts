@@ -93,8 +93,8 @@ export interface ReserveOptions extends CallOptions {
   readonly correlationId?: string;
   readonly generatedBy?: string;
   /**
-   * A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients never generate
-   * one, and don't retry by themselves after an unknown outcome.
+   * A retry with the same key gets the same reservation. Clients never generate one, and don't retry by themselves after an
+   * unknown outcome.
    */
   readonly idempotencyKey?: string;
 }
@@ -197,7 +197,7 @@ export interface UnconfirmedOptions extends CallOptions {
   readonly limit?: number;
   /** Also list the shop's invoices and credit notes, which need no confirmation. */
   readonly withOwned?: boolean;
-  /** Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this. */
+  /** Only list the numbers that were drawn in a transaction, with an `attempt:` id. */
   readonly onlyAttempts?: boolean;
 }
 
@@ -376,7 +376,7 @@ export interface EventsOptions extends CallOptions {
   readonly expand?: boolean;
   /**
    * Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let them match
-   * the filters that it matches. Nodes before 0.17.0 ignore this.
+   * the filters that it matches.
    */
   readonly withDraw?: boolean;
 }
@@ -420,9 +420,12 @@ export interface ConfigChange {
   readonly description?: string;
   /** Reject draws without a document_ref. */
   readonly documentRequired?: boolean;
-  /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
+  /** Give each tenant its own copy of this definition, as TENANT:PREFIX. */
   readonly perTenant?: boolean;
-  /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
+  /**
+   * With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. True by default if a sequence
+   * is created with per_tenant.
+   */
   readonly tenantRequired?: boolean;
   /**
    * The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span. An update

@@ -19,7 +19,7 @@ export interface DrawnNumber {
   readonly created: boolean;
   /** Only set if a retry names a different date than its number has: the number's date, counting corrections. */
   readonly documentDate: string | undefined;
-  /** The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it. */
+  /** The date under which reports list the number, YYYY-MM-DD, counting corrections. */
   readonly dated?: string | undefined;
 }
 
@@ -59,10 +59,7 @@ export interface DrawnBatch {
   readonly created: boolean;
   /** Only set if a retry names a different date than one of its numbers has: the first such date. */
   readonly documentDate: string | undefined;
-  /**
-   * Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is unconfirmed, and
-   * then "confirmed".
-   */
+  /** Only set when a document is looked up: "issued" while any of the numbers is unconfirmed, and then "confirmed". */
   readonly state: string | undefined;
   /** Only set together with `state`: another system issued the numbers, so they are in use whatever their state. */
   readonly imported: boolean;
@@ -132,9 +129,12 @@ export interface SequenceConfig {
   readonly version: number;
   /** Reject draws without a document_ref. */
   readonly documentRequired: boolean;
-  /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
+  /** Give each tenant its own copy of this definition, as TENANT:PREFIX. */
   readonly perTenant: boolean;
-  /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
+  /**
+   * With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. True by default if a sequence
+   * is created with per_tenant.
+   */
   readonly tenantRequired: boolean;
   /**
    * The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their span. An update

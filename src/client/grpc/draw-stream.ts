@@ -29,7 +29,7 @@ const DRAWS_PER_MESSAGE_MAX = 64;
 const TEXTS_LENGTH_MAX = 4096;
 /** The client ends a stream after this time, well before the node would (45 s). */
 const LIFETIME_MS = 30_000;
-/** If streams don't seem to work (an older node, a proxy), draws use unary calls for this long. */
+/** If streams don't seem to work, as behind some proxies, draws use unary calls for this long. */
 const BACKOFF_MS = 60_000;
 /**
  * An empty map from gRPC statuses to error codes. A stream's status doesn't say whether the draws on it were

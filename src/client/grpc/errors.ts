@@ -25,6 +25,16 @@ const codeOfStatus: ReadonlyMap<status, FolioErrorCode> = new Map([
   [status.RESOURCE_EXHAUSTED, "PAYLOAD_TOO_LARGE"],
 ]);
 
+/**
+ * gRPC also makes up statuses for a stream that was reset, perhaps after the node executed the call: RESOURCE_EXHAUSTED
+ * for ENHANCE_YOUR_CALM and for too many pings, and PERMISSION_DENIED for INADEQUATE_SECURITY. Only the text tells them
+ * from a rejection.
+ */
+function mayBeReset({ code, details }: Pick<ServiceError, "code" | "details">): boolean {
+  if (code === status.RESOURCE_EXHAUSTED) return !details.startsWith("Received message larger than max");
+  return code === status.PERMISSION_DENIED && details.startsWith("Protocol not secure enough");
+}
+
 /** @param codes for statuses without ErrorInfo */
 export function folioErrorOf(
   error: Pick<ServiceError, "code" | "details" | "metadata">,
@@ -48,7 +58,8 @@ export function folioErrorOf(
     return new FolioError("NOT_EXECUTED", text, { requestId, isUnreached: true, cause: error });
   }
   const isUnanswered = error.code === status.DEADLINE_EXCEEDED;
-  return new FolioError(codes.get(error.code) ?? "OUTCOME_UNKNOWN", text, {
+  const code = mayBeReset(error) ? undefined : codes.get(error.code);
+  return new FolioError(code ?? "OUTCOME_UNKNOWN", text, {
     requestId,
     isUnanswered,
     cause: error,

@@ -65,7 +65,7 @@ interface Identity {
 /** Decoding an empty buffer gives a message in which every field has its default value. */
 const NO_BYTES = Buffer.alloc(0);
 
-/** A day. After 24 days, timers overflow: in this process, and in nodes before 0.16.0. */
+/** A day. After 24 days, this process's timers overflow. */
 const ATTEMPT_MS_MAX = 86_400_000;
 
 /** The frequent writes besides single draws. A follower would have to forward them. */

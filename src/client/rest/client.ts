@@ -8,6 +8,7 @@ import { toBearer } from "../token.js";
 import {
   explainUnreached,
   type Fetch,
+  type HttpResponse,
   networkError,
   originOf,
   type QueryValue,
@@ -75,15 +76,18 @@ export class FolioRestClient {
   readonly #authorization: string | undefined;
   readonly #fetch: Fetch;
 
-  /** @throws FolioError VALIDATION_ERROR for a server that is no URL */
-  constructor(options: FolioRestClientOptions) {
+  /**
+   * @param fetch sends the requests, and must trust `options.ca`
+   * @throws FolioError VALIDATION_ERROR for a server that is no URL
+   */
+  constructor(options: FolioRestClientOptions, fetch: Fetch = trustedFetch(options.ca)) {
     const origins = options.servers.map((server) => originOf(server));
     const isSecure = origins.every(({ protocol }) => protocol === "https:");
     checkClientOptions(options, ["servers", "ca", "token"], isSecure, "write the servers with https://");
     this.#balancer = new LoadBalancer(origins, (last) => explainUnreached(origins, last));
     this.#apiKey = options.apiKey;
     this.#authorization = options.token === undefined ? undefined : toBearer(options.token);
-    this.#fetch = trustedFetch(options.ca);
+    this.#fetch = fetch;
     this.#limits = retryLimits(options);
   }
 
@@ -191,7 +195,7 @@ function drawsForDocument({ path, body }: RestCall): boolean {
 }
 
 async function* readChunks(
-  response: Response,
+  response: HttpResponse,
   { server, requestId }: { readonly server: string; readonly requestId: string },
 ): AsyncIterable<Uint8Array> {
   const reader = response.body?.getReader();

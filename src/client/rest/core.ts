@@ -14,11 +14,18 @@ import { isFromFolio } from "./own-responses.js";
 // One HTTP request to a node, and what its failure means. Every REST caller is built on this, so it uses only web standards.
 
 /** The part of `fetch` that Folio uses. */
-export type Fetch = (url: string | URL, init: FetchInit) => Promise<Response>;
+export type Fetch<Result = HttpResponse> = (url: string | URL, init: FetchInit) => Promise<Result>;
+
+/** The part of `Response` that Folio uses. */
+export interface HttpResponse extends Pick<Response, "ok" | "status" | "statusText" | "text"> {
+  readonly body: ReadableStream<Uint8Array> | null;
+  readonly headers: Pick<Headers, "get">;
+}
 
 export interface FetchInit {
   readonly method?: string;
-  readonly headers?: Headers | Readonly<Record<string, string>>;
+  /** By their names in lower case. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | null;
   readonly redirect?: "manual";
   readonly cache?: "no-store";
@@ -44,7 +51,7 @@ export interface RestRequest {
 export interface RestAnswer {
   /** The parsed JSON. */
   readonly body: unknown;
-  readonly headers: Headers;
+  readonly headers: HttpResponse["headers"];
 }
 
 /** A response with an error status. */
@@ -78,7 +85,7 @@ export const TIMEOUT_MAX_MS = 86_400_000;
 export async function send<Result>(
   base: URL,
   request: RestRequest,
-  read: (response: Response) => Promise<Result> | Result,
+  read: (response: HttpResponse) => Promise<Result> | Result,
 ): Promise<Result> {
   const { method = "GET", body } = request;
   const fetch: Fetch = request.fetch ?? globalThis.fetch;
@@ -88,11 +95,11 @@ export async function send<Result>(
   for (const [name, value] of Object.entries(request.query ?? {})) {
     if (value !== undefined) url.searchParams.set(name, String(value));
   }
-  const headers = new Headers({ accept: "application/json" });
-  if (request.signal === undefined) headers.set("prefer", `wait=${(waitMs(timeoutMs) / 1000).toFixed(3)}`);
-  if (body !== undefined) headers.set("content-type", "application/json");
+  const headers: Record<string, string> = { accept: "application/json" };
+  if (request.signal === undefined) headers["prefer"] = `wait=${(waitMs(timeoutMs) / 1000).toFixed(3)}`;
+  if (body !== undefined) headers["content-type"] = "application/json";
   for (const [name, value] of Object.entries(request.headers ?? {})) {
-    if (value !== undefined) setHeader(headers, name, value);
+    if (value !== undefined) headers[name.toLowerCase()] = headerValue(name, value);
   }
   const json = body === undefined ? null : JSON.stringify(body);
   try {
@@ -122,7 +129,7 @@ export function sendJson(base: URL, request: RestRequest): Promise<RestAnswer> {
   });
 }
 
-/** A node that is asked for this type sends the file followed by DOWNLOAD_END. Older nodes send the plain file. */
+/** A node that is asked for this type sends the file followed by DOWNLOAD_END. If a gateway replaces Accept, the plain file arrives. */
 export const MARKED_DOWNLOAD = "application/vnd.folio.download";
 const DOWNLOAD_END = "\0folio: end of download\0";
 
@@ -197,13 +204,12 @@ export function originOf(server: string, field = "server"): URL {
   throw rejection(field, `"${server}" is not a valid address: use http://host:port`);
 }
 
-function setHeader(headers: Headers, name: string, value: string): void {
-  try {
-    headers.set(name, value);
-  } catch {
-    // Don't attach the original error: it quotes the value, which may be an API key.
-    throw invalid(name, "must be printable ASCII characters");
-  }
+/** Trims and checks a value as `Headers` does. Node.js would load all of `fetch` for that class. */
+function headerValue(name: string, value: string): string {
+  const trimmed = value.replace(/^[\t\n\r ]+|[\t\n\r ]+$/g, "");
+  // The error doesn't quote the value, which may be an API key.
+  if (/[^\t -~\x80-\xff]/.test(trimmed)) throw invalid(name, "must be printable ASCII characters");
+  return trimmed;
 }
 
 /**
@@ -214,13 +220,14 @@ function waitMs(timeoutMs: number): number {
   return timeoutMs - Math.min(Math.max(500, 100 + timeoutMs / 8), timeoutMs / 2, 1000);
 }
 
-/** Causes after which the node certainly didn't get the request. fetch blocks some ports by itself. */
-const NEVER_SENT = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|bad port)$/;
+/** Causes for which a connection can't be opened, so that the node certainly didn't get the request. */
+const NEVER_SENT = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN|(UND_ERR_)?CONNECT_TIMEOUT)$/;
 const UNTRUSTED = /^(UNABLE_TO_|CERT_|DEPTH_ZERO_|SELF_SIGNED_|ERR_TLS_CERT_)/;
 
-/** If a fetch failed because its port speaks another protocol, says which. */
+/** If a fetch failed because its port is blocked or speaks another protocol, says so. */
 function describeWrongPort(error: unknown): string | undefined {
   const { message, data } = rootCause(error);
+  if (message === "bad port") return "fetch and browsers block this port, so run the node on another one";
   if (/wrong version number/.test(String(message))) return "this port does not use TLS: write http://";
   // Recognize the gRPC port: its reply is an HTTP/2 frame, whose length starts with two zero bytes.
   const isGrpc = /Expected HTTP\//.test(String(message)) && String(data).startsWith("\0\0");
@@ -245,7 +252,9 @@ export function networkError(error: unknown, server: string, requestId: string):
     return new FolioError("NOT_EXECUTED", text, { ...details, isUnreached: true });
   }
   const wrongPort = describeWrongPort(error);
-  const isUnreached = NEVER_SENT.test(reason) || wrongPort !== undefined;
+  // An open connection also fails with EHOSTUNREACH if its host goes down, perhaps after executing the request.
+  const wasConnected = /^(read|write)$/.test(String(rootCause(error).syscall));
+  const isUnreached = (NEVER_SENT.test(reason) && !wasConnected) || wrongPort !== undefined;
   const text = `${server} did not answer: ${wrongPort ?? reason}`;
   return new FolioError(isUnreached ? "NOT_EXECUTED" : "OUTCOME_UNKNOWN", text, { ...details, isUnreached });
 }
@@ -254,7 +263,7 @@ export function networkError(error: unknown, server: string, requestId: string):
  * Finds the innermost error: undici wraps it in `cause`, and several connection attempts in `errors`. Avoids
  * `instanceof Error`, which is false for these errors under Jest.
  */
-function rootCause(error: unknown): { readonly code?: unknown; readonly message?: unknown; readonly data?: unknown } {
+function rootCause(error: unknown): { readonly [Name in "code" | "message" | "data" | "syscall"]?: unknown } {
   const { errors, cause } = propertiesOf(error);
   const inner = propertiesOf(errors)[0] ?? cause;
   return typeof inner === "object" && inner !== null ? rootCause(inner) : propertiesOf(error);
@@ -288,7 +297,7 @@ const STATUS_CODES: Readonly<Record<number, FolioErrorCode>> = {
  * Decodes an error response: Folio's problem body (RFC 9457), or the formats of the shop's users, orders and stock
  * APIs.
  */
-function decodeError(response: Response, body: unknown, server: string, sentId: string): RestError {
+function decodeError(response: HttpResponse, body: unknown, server: string, sentId: string): RestError {
   const { status, statusText, headers } = response;
   const seconds = headers.get("retry-after") ?? "";
   const retryAfterMs = /^\d{1,9}$/.test(seconds) ? Number(seconds) * 1000 : undefined;

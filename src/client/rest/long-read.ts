@@ -1,10 +1,17 @@
 import { FolioError } from "../error.js";
-import { type Fetch, type FetchInit, MARKED_DOWNLOAD, type RestRequest, TIMEOUT_MAX_MS } from "./core.js";
+import {
+  type Fetch,
+  type FetchInit,
+  type HttpResponse,
+  MARKED_DOWNLOAD,
+  type RestRequest,
+  TIMEOUT_MAX_MS,
+} from "./core.js";
 
 // Reports and exports can take minutes. This waits for them as long as the node shows that it is working. The console
 // uses it too, so it needs only web standards.
 
-/** api/rest/long-read.ts describes the frames. Nodes before 0.15.0 ignore this type, and send the plain response. */
+/** api/rest/long-read.ts describes the frames. */
 const FRAMED = "application/vnd.folio.frames";
 const FRAME = { heartbeat: 0, data: 1, problem: 2 } as const;
 const HEADER_BYTES = 5;
@@ -35,10 +42,9 @@ export function whileWorking(
       step.finally(() => clearTimeout(timer)).then(resolve, reject);
     });
 
-  const open = async (url: string | URL, init: FetchInit): Promise<Response> => {
-    const headers = new Headers(init.headers);
-    headers.append("accept", FRAMED);
-    const response = await within(request.timeoutMs, fetch(url, { ...init, headers }));
+  const open = async (url: string | URL, init: FetchInit): Promise<HttpResponse> => {
+    const accept = `${init.headers?.["accept"]}, ${FRAMED}`;
+    const response = await within(request.timeoutMs, fetch(url, { ...init, headers: { ...init.headers, accept } }));
     const reader = response.body?.getReader();
     if (reader === undefined) return response;
     // A gateway may pass on the headers at once, but hold back the body.
@@ -49,12 +55,11 @@ export function whileWorking(
       return value;
     };
     const cancel = () => reader.cancel();
-    if (!response.headers.get("content-type")?.startsWith(FRAMED))
-      return new Response(toStream(read, cancel), response);
+    if (!response.headers.get("content-type")?.startsWith(FRAMED)) return withBody(response, toStream(read, cancel));
     const frames = readFrames(read, onHeartbeat);
     const { value: first } = await frames.next();
     if (first === undefined) {
-      const what = headers.get("accept")?.includes(MARKED_DOWNLOAD) ? "download" : "response";
+      const what = accept.includes(MARKED_DOWNLOAD) ? "download" : "response";
       throw new FolioError("NOT_EXECUTED", `the ${what} from ${new URL(url).host} ended early`);
     }
     if (first.kind === FRAME.problem) {
@@ -74,10 +79,14 @@ export function whileWorking(
   return { ...request, signal: controller.signal, fetch: (url, init) => within(deadlineMs, open(url, init)) };
 }
 
+function withBody({ ok, status, statusText, headers }: HttpResponse, body: ReadableStream<Uint8Array>): HttpResponse {
+  return { ok, status, statusText, headers, body, text: () => new Response(body).text() };
+}
+
 /** Returns the next bytes, or undefined at the end. */
 type Read = () => Promise<Uint8Array | undefined>;
 
-function toStream(read: Read, cancel: () => Promise<void>): ReadableStream<Uint8Array> {
+export function toStream(read: Read, cancel: () => Promise<void>): ReadableStream<Uint8Array> {
   return new ReadableStream({
     pull: async (stream) => {
       const chunk = await read();

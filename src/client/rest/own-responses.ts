@@ -3,7 +3,7 @@ import { propertiesOf } from "../../lib/properties.js";
 /**
  * By the first segment of a route: every successful response has at least one of these fields. They leave out what
  * gateways also send, such as `message`, `status` and `next`. test/client/responses.test.ts checks the table against
- * the API description. Never remove a field: it may be the only one that an older node sends.
+ * the API description.
  */
 const OWN_FIELDS: Readonly<Record<string, readonly string[]>> = {
   audit: ["records", "message_id"],

@@ -1,5 +1,4 @@
 import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
-import { saysNoRoute } from "../../lib/older-phrases.js";
 import { propertiesOf } from "../../lib/properties.js";
 import { checkClientOptions, checkValue, invalid, snakeCase } from "../arguments.js";
 import { LoadBalancer } from "../balancer.js";
@@ -10,7 +9,6 @@ import { LanesByCaller, randomUuid } from "../idempotency-lanes.js";
 import { subjectOf, type Token, withToken } from "../token.js";
 import type { Call, RequestOf, ResponseOf, RpcName } from "../transport.js";
 import { explainUnreached, type Fetch, originOf, RestError, sendJson, withReplayed } from "./core.js";
-import { withLastNumbers } from "./last-numbers.js";
 import { type Route, toHttp } from "./routes.js";
 
 export interface FolioClientOptions {
@@ -49,7 +47,9 @@ export class RestTransport {
     checkClientOptions(options, ["addresses", "token", "fetch"], isSecure, "write the addresses with https://");
     this.#apiKey = checkValue(options.apiKey, "text", "apiKey");
     this.#token = options.token;
-    this.#fetch = options.fetch as Fetch | undefined;
+    const { fetch } = options;
+    // A program's wrapper may call the methods of `Headers`.
+    this.#fetch = fetch && ((url, init) => fetch(url, { ...init, headers: new Headers(init.headers) }));
     this.#balancer = new LoadBalancer(origins, (last) => explainUnreached(origins, last));
     this.#addressesAndKey = `${origins}\n${this.#apiKey}\n`;
   }
@@ -186,15 +186,13 @@ const CALLS: Record<RenamedRpc, RestCall> & Partial<Record<RpcName, RestCall>> =
   void: ({ reservation_id: _, ...request }, ask) => same("void")(request, ask),
   voidBatch: list("voidBatch", "numbers"),
   listGaps: page("listGaps"),
-  // Nodes before 0.16.0 reject `with_owned`, even if it is false.
-  listUnconfirmed: (request, ask) =>
-    page("listUnconfirmed")({ ...request, with_owned: request["with_owned"] || undefined }, ask),
+  listUnconfirmed: page("listUnconfirmed"),
   validate: same("validateNumbers"),
   listCheckpoints: same("listCheckpoints", { earlier: [] }),
   importNumbers: ({ numbers, last_numbers: ends, ...request }, ask) => {
-    const send = same("takeNumbersOver", { drawnMeanwhile: [] });
     const listed = { ...request, numbers: (numbers as Json[]).map(toJson) };
-    return withLastNumbers(ends as string[], (more) => send({ ...listed, ...more }, ask));
+    const lastNumbers = (ends as string[]).length === 0 ? undefined : ends;
+    return same("takeNumbersOver", { drawnMeanwhile: [] })({ ...listed, last_numbers: lastNumbers }, ask);
   },
   resetCounter: ({ scope, ...request }, ask) =>
     ask("resetCounter", { ...request, ...toJson(scope as Json) }).then(
@@ -276,8 +274,7 @@ function renameField(error: unknown, rename: (field: string) => string): unknown
  */
 function notFound(error: unknown): Json {
   const isAbsent = error instanceof RestError && error.isProblem && error.code === "NOT_FOUND";
-  if (isAbsent && propertiesOf(error.body)["cause"] !== "noRoute" && !saysNoRoute(error.message))
-    return { found: false };
+  if (isAbsent && propertiesOf(error.body)["cause"] !== "noRoute") return { found: false };
   throw error;
 }
 

@@ -1,6 +1,6 @@
 import { FolioError } from "../error.js";
 import type { DrawnNumber } from "../generated/records.js";
-import { type Caller, eachUnconfirmed } from "./calls.js";
+import type { Caller } from "./calls.js";
 
 /**
  * Why the number that a stored id already has may be the wrong one to save.
@@ -33,17 +33,11 @@ export class ReplayError extends FolioError {
 
 /** Whether a replayed number is confirmed or imported. */
 export async function isInUse(caller: Caller, replayed: DrawnNumber, documentRef: string): Promise<boolean> {
-  const { prefix, fullNumber, messageId, generatedAt } = replayed;
+  const { prefix, fullNumber, messageId } = replayed;
   const found = await caller.folio.find(prefix, documentRef, caller.limits);
   if (found?.batchId !== messageId) {
     const message = `${fullNumber} was voided or released while the document ${documentRef} drew it: try again`;
     throw new FolioError("CONFLICT", message, { field: "document_ref" });
   }
-  if (found.state) return found.state === "confirmed" || found.imported === true;
-  // Nodes before 0.18.0 send no state. Look among the unconfirmed draws of that millisecond, which exclude imports.
-  const instant = { drawnSince: generatedAt, drawnBefore: new Date(Date.parse(generatedAt) + 1).toISOString() };
-  for await (const entry of eachUnconfirmed(caller, prefix, instant)) {
-    if (entry.messageId === messageId) return false;
-  }
-  return true;
+  return found.state !== "issued" || found.imported === true;
 }

@@ -1,9 +1,10 @@
-import { type Api, bodyOf, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
+import { type Api, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
 import type { Cluster } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
 import { randomHex } from "../../client/idempotency-lanes.js";
 import {
   type Fetch,
+  type HttpResponse,
   RestError,
   type RestRequest,
   send,
@@ -137,7 +138,7 @@ export class Connection {
         if (error instanceof FolioError && !signal.aborted) this.#noteFailure(base, error, errors);
         throw error;
       });
-      const view = markSilentNodes(bodyOf({ path: "/cluster" }, response) as Cluster);
+      const view = markSilentNodes(response.body as Cluster);
       views.push(view);
       if (view.healthy) return view;
       onOutage(view);
@@ -171,7 +172,7 @@ export class Connection {
   readonly call = callWith<CallOptions & Limits>(async ({ method, path, isLongRead, ...fields }, options = {}) => {
     const all = { ...fields, ...options, key: options.idempotencyKey };
     const attempt: typeof sendJson = (base, request) => sendJson(base, isLongRead ? whileWorking(request) : request);
-    return bodyOf({ path }, await this.#call(method, `api/v1${path}`, all, attempt));
+    return withReplayed(await this.#call(method, `api/v1${path}`, all, attempt));
   });
 
   /** Returns a function that downloads a file, and reports how many bytes have arrived. */
@@ -310,7 +311,7 @@ export class Connection {
   }
 }
 
-function readBlob({ body, headers }: Response, onBytes: OnBytes | undefined): Promise<Blob> {
+function readBlob({ body, headers }: HttpResponse, onBytes: OnBytes | undefined): Promise<Blob> {
   let bytes = 0;
   const counter = new TransformStream<Uint8Array, Uint8Array>({
     transform: (chunk, output) => {
@@ -319,7 +320,8 @@ function readBlob({ body, headers }: Response, onBytes: OnBytes | undefined): Pr
       output.enqueue(chunk);
     },
   });
-  return new Response(body?.pipeThrough(counter), { headers }).blob();
+  const type = headers.get("content-type") ?? "";
+  return new Response(body?.pipeThrough(counter), { headers: { "content-type": type } }).blob();
 }
 
 function isNoResponse(error: FolioError): boolean {
@@ -342,7 +344,7 @@ function finalFailure(isRead: boolean, errors: readonly FolioError[]): CallFailu
  * A `fetch` that sends no cookies, and is aborted by either the request's own signal or `other`. It combines the two
  * manually, because some supported browsers lack AbortSignal.any.
  */
-export function pageFetch(other: AbortSignal | undefined): Fetch {
+export function pageFetch(other: AbortSignal | undefined): Fetch<Response> {
   return (url, init) => {
     const controller = new AbortController();
     for (const signal of [init.signal, other]) {
@@ -351,6 +353,16 @@ export function pageFetch(other: AbortSignal | undefined): Fetch {
     }
     return fetch(url, { ...init, signal: controller.signal, credentials: "omit" });
   };
+}
+
+/** Whether a 401 is due to the node's address or the page's. Only its message says so, and signing in may not help. */
+export function isAboutAddress(message: string): boolean {
+  return message.includes("requires a valid API key, because ");
+}
+
+/** A browser can't send characters such as € in a header, and would report that like a network error. */
+export function isSendableKey(key: string): boolean {
+  return !/[^ -\u00ff]/.test(key);
 }
 
 /** Whether the page was served from this machine, as by a local cluster. */

@@ -60,15 +60,15 @@ export function ClusterPage() {
   );
 }
 
-/** Lists the changes to keys, nodes and the clock from before the page was opened. */
+/** Lists the changes to keys, nodes and the clock, as the audit trail has them. */
 function EarlierChanges() {
   const { connection } = useShared();
   const request = { kind: "cluster", order: "desc", limit: EVENTS_MAX } as const;
   const load = (signal: AbortSignal) => first(pages(connection.until(signal), "listAllRecords", request));
-  const { value, error, reload } = useLoaded(load, "cluster");
+  const { value, error } = useLoaded(load, "cluster");
   return (
     <>
-      <LoadState of={{ value, error, reload }} />
+      <LoadState of={{ value, error }} />
       {value?.records.length === 0 && <Empty>No changes to keys, nodes or the clock yet.</Empty>}
       <Records records={value?.records ?? []} />
       <a href={linkTo(["numbers"], { kind: "cluster", tenant: "" })}>All changes</a>

@@ -47,7 +47,7 @@ export async function loadFindings(connection: Connection): Promise<Findings> {
       ? (await Promise.all([readOverlaps(connection), readOpenEnds(connection)])).flat()
       : [];
   // Sequences that will soon reject draws, because their numbers run out or their validity ends.
-  const stops = issuesNumbers(reports) ? await readStops(connection, reports) : [];
+  const stops = issuesNumbers(reports) ? await readStops(connection) : [];
   const findings = [...diagnose(reports, Date.now()), ...stops, ...ofSequences].map(({ alert, ...finding }) => {
     return { ...finding, isUrgent: true, steps: runbookSteps(alert) };
   });

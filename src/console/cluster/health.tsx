@@ -72,7 +72,8 @@ function PauseNotice() {
     <div class="outage no-print" role="alert">
       <p class="outage-text">
         <strong>Draws are paused.</strong> The cluster was restored or recovered, and issues no new numbers until an
-        administrator runs <code>folio finish-restore</code>. Everything else works.
+        administrator runs <code>folio finish-restore</code>. If the lost numbers are imported already,{" "}
+        <code>folio end-skipping</code> ends the pause too. Everything else works.
       </p>
     </div>
   );

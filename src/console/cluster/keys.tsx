@@ -1,4 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { Body } from "../../api-calls/responses.js";
 import { Dialog } from "../components/dialog.js";
 import { DialogButton } from "../components/dialog-button.js";
@@ -31,26 +31,19 @@ export function Keys() {
   const { connection, patterns, showToast } = useShared();
   const [newKey, setNewKey] = useState<NewKey>();
   const load = (signal: AbortSignal) => connection.call("listKeys", { with_keyless: true }, { signal });
-  const { value, error, reload } = useLoaded(load, "keys");
-  useEffect(() => connection.onKey(reload), [connection, reload]);
+  const { value, error } = useLoaded(load, "keys");
   const create = async ({ name = "", role = "", prefixes = "" }: Readonly<Record<string, string>>): Promise<void> => {
-    setNewKey(
-      await connection.call(
-        "makeKey",
-        { name, role, prefixes: prefixes.split(/[\s,]+/).filter(Boolean) },
-        { isSingleUse: true },
-      ),
-    );
-    reload();
+    const listed = prefixes.split(/[\s,]+/).filter(Boolean);
+    // The word would be read as a prefix, and the key could draw nothing.
+    if (listed.some((one) => /^[Aa]ll$/.test(one))) throw new Error("To allow all sequences, leave “Sequences” empty.");
+    setNewKey(await connection.call("makeKey", { name, role, prefixes: listed }, { isSingleUse: true }));
   };
   const replace = async ({ name }: Holder): Promise<void> => {
     setNewKey(await connection.call("rotateKey", { name, overlap_seconds: DAY_SECONDS }, { isSingleUse: true }));
-    reload();
   };
   const revoke = async ({ name }: Holder): Promise<void> => {
     await connection.call("endKey", { name }, { isSingleUse: true });
     showToast(`Revoked all keys of ${name}`);
-    reload();
   };
   const columns: readonly Column<Holder>[] = [
     { title: "Name", cell: ({ name }) => name, sortKey: ({ name }) => name },
@@ -59,7 +52,7 @@ export function Keys() {
       cell: ({ role }) => ROLES.find(([word]) => word === role)?.[1] ?? role,
       sortKey: ({ role }) => role,
     },
-    { title: "Sequences", cell: ({ prefixes }) => prefixes.join(", ") || "all" },
+    { title: "Sequences", cell: ({ prefixes }) => prefixes.join(", ") || "all sequences" },
     {
       title: "Newest key",
       cell: (holder) =>
@@ -95,7 +88,7 @@ export function Keys() {
   return (
     <section class="card">
       <h2>Keys</h2>
-      <LoadState of={{ value, error, reload }} />
+      <LoadState of={{ value, error }} />
       {value?.callers.length === 0 && <Empty>No keys yet, apart from any in the nodes' settings.</Empty>}
       {value !== undefined && value.callers.length > 0 && (
         <Table label="Keys" rows={value.callers} columns={columns} keyOf={({ name }) => name} />
@@ -110,7 +103,12 @@ export function Keys() {
         >
           <Field label="Name" name="name" required maxLength={63} placeholder="erp" />
           <ChoiceField label="Permissions" name="role" choices={ROLES} />
-          <Field label="Sequences" name="prefixes" placeholder="all, or INV, PO, acme:*" defaultValue={patterns[0]} />
+          <Field
+            label="Sequences"
+            name="prefixes"
+            hint="Such as INV, PO, acme:*. Leave it empty for all sequences."
+            defaultValue={patterns[0]}
+          />
           {value?.keyless !== undefined && <p class="failure">{sentence(value.keyless.warning)}</p>}
         </DialogButton>
       </div>

@@ -26,7 +26,8 @@ export function Dialog({ title, dismissal, onClose, children }: DialogProps) {
     };
   }, []);
   return (
-    <dialog ref={element} aria-label={title} onCancel={onClose}>
+    // A file input has its own `cancel` event, which bubbles.
+    <dialog ref={element} aria-label={title} onCancel={({ target }) => target === element.current && onClose()}>
       <h2>{title}</h2>
       {children}
       {dismissal !== undefined && (

@@ -1,5 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
+import { ignoreEnterInFields } from "../gestures.js";
+import { readAgain } from "../read-again.js";
 import { useShared } from "../state.js";
 import { submitLabel, useWrite, WriteFailure } from "../writes/use-write.js";
 import type { Attempt, WriteOptions } from "../writes/write-state.js";
@@ -16,6 +18,8 @@ export interface FormDialogProps extends Omit<DialogActionsProps, "isBusy">, Wri
   readonly intro?: ComponentChildren;
   /** Shows the current state when the dialog closes after an unknown outcome. By default, the whole page is reloaded. */
   readonly showState?: (() => void) | undefined;
+  /** The form issues an invoice or a credit note, so only its button submits it. */
+  readonly issuesDocument?: boolean;
   /** The form's inputs, which `save` receives by name. */
   readonly children: ComponentChildren;
 }
@@ -32,6 +36,7 @@ export function FormDialog({
   isRepeatable,
   reload,
   showState,
+  issuesDocument,
   onClose,
   children,
 }: FormDialogProps) {
@@ -41,6 +46,8 @@ export function FormDialog({
   const dismiss = (): void => {
     onClose();
     if (write.recovery !== undefined) (showState ?? reloadPage)();
+    // The page may have offered a change that no longer applies. Reading it earlier could remove the dialog and its error.
+    else if (write.error !== undefined) readAgain();
   };
   const form = useRef<HTMLFormElement>(null);
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -54,7 +61,11 @@ export function FormDialog({
   return (
     <Dialog title={title} onClose={dismiss}>
       {intro}
-      <form ref={form} onSubmit={(event) => void submit(event)}>
+      <form
+        ref={form}
+        onKeyDown={issuesDocument ? ignoreEnterInFields : undefined}
+        onSubmit={(event) => void submit(event)}
+      >
         <fieldset class="inputs" disabled={write.isLocked}>
           {children}
         </fieldset>

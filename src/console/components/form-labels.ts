@@ -29,13 +29,16 @@ export function settingIn(form: Form, name: string, value: unknown): string {
  */
 const TERM = /\bthe ([a-z]+(?: [a-z]+)?) "(\w+)"|"[^"]*"|(?:^[a-z]+\.\d+\.)?([\w:-]+)/g;
 
+/** Matches advice to use an option that no form has. */
+const API_ADVICE = /, or (?:send allow_overlap|pass force) .*/;
+
 /**
  * Replaces the API's names in a node's message with the form's labels. What the user typed stays as it is.
  * @param words other words that the form has its own term for
  */
 export function withLabels(message: string, form: Form, words: ReadonlyMap<string, string> = new Map()): string {
   const typed = new Set([...(form?.querySelectorAll("input") ?? [])].map(({ value }) => value));
-  return message.replace(TERM, (term, setting = "", value = "", token = "", offset = 0) => {
+  return message.replace(API_ADVICE, "").replace(TERM, (term, setting = "", value = "", token = "", offset = 0) => {
     const name = setting.replace(" ", "_");
     if (controlIn(form, name) instanceof HTMLSelectElement) return settingIn(form, name, value);
     const word = token.replace(/:$/, "");

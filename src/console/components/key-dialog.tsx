@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { isLocal } from "../api/connection.js";
+import { isLocal, isSendableKey } from "../api/connection.js";
 import { useShared } from "../state.js";
 import { Dialog, DialogActions } from "./dialog.js";
 
@@ -18,8 +18,7 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
     const typed = key.trim();
     if (typed === "" || check === "running") return;
     setCheck("running");
-    // A browser can't send characters such as € in a header, and would report that like a network error.
-    if (/[^ -\u00ff]/.test(typed) || (await connection.rejectsKey(typed))) setCheck("failed");
+    if (!isSendableKey(typed) || (await connection.rejectsKey(typed))) setCheck("failed");
     else onKey(typed);
   };
   return (
@@ -47,7 +46,8 @@ export function KeyDialog({ reason, onKey, onClose }: KeyDialogProps) {
         <p class="hint">
           {isLocal() ? (
             <>
-              A local cluster from <code>npm start</code> accepts the key <code>admin-demo</code>.
+              A local cluster from <code>npm start</code> accepts the key <code>admin-demo</code>, unless it has its
+              own.
             </>
           ) : (
             "Your administrator can give you one."

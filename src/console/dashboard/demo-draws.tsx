@@ -22,7 +22,8 @@ export function DemoDraws() {
   const prefix = DEMO_SEQUENCE;
   const draw = (scope?: (typeof SCOPES)[number]) =>
     void write.run(async ({ key }) => {
-      // A plain draw would create the sequence without the reuse of released numbers, which the demos rely on.
+      // With AUTO_CREATE, a plain draw would create the sequence without the reuse of released numbers, which the demos
+      // rely on. Without it, the demo's error says how to define the sequence.
       const definition = await unless(["NOT_FOUND"], connection.call("getDefinition", { prefix }));
       if (definition === undefined) await connection.call("demoBasic", {}, { isSingleUse: true });
       const request = { prefix, ...scope, document_type: type };
@@ -34,8 +35,7 @@ export function DemoDraws() {
       <h2>Draw from {prefix}</h2>
       <DemoFigures />
       <p class="hint">
-        Each button draws a number for its site and partition. All four invoice types use up real numbers. If {prefix}{" "}
-        doesn't exist yet, it is created with six sample draws.
+        Each button draws a number for its site and partition. All four invoice types use up real numbers.
       </p>
       <fieldset class="tokens" disabled={write.isLocked}>
         <legend class="hint">Invoice type</legend>

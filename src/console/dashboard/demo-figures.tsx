@@ -14,7 +14,7 @@ export function DemoFigures() {
   const load = async (signal: AbortSignal) => ({
     status: await unless(["NOT_FOUND"], connection.call("getStatus", { prefix }, { signal })),
   });
-  const { value, error, reload } = useLoaded(load, prefix, EVERY_MS);
+  const { value, error } = useLoaded(load, prefix, EVERY_MS);
   const { current_counter: current = 0, next_full_number: next, released = 0 } = value?.status ?? {};
   const figures = [
     ["Current number", value?.status?.total_generated ? count(current) : "none yet"],
@@ -31,7 +31,7 @@ export function DemoFigures() {
           </div>
         ))}
       </dl>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
     </>
   );
 }

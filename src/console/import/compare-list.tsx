@@ -68,7 +68,7 @@ export function CompareList({ prefix, period, name, onStart }: CompareProps) {
             Find numbers that are in your books but were never issued by Folio, and vice versa.{" "}
             {period !== undefined && `This covers ${periodName(period)}. `}Nothing is changed.
           </p>
-          <ListReader read={read} result={result} onResult={show} />
+          <ListReader read={read} result={result} onResult={show} isLive />
           {result !== undefined && <p role="status">{result.verdict}</p>}
           {result !== undefined && result.findings.length > 0 && (
             <Table

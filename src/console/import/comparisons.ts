@@ -26,7 +26,7 @@ let known = SAVED.read();
  * do other periods' draws. The totals can stay equal while numbers swap places, so corrected dates count, and so does
  * the newest gap: if 2 is reused and 3 is released, there is still one gap.
  */
-export function stampOf(figures: PeriodReport): string {
+function stampOf(figures: PeriodReport): string {
   const { total, in_use, void: voided, released, reserved, skipped, gaps, changes, after_close } = figures;
   const corrections = [...changes, ...after_close].filter(({ kind }) => kind === "dateCorrected").length;
   const newestGap = gaps.reduce((newest, { record }) => Math.max(newest, record), 0);
@@ -37,10 +37,18 @@ function saved({ prefix, period }: PeriodReport): PeriodComparison | undefined {
   return known.find((one) => one.prefix === prefix && one.period === period);
 }
 
-/** The verdict of the period's last comparison in this tab, or "outdated" if its figures have changed since. */
+/**
+ * The verdict of the period's last comparison in this tab. An agreement is "outdated" once the figures have changed. A
+ * difference stays until a list agrees, because the change may have nothing to do with it.
+ */
 export function lastComparison(figures: PeriodReport): Verdict | "outdated" | undefined {
   const comparison = saved(figures);
-  return comparison === undefined || comparison.stamp === stampOf(figures) ? comparison : "outdated";
+  return comparison?.agrees && comparison.stamp !== stampOf(figures) ? "outdated" : comparison;
+}
+
+export function forgetComparisons(): void {
+  known = [];
+  SAVED.write(known);
 }
 
 /** @param figures read before the comparison, so that a draw during it makes the verdict outdated */

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import { DialogButton } from "../components/dialog-button.js";
-import { ReasonField } from "../components/field.js";
+import { NameField, ReasonField } from "../components/field.js";
 import { type Column, Table } from "../components/table.js";
 import { pluralize } from "../format.js";
 import { useShared } from "../state.js";
@@ -10,7 +10,6 @@ import { loadLists } from "./load-lists.js";
 
 interface ImportListProps {
   readonly prefix: string;
-  readonly onDone: () => void;
 }
 
 const COLUMNS: readonly Column<ListedSeries>[] = [
@@ -23,14 +22,14 @@ const COLUMNS: readonly Column<ListedSeries>[] = [
 const SHOWN_MAX = 500;
 
 /** Previews a list of an old system's numbers, then imports it. */
-export function ImportList({ prefix, onDone }: ImportListProps) {
+export function ImportList({ prefix }: ImportListProps) {
   const { connection, may, showToast } = useShared();
   const [prepared, setPrepared] = useState<PreparedImport>();
   const read = async (chosen: ChosenList) => (await loadLists()).prepareImport({ connection, prefix, ...chosen });
-  const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
+  const save = async ({ reason = "", generated_by }: Readonly<Record<string, string>>): Promise<void> => {
     if (prepared === undefined) throw new Error("Choose a file, and check its preview first.");
     // `drawnMeanwhile` has the list's documents that have also drawn a new number from Folio, and so now have two.
-    const { imported, repeated, corrected, drawnMeanwhile } = await prepared.write(reason);
+    const { imported, repeated, corrected, drawnMeanwhile } = await prepared.write({ reason, generated_by });
     const parts = [
       `${pluralize(imported, "number")} imported`,
       repeated > 0 && `${repeated} already existed`,
@@ -39,7 +38,6 @@ export function ImportList({ prefix, onDone }: ImportListProps) {
         `${pluralize(drawnMeanwhile.length, "listed document")} drew meanwhile (choose the list again to see which)`,
     ];
     showToast([`${prefix}: ${parts.filter(Boolean).join(", ")}`, prepared.leftOut].filter(Boolean).join(". "));
-    onDone();
   };
   const series = prepared?.series ?? [];
   return (
@@ -69,6 +67,7 @@ export function ImportList({ prefix, onDone }: ImportListProps) {
         {prepared?.leftOut && <p>{prepared.leftOut}</p>}
       </ListReader>
       <ReasonField example="from the old system" />
+      <NameField />
     </DialogButton>
   );
 }

@@ -2,6 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Failure } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";
+import { useReadAgain } from "../read-again.js";
 import { useShared } from "../state.js";
 import type { Answer, ChosenList, Question } from "./lists.js";
 
@@ -40,6 +41,8 @@ interface ListReaderProps<Result> {
   readonly result: Result | undefined;
   /** Called with the result of `read`, and with undefined as soon as a file or an option changes. */
   readonly onResult: (result: Result | undefined) => void;
+  /** The result describes Folio's current state, so it follows `readAgain`. */
+  readonly isLive?: boolean;
   /** Shown above the result's lines. */
   readonly children?: ComponentChildren;
 }
@@ -52,6 +55,7 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
   read,
   result,
   onResult,
+  isLive,
   children,
 }: ListReaderProps<Result>) {
   const chosen = useRef<ChosenList>({ files: [], options: {} });
@@ -90,6 +94,7 @@ export function ListReader<Result extends { readonly lines: readonly string[] }>
     const value = isList && values.length > 0 ? values : values[0];
     choose({ options: { ...chosen.current.options, [name]: value } }, TYPING_PAUSE_MS);
   };
+  useReadAgain(() => isLive && (result ?? error) !== undefined && choose({}));
   // When the dialog closes, discard the chosen files and their result.
   useEffect(() => () => choose({ files: [] }), []);
   return (
@@ -203,6 +208,8 @@ export function ListFile({ onFiles, isSingle = false }: ListFileProps) {
         multiple={!isSingle}
         accept=".csv,.txt,.tsv,.xlsx,.ndjson,.json"
         onChange={(event) => take(event.currentTarget.files)}
+        // A browser reports the choice of the same file as a cancellation, but the file may have been corrected.
+        onCancel={(event) => take(event.currentTarget.files)}
       />
     </label>
   );

@@ -4,10 +4,11 @@ import { waitingForRateLimit } from "../../api-calls/rate-limit.js";
 import { FORCED_RESET_WARNING, widthWarning } from "../../api-calls/reset-warnings.js";
 import type { Definition } from "../../api-calls/responses.js";
 import { resolveSettings } from "../../api-calls/typed-counters.js";
-import { findLostRange, voidAdvice } from "../../imports/after-restore.js";
-import { restartWarnings } from "../../imports/deleted.js";
-import { findProblem, seriesName } from "../../imports/importing/plan.js";
-import { planList } from "../../imports/importing/plan-list.js";
+import { findLostRange, voidAdvice } from "../../lists/after-restore.js";
+import { restartWarnings } from "../../lists/deleted.js";
+import { movedDateNotes, zoneProblem } from "../../lists/importing/moved-dates.js";
+import { findProblem, seriesName } from "../../lists/importing/plan.js";
+import { planList } from "../../lists/importing/plan-list.js";
 import {
   correctionLines,
   correctionWarnings,
@@ -17,23 +18,23 @@ import {
   planLines,
   skippedLines,
   sourceLines,
-} from "../../imports/importing/preview.js";
-import { type Counts, dryRunImport, type Sender } from "../../imports/importing/send.js";
-import { nearMissProblem } from "../../imports/near-misses.js";
-import type { Answer, Question } from "../../imports/number-lists/question.js";
+} from "../../lists/importing/preview.js";
+import { type Counts, dryRunImport, type Sender } from "../../lists/importing/send.js";
+import { nearMissProblem } from "../../lists/near-misses.js";
+import type { Answer, Question } from "../../lists/number-lists/question.js";
 import {
   type JoinedList,
   type ListedSequence,
   type ReadOptions,
   readListFiles,
   withDocumentColumns,
-} from "../../imports/read-files.js";
-import { compareList, describeFinding, tabulated } from "../../imports/reconciling/compare.js";
-import type { Finding } from "../../imports/reconciling/findings.js";
-import { abridge } from "../../imports/spreadsheet/rows.js";
-import { withLeftOut } from "../../imports/tally.js";
-import { checkNewSequence, readComparedSequence, readSingleTarget } from "../../imports/target.js";
-import { unfinishedLines } from "../../imports/unfinished.js";
+} from "../../lists/read-files.js";
+import { compareList, describeFinding, tabulated, withCompleteness } from "../../lists/reconciling/compare.js";
+import type { Finding } from "../../lists/reconciling/findings.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
+import { withLeftOut } from "../../lists/tally.js";
+import { checkNewSequence, readComparedSequence, readSingleTarget } from "../../lists/target.js";
+import { unfinishedLines } from "../../lists/unfinished.js";
 import { type CivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
 import { periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
 import { type CounterReading, numberRenderer, readTypedCounter } from "../../sequence/public/formats.js";
@@ -114,7 +115,7 @@ export interface PreparedImport {
   readonly lines: readonly string[];
   /** The sentence about the rows, documents and dates that aren't imported; "" if all are. */
   readonly leftOut: string;
-  readonly write: (reason: string) => Promise<Counts & { readonly corrected: number }>;
+  readonly write: (author: Sender["author"]) => Promise<Counts & { readonly corrected: number }>;
 }
 
 /** @throws Error that names the file if its list can't be imported; it has a `question` if the list is ambiguous */
@@ -129,9 +130,9 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
   const problem = findProblem(plan) ?? (await findLostRange(connection, prefix, plan.tally));
   if (problem !== undefined) throw new Error(problem);
   const { runs, voids } = plan;
-  const sender = (reason: string): Sender => ({
+  const sender = (author: Sender["author"]): Sender => ({
     client: waitingForRateLimit(connection),
-    author: { reason },
+    author,
     watch: (call) => call.catch(addAdvice),
   });
   // This spares the dry run the whole audit trail when it checks rows that Folio already has.
@@ -139,7 +140,7 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
     const file = await connection.downloader()("exportRecords", { prefix, document_period: month });
     yield* (await file.text()).split("\n").filter((line) => line !== "");
   }
-  const dryRun = () => dryRunImport(target, list, plan, { ...sender("dry run"), exportMonth });
+  const dryRun = () => dryRunImport(target, list, plan, { ...sender({ reason: "dry run" }), exportMonth });
   const expected = await dryRun();
   return {
     series: plan.series.map(({ period, scopeKey, numbers, missing }) => ({
@@ -151,6 +152,7 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
     })),
     lines: [
       ...notes,
+      ...movedDateNotes(target, plan),
       ...correctionWarnings(expected.corrections, target.timeZone),
       ...lostIdLines(expected.lostIds),
       ...drawnMeanwhileLines(expected.counts),
@@ -162,14 +164,17 @@ export async function prepareImport(request: ListRequest): Promise<PreparedImpor
       ...skippedLines(plan, definition, expected.counts?.missing),
     ],
     leftOut: withLeftOut("", "Left out", plan.tally.describe()),
-    write: async (reason) => {
+    write: async (author) => {
       if (runs.length === 0) throw new Error(`The list has no numbers from ${prefix}.`);
       if (nearMissProblem(plan.nearMisses) !== undefined) {
         throw new Error("Nothing was imported. Correct the near misses first, as the preview explains.");
       }
+      if (zoneProblem(target, plan) !== undefined) {
+        throw new Error(`Nothing was imported. First choose the time zone in the settings of ${prefix}.`);
+      }
       // Repeat the dry run: the user may have signed in since the preview, which can't check everything without a key.
       const { corrections, write } = await dryRun();
-      return { ...(await write(sender(reason))), corrected: corrections.length };
+      return { ...(await write(sender(author))), corrected: corrections.length };
     },
   };
 }
@@ -193,12 +198,13 @@ export interface Comparison {
 /** Compares a list with the sequence's issued numbers, or with those of a period. @throws Error as prepareImport does */
 export async function compare(request: ListRequest, period?: string): Promise<Comparison> {
   const sequence = await readComparedSequence(request.connection, request.prefix);
-  const list = await readFiles(request, sequence);
+  const options = withCompleteness({ ...request.options, ...(period !== undefined && { period }) });
+  const list = await readFiles({ ...request, options }, sequence);
   const { reconciliation, findings, verdict, agrees, advice, notes, warnings } = await compareList(
     request.connection,
     sequence,
     list,
-    { ...request.options, ...(period !== undefined && { period }) },
+    options,
   );
   return {
     lines: [...sourceLines(withDocumentColumns(list, reconciliation.recognised)), ...notes],
@@ -216,8 +222,15 @@ async function readFiles({ files, options }: ListRequest, sequence: ListedSequen
   if (files.reduce((sum, { size }) => sum + size, 0) > LIST_BYTES_MAX) {
     throw new Error("The list is larger than 64 MiB. Use the command line instead.");
   }
-  const read = await Promise.all(
-    files.map(async (file) => ({ name: file.name, bytes: Buffer.from(await file.arrayBuffer()) })),
-  );
+  const read = await Promise.all(files.map(async (file) => ({ name: file.name, bytes: await bytesOf(file) })));
   return readListFiles(read, sequence, options);
+}
+
+/** A browser refuses to read a file that has changed since it was chosen, and its own message doesn't say so. */
+async function bytesOf(file: File): Promise<Buffer> {
+  try {
+    return Buffer.from(await file.arrayBuffer());
+  } catch (cause) {
+    throw new Error(`${file.name} can't be read, probably because it has changed. Choose it again.`, { cause });
+  }
 }

@@ -1,6 +1,6 @@
 import type { Status } from "../../api-calls/responses.js";
 import { DialogButton } from "../components/dialog-button.js";
-import { ReasonField } from "../components/field.js";
+import { NameField, ReasonField } from "../components/field.js";
 import { useShared } from "../state.js";
 
 type UnfinishedImport = NonNullable<Status["unfinished_imports"]>[number];
@@ -9,14 +9,13 @@ const SHOWN_MAX = 20;
 
 interface UnfinishedImportsProps {
   readonly imports: readonly UnfinishedImport[] | undefined;
-  readonly onDone: () => void;
 }
 
 /**
  * Warns about interrupted imports: the counter's next draw would skip past the last number of the imported list. Once a
  * draw has done so, the import is no longer listed here, and the skipped numbers show up as gaps.
  */
-export function UnfinishedImports({ imports = [], onDone }: UnfinishedImportsProps) {
+export function UnfinishedImports({ imports = [] }: UnfinishedImportsProps) {
   const open = imports.filter(({ skipped }) => !skipped);
   if (open.length === 0) return null;
   return (
@@ -29,7 +28,7 @@ export function UnfinishedImports({ imports = [], onDone }: UnfinishedImportsPro
               <strong>An import up to {end.last_full_number} is unfinished.</strong> That counter's next draw skips past
               this number. First import the whole list again. If that number is a mistake, give it up afterwards.
             </p>
-            <GiveUp end={end} onDone={onDone} />
+            <GiveUp end={end} />
           </li>
         ))}
       </ul>
@@ -38,18 +37,17 @@ export function UnfinishedImports({ imports = [], onDone }: UnfinishedImportsPro
   );
 }
 
-function GiveUp({ end, onDone }: { readonly end: UnfinishedImport; readonly onDone: () => void }) {
+function GiveUp({ end }: { readonly end: UnfinishedImport }) {
   const { connection, may, showToast } = useShared();
   const { prefix, last_full_number: number } = end;
-  const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
+  const save = async ({ reason = "", generated_by }: Readonly<Record<string, string>>): Promise<void> => {
     const { message, warning } = await connection.call(
       "giveUpImport",
-      { prefix, last_full_number: number, reason },
+      { prefix, last_full_number: number, reason, generated_by },
       { isSingleUse: true },
     );
     if (warning) showToast(`${message}. Warning: ${warning}`, "bad");
     else showToast(message);
-    onDone();
   };
   return (
     <DialogButton
@@ -65,6 +63,7 @@ function GiveUp({ end, onDone }: { readonly end: UnfinishedImport; readonly onDo
         aren't imported yet, Folio issues them again.
       </p>
       <ReasonField example="a typo in the list" />
+      <NameField />
     </DialogButton>
   );
 }

@@ -21,10 +21,25 @@ interface CloseProps {
  * soft closes permanent instead.
  */
 export function CloseTogether({ rows, period, onDone }: CloseProps) {
-  const { connection, may, showToast } = useShared();
+  const { may } = useShared();
   // A row's stage is "ready" if its period is open and needs no more work, and "soft" if it is soft-closed.
   const isOpen = rows.some(({ stage }) => stage === "ready");
   const chosen = rows.filter(({ stage }) => stage === (isOpen ? "ready" : "soft"));
+  const label = isOpen
+    ? `Close ${pluralize(chosen.length, "ready sequence")}`
+    : `Close ${pluralize(chosen.length, "sequence")} permanently`;
+  return (
+    <Opener label={label} class={isOpen ? "primary" : ""} if={may("operator", "allSites") && chosen.length > 0}>
+      {(close) => <CloseDialog rows={chosen} period={period} onDone={onDone} onClose={close} />}
+    </Opener>
+  );
+}
+
+function CloseDialog({ rows, period, onDone, onClose }: CloseProps & { readonly onClose: () => void }) {
+  const { connection, showToast } = useShared();
+  // The page may be read again meanwhile, which must not change what an open dialog closes, or how.
+  const [chosen] = useState(rows);
+  const isOpen = chosen.some(({ stage }) => stage === "ready");
   const prefixes = chosen.map(({ prefix }) => prefix);
   const mode = useClosingMode(isOpen);
   const [progress, setProgress] = useState<string>();
@@ -37,24 +52,18 @@ export function CloseTogether({ rows, period, onDone }: CloseProps) {
     const closed = prefixes.length - failures.current.length;
     if (closed > 0) showToast(`${periodName(period)} is closed for ${pluralize(closed, "sequence")}.`);
   };
-  const sequences = pluralize(chosen.length, "sequence");
-  const label = isOpen ? `Close ${pluralize(chosen.length, "ready sequence")}` : `Close ${sequences} permanently`;
   return (
-    <Opener label={label} class={isOpen ? "primary" : ""} if={may("operator", "allSites") && chosen.length > 0}>
-      {(close) => (
-        <FormDialog
-          title={`Close ${periodName(period)} for ${sequences}`}
-          action={mode.isHard ? "Close permanently" : "Close period"}
-          isDangerous={mode.isHard}
-          save={save}
-          progress={progress}
-          onClose={() => (failures.current === undefined ? close() : onDone(failures.current))}
-        >
-          <p>{abridged(prefixes)}</p>
-          <ClosingForm mode={mode} warnings={groupedWarnings(chosen, mode.isHard)} />
-        </FormDialog>
-      )}
-    </Opener>
+    <FormDialog
+      title={`Close ${periodName(period)} for ${pluralize(chosen.length, "sequence")}`}
+      action={mode.isHard ? "Close permanently" : "Close period"}
+      isDangerous={mode.isHard}
+      save={save}
+      progress={progress}
+      onClose={() => (failures.current === undefined ? onClose() : onDone(failures.current))}
+    >
+      <p>{prefixes.join(", ")}</p>
+      <ClosingForm mode={mode} warnings={groupedWarnings(chosen, mode.isHard)} />
+    </FormDialog>
   );
 }
 

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { RECONCILE_FIRST } from "../../api-calls/closings.js";
 import { recentMonths } from "../../api-calls/today.js";
-import { Empty, LoadState } from "../components/feedback.js";
+import { Empty, Failure, LoadState } from "../components/feedback.js";
 import { type Column, Table } from "../components/table.js";
 import { capitalised, count, pluralize } from "../format.js";
 import { CompareList } from "../import/compare-list.js";
@@ -12,15 +12,15 @@ import { periodName, type Review } from "../sequences/reports/report.js";
 import { useLoaded, useShared, useToday } from "../state.js";
 import { CloseTogether } from "./close-together.js";
 import { ClosedReports } from "./closed-reports.js";
-import { loadRows, type Row, type Selection, startComparison } from "./months.js";
+import { loadRows, type Row, type Selection, startComparison, withVerdict } from "./months.js";
 
 const STATES = { work: "Needs work", ready: "Ready to close", soft: "Closed", hard: "Closed permanently" } as const;
 
 /** One month of all sequences that the key can see, a page at a time. */
 export function MonthEndPage({ query }: { readonly query: URLSearchParams }) {
   const { tenant, isFixed } = useShared();
-  const { value: today, error, reload } = useToday();
-  if (today === undefined) return <LoadState of={{ value: today, error, reload }} />;
+  const { value: today, error } = useToday();
+  if (today === undefined) return <LoadState of={{ value: today, error }} />;
   const period = query.get("month") || (recentMonths(today.day, 1)[0] ?? "");
   const after = query.get("after") ?? "";
   return (
@@ -45,18 +45,21 @@ function Month({ period, after, today }: Selection & { readonly today: string })
   const shared = useShared();
   const [progress, setProgress] = useState("");
   const [failures, setFailures] = useState<readonly string[]>([]);
-  // Incrementing `round` loads the rows again. Unlike useLoaded's `reload`, it hides the old rows meanwhile, so the
+  // Incrementing `round` loads the rows again. Unlike `readAgain`, it hides the old rows meanwhile, so the
   // user can't save reports from before a close as the final ones.
   const [round, setRound] = useState(0);
-  // The rows that were compared with a list, each by the row that was loaded. They keep their place in the table.
-  const [compared, setCompared] = useState<ReadonlyMap<Row | undefined, Row>>(new Map());
+  // A comparison reads its own row again.
+  const [compared, setCompared] = useState<ReadonlyMap<string, Row>>(new Map());
   const refresh = (notClosed: readonly string[] = []): void => {
     setFailures(notClosed);
     setProgress("");
     setRound((before) => before + 1);
   };
   const onProgress = (done: number, total: number) => setProgress(`: ${done} of ${total}`);
-  const { value, error } = useLoaded((signal) => loadRows(shared, { period, after }, onProgress, signal), `${round}`);
+  const load = (signal: AbortSignal): ReturnType<typeof loadRows> =>
+    loadRows(shared, { period, after }, rows, onProgress, signal);
+  const { value, error, readNow } = useLoaded(load, `${round}`);
+  const rows = newestRows(value?.rows ?? [], compared);
   const show = (month: string): void => {
     if (month === period) refresh();
     else location.hash = linkTo(["month-end"], { month });
@@ -66,19 +69,18 @@ function Month({ period, after, today }: Selection & { readonly today: string })
     return (
       <>
         {form}
-        <LoadState of={{ value, error, reload: refresh }} text={`Checking the sequences${progress}`} />
+        <LoadState of={{ value, error }} text={`Checking the sequences${progress}`} />
       </>
     );
   }
-  const { rows: loaded, prefixes, next } = value;
-  const rows = loaded.map((row) => compared.get(row) ?? row);
-  const replace = (row: Row) =>
-    setCompared((before) => new Map(before).set(loaded[rows.findIndex(({ prefix }) => prefix === row.prefix)], row));
+  const { prefixes, next } = value;
+  const replace = (row: Row) => setCompared((before) => new Map(before).set(row.prefix, row));
   // Whether all sequences fit on this one page.
   const isWhole = after === "" && next === null;
   return (
     <>
       {form}
+      <Failure error={error} />
       {failures.map((line) => (
         <p key={line} class="failure" role="alert">
           {line}
@@ -90,7 +92,7 @@ function Month({ period, after, today }: Selection & { readonly today: string })
       </p>
       <div class="buttons month-end">
         <CloseTogether rows={rows} period={period} onDone={refresh} />
-        <ClosedReports rows={rows} name={[period, shared.tenant, !isWhole && prefixes[0]]} />
+        <ClosedReports rows={rows} readNow={readNow} name={[period, shared.tenant, !isWhole && prefixes[0]]} />
       </div>
       {rows.some(({ stage }) => stage === "soft" || stage === "hard") && (
         <p class="hint">
@@ -108,6 +110,13 @@ function Month({ period, after, today }: Selection & { readonly today: string })
       )}
     </>
   );
+}
+
+function newestRows(loaded: readonly Row[], compared: ReadonlyMap<string, Row>): readonly Row[] {
+  return loaded.map((row) => {
+    const other = compared.get(row.prefix);
+    return withVerdict(other !== undefined && other.readAt > row.readAt ? other : row);
+  });
 }
 
 function pageText(prefixes: readonly string[]): string {

@@ -2,14 +2,16 @@ import { selects, withTenant } from "../../sequence/public/names.js";
 import type { Access } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { pluralize } from "../format.js";
-import { lastComparison, rememberComparison, stampOf, type Verdict } from "../import/comparisons.js";
+import { lastComparison, rememberComparison, type Verdict } from "../import/comparisons.js";
 import { loadBundle } from "../load-bundle.js";
 import {
   type ClosingFields,
   closePeriod,
+  keepingFingerprint,
   loadAuditorFile,
   loadReview,
   type Review,
+  whyNotClose,
 } from "../sequences/reports/report.js";
 
 /** Sequences per page. It is low because a report has to be loaded for each one. */
@@ -33,6 +35,8 @@ export interface Row {
   /** Absent if the report failed. */
   readonly review?: Review;
   readonly comparison?: ReturnType<typeof lastComparison>;
+  /** When reading it began, by `performance.now`. */
+  readonly readAt: number;
 }
 
 export interface Selection {
@@ -43,10 +47,14 @@ export interface Selection {
 
 export type OnProgress = (done: number, total: number) => void;
 
-/** Loads one page of sequences with their reports. Rows that need work come first. */
+/**
+ * Loads one page of sequences with their reports. Rows that need work come first.
+ * @param shown the rows that are being read again. They keep their places, since the user works through them in order
+ */
 export async function loadRows(
   { connection, tenant, patterns }: Access & { readonly connection: Connection },
   { period, after }: Selection,
+  shown: readonly Row[],
   onProgress: OnProgress,
   signal: AbortSignal,
 ) {
@@ -59,41 +67,50 @@ export async function loadRows(
     .map(({ prefix }) => prefix)
     // A tenant's API key can list those templates too, but can't read their reports.
     .filter((prefix) => patterns.some((pattern) => pattern === "" || selects(pattern, prefix)));
-  const rows = await mapAll(prefixes, onProgress, (prefix) => loadRow(connection, prefix, period, signal));
-  return { rows: STAGES.flatMap((stage) => rows.filter((row) => row.stage === stage)), prefixes, next };
+  const known = shown.filter(({ prefix }) => prefixes.includes(prefix));
+  const added = prefixes.filter((prefix) => !known.some((row) => row.prefix === prefix)).map((prefix) => ({ prefix }));
+  const rows = await mapAll([...known, ...added], onProgress, (row) => loadRow(connection, row, period, signal));
+  const addedRows = STAGES.flatMap((stage) => rows.slice(known.length).filter((row) => row.stage === stage));
+  return { rows: [...rows.slice(0, known.length), ...addedRows], prefixes, next };
 }
 
-async function loadRow(connection: Connection, prefix: string, period: string, signal?: AbortSignal): Promise<Row> {
+async function loadRow(
+  connection: Connection,
+  { prefix, review: shown }: Pick<Row, "prefix" | "review">,
+  period: string,
+  signal?: AbortSignal,
+): Promise<Row> {
+  const readAt = performance.now();
   try {
-    return rowOf(prefix, await loadReview(connection, prefix, period, signal));
+    const review = keepingFingerprint(shown, await loadReview(connection, prefix, period, signal));
+    return withVerdict({ prefix, readAt, review, stage: "work", work: [] });
   } catch (error) {
-    return { prefix, stage: "work", work: [`couldn't be checked: ${ownFailure(error)}`] };
+    return { prefix, readAt, stage: "work", work: [`couldn't be checked: ${ownFailure(error)}`] };
   }
 }
 
-function rowOf(prefix: string, review: Review): Row {
+/** Gives a row its stage and work, according to its report and the latest comparison. */
+export function withVerdict(row: Row): Row {
+  const { review } = row;
+  if (review === undefined) return row;
   const { mode } = review.figures;
   const comparison = lastComparison(review.figures);
   // Nothing can be settled in a month that is closed permanently.
   const differs = comparison !== "outdated" && comparison?.agrees === false && mode !== "hard";
   const work = [...review.work, ...(differs ? ["the list differs"] : [])];
   const closed = mode === "soft" || mode === "hard" ? mode : "ready";
-  return { prefix, review, comparison, work, stage: work.length > 0 ? "work" : closed };
+  return { ...row, comparison, work, stage: work.length > 0 ? "work" : closed };
 }
 
 /**
- * Reads the figures that a list is about to be compared with, since the page may have been loaded hours ago.
+ * Reads the figures that a list is about to be compared with.
  * @returns a function that remembers the verdict, and returns the row to show with it
  */
 export async function startComparison(connection: Connection, shown: Row, period: string) {
-  const now = await loadRow(connection, shown.prefix, period);
+  const now = await loadRow(connection, shown, period);
   return (verdict: Verdict): Row => {
-    if (now.review === undefined) return now;
-    const { figures } = now.review;
-    rememberComparison(figures, verdict);
-    // A newer report has another fingerprint, and the one that is shown may have been printed already.
-    const isSame = shown.review !== undefined && stampOf(shown.review.figures) === stampOf(figures);
-    return rowOf(shown.prefix, isSame ? shown.review : now.review);
+    if (now.review !== undefined) rememberComparison(now.review.figures, verdict);
+    return now;
   };
 }
 
@@ -117,13 +134,11 @@ export async function closeAll(
   fields: ClosingFields,
   onProgress: OnProgress,
 ): Promise<readonly string[]> {
-  const failures = await mapAll(rows, onProgress, async ({ prefix, comparison: shown }) => {
-    // Check again that the sequence is ready, because the page may have been loaded hours ago.
-    const { work, comparison } = await loadRow(connection, prefix, period);
-    if (work.length > 0) return [`${prefix} wasn't closed: ${work.join(", ")}`];
-    // If the row was outdated already, the dialog has warned of that.
-    if (comparison === "outdated" && shown !== "outdated")
-      return [`${prefix} wasn't closed: its numbers have changed since you compared a list`];
+  const failures = await mapAll(rows, onProgress, async (shown) => {
+    const { prefix } = shown;
+    const { work, review } = await loadRow(connection, shown, period);
+    const obstacle = work.join(", ") || (shown.review && review && whyNotClose(shown.review, review, fields));
+    if (obstacle) return [`${prefix} wasn't closed: ${obstacle}`];
     return closePeriod(connection, prefix, period, fields).then(
       () => [],
       (error: unknown) => [`${prefix} wasn't closed: ${ownFailure(error)}`],

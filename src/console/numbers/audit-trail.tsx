@@ -10,7 +10,7 @@ import { NumberLink } from "../components/number-link.js";
 import { type Column, Table } from "../components/table.js";
 import { callerName, capitalised, instant } from "../format.js";
 import { loadLists } from "../import/load-lists.js";
-import { linkTo } from "../router.js";
+import { linkTo, showResults } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { readStates, withChanges } from "./document-numbers.js";
 import { Patterns, usePattern } from "./patterns.js";
@@ -123,8 +123,8 @@ function describeFilters(query: URLSearchParams): string {
   return [kind, ...fields].filter(Boolean).join(", ");
 }
 
-/** Shows the audit trail, filtered by the route's query. The parent increments `round` to reload it. */
-export function AuditTrail({ query, round }: { readonly query: URLSearchParams; readonly round: number }) {
+/** Shows the audit trail, filtered by the route's query. */
+export function AuditTrail({ query }: { readonly query: URLSearchParams }) {
   const shared = useShared();
   const { connection, may, tenant } = shared;
   const given = (name: string) => query.get(name) ?? "";
@@ -142,7 +142,7 @@ export function AuditTrail({ query, round }: { readonly query: URLSearchParams; 
   const after = given("after");
   const request = { ...filters, prefix, after, order: "desc", limit: PAGE, with_numbers: true } as const;
   const load = (signal: AbortSignal) => readActivity(connection.until(signal), request);
-  const { value, error, reload } = useLoaded(load, JSON.stringify([request, round]));
+  const { value, error } = useLoaded(load, JSON.stringify(request));
   // On a phone the filters would fill the screen, so they start folded, and their summary names those in use.
   const [startsOpen] = useState(() => !matchMedia("(max-width: 40rem)").matches);
   const chosen = startsOpen ? "" : describeFilters(query);
@@ -150,7 +150,7 @@ export function AuditTrail({ query, round }: { readonly query: URLSearchParams; 
     event.preventDefault();
     const wanted = [...new FormData(event.currentTarget as HTMLFormElement)];
     const fields = Object.fromEntries(wanted.map(([name, text]) => [name, String(text).trim()]));
-    location.hash = linkTo(["numbers"], { ...fields, prefix: inTenant(shared, fields["prefix"] ?? "") });
+    showResults(linkTo(["numbers"], { ...fields, prefix: inTenant(shared, fields["prefix"] ?? "") }));
   };
   return (
     <section class="card">
@@ -166,7 +166,7 @@ export function AuditTrail({ query, round }: { readonly query: URLSearchParams; 
           <button type="submit">Show</button>
         </form>
       </details>
-      <LoadState of={{ value, error, reload }} text="Searching" />
+      <LoadState of={{ value, error }} text="Searching" />
       {value?.hasMore && (
         <p class="hint">Some voids and releases may be missing here. Search for a number to see its state.</p>
       )}

@@ -1,7 +1,5 @@
 import { useState } from "preact/hooks";
-import { isUnsupported } from "../../api-calls/calls.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
-import type { CallFailure } from "../api/connection.js";
 import { DialogButton } from "../components/dialog-button.js";
 import { Field, NameField, ReasonField } from "../components/field.js";
 import { useShared } from "../state.js";
@@ -35,27 +33,36 @@ interface NumberActionProps {
    * matches, so the action can't affect the new document.
    */
   readonly messageId: string;
-  /** Runs first, and throws if the action no longer makes sense. */
-  readonly check?: () => Promise<void>;
-  readonly onDone: () => void;
+  /** The state that the page shows. */
+  readonly state: string;
+  readonly onDone?: () => void;
 }
 
 /**
  * A button that confirms, releases or voids a number. Confirming is optional, so a month's numbers are only listed as
  * unconfirmed once at least one of them has been confirmed. The dialog warns that a first confirmation has this effect.
  */
-export function NumberAction({ kind, prefix, fullNumber, messageId, check, onDone }: NumberActionProps) {
+export function NumberAction({ kind, prefix, fullNumber, messageId, state, onDone }: NumberActionProps) {
   const { connection, may, showToast } = useShared();
   const { action, about, done } = ACTIONS[kind];
   const settle = async ({ reason, generated_by }: Readonly<Record<string, string>>): Promise<void> => {
-    await check?.();
+    // The node would void a number that has been confirmed since, and accept a second void without keeping its reason.
+    const found = await connection.call("findNumbers", { prefix, full_number: fullNumber });
+    const now = "numbers" in found ? found.numbers.find((one) => one.message_id === messageId) : undefined;
+    if (now !== undefined && now.state !== state)
+      throw new Error(`Nothing was changed, because ${fullNumber} has become ${now.state} in the meantime.`);
     const request = { prefix, full_number: fullNumber, message_id: messageId, reason, generated_by };
-    const { note } = await connection.call(kind, request);
+    const { replayed, note = replayed ? "an earlier request did that" : undefined } = await connection.call(
+      kind,
+      request,
+    );
     showToast(`${prefix}: ${fullNumber} ${done}${note === undefined ? "" : `: ${note}`}`);
-    onDone();
+    onDone?.();
   };
   return (
     <DialogButton
+      // If the page learns of a change elsewhere, an open dialog must not go on as if the user had seen it.
+      key={`${messageId} ${state}`}
       label={action}
       title={`${action} ${fullNumber} of ${prefix}`}
       if={may("drawer")}
@@ -77,28 +84,17 @@ export function NumberAction({ kind, prefix, fullNumber, messageId, check, onDon
 
 interface ExplainProps {
   readonly found: FoundNumbers["numbers"][number];
-  readonly onDone: () => void;
 }
 
 /** Adds a note for auditors to a number. */
-export function Explain({ found, onDone }: ExplainProps) {
+export function Explain({ found }: ExplainProps) {
   const { connection, may, showToast } = useShared();
-  const { prefix, full_number: fullNumber, document_ref: documentRef } = found;
+  const { prefix, full_number: fullNumber } = found;
   const about = `${fullNumber} of ${prefix}`;
   const explain = async ({ reason = "", generated_by }: Readonly<Record<string, string>>): Promise<void> => {
     const request = { prefix, reason, generated_by, full_number: fullNumber, message_id: found.message_id };
-    await connection.call("explain", request, { isSingleUse: true }).catch((failure: CallFailure) => {
-      // During a rolling upgrade, the cluster may not support explanations for numbers yet. Attach the explanation to
-      // the number's document instead.
-      if (documentRef === "" || !(failure.code === "NOT_EXECUTED" || isUnsupported(failure))) throw failure;
-      return connection.call(
-        "explain",
-        { prefix, reason, generated_by, document_ref: documentRef },
-        { isSingleUse: true },
-      );
-    });
+    await connection.call("explain", request, { isSingleUse: true });
     showToast(`Your explanation for ${about} was recorded`);
-    onDone();
   };
   return (
     <DialogButton
@@ -118,11 +114,10 @@ export function Explain({ found, onDone }: ExplainProps) {
 interface CorrectDateProps {
   readonly prefix: string;
   readonly fullNumber: string;
-  readonly onDone: () => void;
 }
 
 /** A button and dialog that correct the date of a number's document. */
-export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
+export function CorrectDate({ prefix, fullNumber }: CorrectDateProps) {
   const { connection, may, showToast } = useShared();
   /** The date whose warnings the user has seen. */
   const [warnedDate, setWarnedDate] = useState<string>();
@@ -136,7 +131,6 @@ export function CorrectDate({ prefix, fullNumber, onDone }: CorrectDateProps) {
     }
     await connection.call("correctDate", request);
     showToast(`${prefix}: ${fullNumber} is now dated ${date}`);
-    onDone();
   };
   return (
     <DialogButton

@@ -10,7 +10,7 @@ import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, LoadState } from "../components/feedback.js";
 import { Records } from "../components/records.js";
 import { callerName, capitalised, instant, pluralize, sentence } from "../format.js";
-import { linkTo, withOtherTenant } from "../router.js";
+import { linkTo, showResults, withOtherTenant } from "../router.js";
 import { useLoaded, useShared } from "../state.js";
 import { AuditTrail } from "./audit-trail.js";
 import { useConfirmingMonths } from "./confirming-months.js";
@@ -58,13 +58,11 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
   // Update the search box when the URL changes, as after Back. If the box kept its old text above the new results, the
   // user could void the wrong number.
   useLayoutEffect(() => setText(term), [term, query]);
-  const [round, setRound] = useState(0);
-  const onChange = () => setRound((before) => before + 1);
   const search = (event: Event): void => {
     event.preventDefault();
     // Keep the sequence filter only for a bare counter such as 4713. A full number or a document id may belong to any
     // of the tenant's sequences.
-    location.hash = linkTo(["numbers"], { q: text.trim(), prefix: COUNTER.test(text.trim()) ? prefix : "" });
+    showResults(linkTo(["numbers"], { q: text.trim(), prefix: COUNTER.test(text.trim()) ? prefix : "" }));
   };
   return (
     <>
@@ -89,8 +87,8 @@ export function NumbersPage({ query }: { readonly query: URLSearchParams }) {
           <a href={linkTo(["numbers"], withOtherTenant(query, ""))}>Search all tenants</a>
         </p>
       )}
-      {term !== "" && <NumberHistories key={term} term={term} patterns={patterns} onChange={onChange} />}
-      <AuditTrail query={query} round={round} />
+      {term !== "" && <NumberHistories key={term} term={term} patterns={patterns} />}
+      <AuditTrail query={query} />
     </>
   );
 }
@@ -101,14 +99,13 @@ function DocumentRecords({
   patterns,
   hasNumbers,
   shown,
-  onChange,
-}: ResultsProps & { readonly hasNumbers: boolean; readonly shown: readonly Found[] }) {
+}: Search & { readonly hasNumbers: boolean; readonly shown: readonly Found[] }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded(
+  const { value, error } = useLoaded(
     (signal) => readDocument(connection.until(signal), term, patterns),
     `${patterns} ${term}`,
   );
-  if (value === undefined) return <LoadState of={{ value, error, reload }} text="Searching" />;
+  if (value === undefined) return <LoadState of={{ value, error }} text="Searching" />;
   const where = patterns[0] === "" ? "" : ` in ${patterns.join(", ")}`;
   const earlier = !value.isComplete && (
     <a href={linkTo(["numbers"], { document_ref: term })}>Look for earlier numbers of this document</a>
@@ -130,11 +127,7 @@ function DocumentRecords({
           <p class="hint">Not all of its numbers are shown below. Search for a number to see its state.</p>
         )}
       </section>
-      <NumberCards
-        numbers={value.numbers.filter((one) => !shown.some((other) => keyOf(other) === keyOf(one)))}
-        reload={reload}
-        onChange={onChange}
-      />
+      <NumberCards numbers={value.numbers.filter((one) => !shown.some((other) => keyOf(other) === keyOf(one)))} />
     </>
   );
 }
@@ -175,11 +168,6 @@ interface Search {
   readonly term: string;
   /** The sequences to search; "": all. */
   readonly patterns: readonly string[];
-}
-
-interface ResultsProps extends Search {
-  /** Called after the user has changed a number. */
-  readonly onChange: () => void;
 }
 
 /** Searches for the text as typed, then in other letter cases, then as a counter. */
@@ -236,13 +224,13 @@ export async function findNumbers(connection: Connection, { term, patterns }: Se
 }
 
 /** Shows who drew each matching number, when, and for which document. */
-function NumberHistories({ term, patterns, onChange }: ResultsProps) {
+function NumberHistories({ term, patterns }: Search) {
   const shared = useShared();
-  const { value, error, reload } = useLoaded(
+  const { value, error } = useLoaded(
     (signal) => findNumbers(shared.connection, { term, patterns }, signal),
     `${patterns} ${term}`,
   );
-  if (value === undefined) return <LoadState of={{ value, error, reload }} text="Searching" />;
+  if (value === undefined) return <LoadState of={{ value, error }} text="Searching" />;
   const { numbers, skipped, isTruncated } = value;
   const isExact = numbers.some((found) => found.full_number === term);
   return (
@@ -252,13 +240,12 @@ function NumberHistories({ term, patterns, onChange }: ResultsProps) {
           term={term}
           patterns={patterns}
           shown={numbers}
-          onChange={onChange}
           hasNumbers={numbers.length > 0 || skipped !== undefined}
         />
       )}
       {skipped !== undefined && <Empty>{sentence(skipped)}</Empty>}
       {isTruncated && <Empty>There are more matches. Choose a tenant or a sequence.</Empty>}
-      <NumberCards numbers={numbers} reload={reload} onChange={onChange} />
+      <NumberCards numbers={numbers} />
     </>
   );
 }
@@ -273,17 +260,8 @@ function drawnFor({ document_ref: id }: Found): string {
   return id === "" ? "without a document" : `for ${id}`;
 }
 
-interface CardsProps extends Pick<ResultsProps, "onChange"> {
-  readonly numbers: readonly Found[];
-  readonly reload: () => void;
-}
-
-function NumberCards({ numbers, reload, onChange }: CardsProps) {
+function NumberCards({ numbers }: { readonly numbers: readonly Found[] }) {
   const shared = useShared();
-  const onDone = (): void => {
-    reload();
-    onChange();
-  };
   // A month's first confirmation makes all its other numbers need work, so don't offer it unless a transaction meant to.
   const isAttempt = (found: Found) => isAttemptId(found.document_ref);
   const hasConfirmations = useConfirmingMonths(
@@ -311,16 +289,15 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
             {found.closed && ` Its period is closed${found.closed === "hard" ? " permanently" : ""}.`}
           </p>
           {shared.pages.map((page) => page.numberNote?.(found))}
-          {/* Nodes of 0.10.0 send no explanations. */}
           <Records
-            records={[...changesOf(found), ...(found.explanations ?? [])].sort((a, b) => a.time.localeCompare(b.time))}
+            records={[...changesOf(found), ...found.explanations].sort((a, b) => a.time.localeCompare(b.time))}
           />
           <div class="actions">
-            <Explain found={found} onDone={onDone} />
+            <Explain found={found} />
             {coversScope(shared, found.scope_key) &&
               !found.closed &&
               ["issued", "confirmed", "void"].includes(found.state) && (
-                <CorrectDate prefix={found.prefix} fullNumber={found.full_number} onDone={onDone} />
+                <CorrectDate prefix={found.prefix} fullNumber={found.full_number} />
               )}
             {ACTIONS.filter((kind) => isOffered(found, kind)).map((kind) => (
               <NumberAction
@@ -329,7 +306,7 @@ function NumberCards({ numbers, reload, onChange }: CardsProps) {
                 prefix={found.prefix}
                 fullNumber={found.full_number}
                 messageId={found.message_id}
-                onDone={onDone}
+                state={found.state}
               />
             ))}
           </div>

@@ -1,5 +1,6 @@
 import type { Body } from "../../api-calls/responses.js";
 import { sentence } from "../format.js";
+import { useShared } from "../state.js";
 
 type Refused = Pick<Body<"getStatus">, "refusal" | "refusal_code">;
 
@@ -13,13 +14,16 @@ export function refusalOf(status: Refused | undefined): string | undefined {
 
 export function RefusalNote({ status }: { readonly status: Body<"getStatus"> | undefined }) {
   const refusal = refusalOf(status);
-  // A deactivated sequence has its own note.
-  if (refusal === undefined || status?.is_active !== true) return null;
+  const isPaused = useShared().cluster?.draws_paused === true;
+  // A deactivated sequence has its own note, and so has the pause after a restore.
+  if (refusal === undefined || status?.is_active !== true || isPaused) return null;
   return <p class="failure">{sentence(`Draws for today are refused: ${refusal}`)}</p>;
 }
 
 /** The table cell for a sequence that has no next number, with the reason if there is one. */
 export function NoNextNumber({ status }: { readonly status: Refused | undefined }) {
   const refusal = refusalOf(status);
+  // The page's notice explains the pause, so that each row needn't.
+  if (useShared().cluster?.draws_paused === true) return <span class="aside">none: draws are paused</span>;
   return <span class="aside">{refusal === undefined ? "none" : `none: ${refusal}`}</span>;
 }

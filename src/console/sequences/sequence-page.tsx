@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useRef, useState } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import { orShared } from "../../api-calls/audit-reader.js";
 import { collect, items } from "../../api-calls/pages.js";
 import type { Body, Definition, Status } from "../../api-calls/responses.js";
@@ -68,11 +68,11 @@ function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
   };
   // Look for new draws between two reads. If each draw restarted the read, a busy sequence's list would never arrive.
   const last = useRef<{ readonly drawn: number; readonly list: Awaited<ReturnType<typeof read>> }>(undefined);
-  const load = async (signal: AbortSignal) => {
-    if (last.current?.drawn !== drawn) last.current = { drawn, list: await read(signal) };
+  const load = async (signal: AbortSignal, isPoll: boolean) => {
+    if (!isPoll || last.current?.drawn !== drawn) last.current = { drawn, list: await read(signal) };
     return last.current.list;
   };
-  const { value, error, reload } = useLoaded(load, prefix, EVERY_MS);
+  const { value, error } = useLoaded(load, prefix, EVERY_MS);
   const columns: readonly Column<Counter>[] = [
     { title: capitalised(fieldLabel(scope)), cell: ({ name }) => name, sortKey: ({ name }) => name },
     {
@@ -81,7 +81,7 @@ function NextNumbers({ prefix, scope, drawn }: NextNumbersProps) {
       class: "full-number",
     },
   ];
-  if (value === undefined) return <LoadState of={{ value, error, reload }} />;
+  if (value === undefined) return <LoadState of={{ value, error }} />;
   if (value.counters.length === 0 && value.isComplete)
     return <Empty>No {fieldLabel(scope)} has drawn a number yet.</Empty>;
   return (
@@ -108,12 +108,11 @@ const EVERY_MS = 1500;
 /** Shows one sequence's status, with everything that can be done to it. */
 export function SequencePage({ prefix }: { readonly prefix: string }) {
   const { connection } = useShared();
-  const [round, setRound] = useState(0);
   // A tenant's copy of a shared sequence may not exist yet. The node then describes the copy that it would create.
   const request = orShared(prefix);
   const status = useLoaded((signal) => connection.call("getStatus", request, { signal }), prefix, EVERY_MS);
   const load = (signal: AbortSignal) => connection.call("getDefinition", request, { signal });
-  const { value: definition, error, reload } = useLoaded(load, prefix);
+  const { value: definition, error } = useLoaded(load, prefix);
   const exists = definition !== undefined && definition.version > 0;
   // With tenant_required, only the tenants' copies issue numbers. The shared sequence may still have numbers from
   // before that setting was turned on.
@@ -121,12 +120,7 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
   const hasNumbers = exists && (isCounted || Boolean(status.value?.total_generated));
   const canDraw = useCanDraw()(definition);
   const scope = definition?.scope ?? "global";
-  const counted = usePeriods(status.value, round);
-  const refresh = (): void => {
-    reload();
-    status.reload();
-    setRound((before) => before + 1);
-  };
+  const counted = usePeriods(status.value);
   return (
     <>
       <div class="title with-tasks">
@@ -134,65 +128,63 @@ export function SequencePage({ prefix }: { readonly prefix: string }) {
           <h1>{prefix}</h1>
           <p class="aside">{definition?.description}</p>
         </hgroup>
-        <Buttons prefix={prefix} definition={definition} hasNumbers={hasNumbers} onDone={refresh} />
+        <Buttons prefix={prefix} definition={definition} hasNumbers={hasNumbers} />
       </div>
-      <Failure error={error ?? status.error} onRetry={reload} />
+      <Failure error={error ?? status.error} />
       {definition !== undefined && <Notes definition={definition} />}
       <RefusalNote status={status.value} />
       {status.value !== undefined && (isCounted || hasNumbers) && (
         <StatusFigures status={status.value} definition={definition} periods={counted.periods} />
       )}
-      {hasNumbers && <RecentNumbers prefix={prefix} round={round} />}
-      <UnfinishedImports imports={status.value?.unfinished_imports} onDone={refresh} />
-      {definition !== undefined && (
-        <Ranges definition={definition} counter={status.value?.current_counter} onDone={refresh} />
-      )}
-      {hasNumbers && <UnconfirmedNumbers prefix={prefix} onSettled={refresh} />}
+      {hasNumbers && <RecentNumbers prefix={prefix} />}
+      <UnfinishedImports imports={status.value?.unfinished_imports} />
+      {definition !== undefined && <Ranges definition={definition} counter={status.value?.current_counter} />}
+      {hasNumbers && <UnconfirmedNumbers prefix={prefix} />}
       {status.value !== undefined && <Periods status={status.value} {...counted} />}
       {hasNumbers && <Closings prefix={prefix} />}
       {hasNumbers && scope !== "global" && (
         <NextNumbers key={scope} prefix={prefix} scope={scope} drawn={status.value?.total_generated ?? 0} />
       )}
-      {hasNumbers && <Gaps prefix={prefix} round={round} onSettled={refresh} />}
+      {hasNumbers && <Gaps prefix={prefix} />}
       {canDraw && <Snippets prefix={prefix} scope={scope} />}
     </>
   );
 }
 
-interface ButtonsProps extends Pick<TaskProps, "onDone"> {
+interface ButtonsProps {
   readonly prefix: string;
   readonly definition: Definition | undefined;
   readonly hasNumbers: boolean;
 }
 
 /** The row of buttons. Setting the next number leaves a gap or repeats numbers, so it comes last and stands out. */
-function Buttons({ prefix, definition, hasNumbers, onDone }: ButtonsProps) {
+function Buttons({ prefix, definition, hasNumbers }: ButtonsProps) {
   return (
     <div class="buttons">
-      {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} onDone={onDone} />}
+      {definition !== undefined && <Tasks definition={definition} hasNumbers={hasNumbers} />}
       <a class="button" href={linkTo(["numbers"], { prefix })}>
         Activity
       </a>
-      {definition !== undefined && !definition.tenant_required && <NextNumber {...{ definition, onDone }} />}
+      {definition !== undefined && !definition.tenant_required && <NextNumber definition={definition} />}
     </div>
   );
 }
 
 /** The everyday buttons of a sequence. One that is only a template for tenants' copies has no counter to act on. */
-function Tasks({ definition, hasNumbers, onDone }: TaskProps & { readonly hasNumbers: boolean }) {
+function Tasks({ definition, hasNumbers }: TaskProps & { readonly hasNumbers: boolean }) {
   const { may } = useShared();
   const { prefix, version, tenant_required: isOnlyShared } = definition;
   const canDraw = useCanDraw()(definition);
   return (
     <>
-      {canDraw && <DrawButton definition={definition} onDrawn={onDone} />}
-      {canDraw && <Opener label="Reserve">{(onClose) => <Reserve {...{ definition, onDone, onClose }} />}</Opener>}
-      {!isOnlyShared && <ImportList prefix={prefix} onDone={onDone} />}
+      {canDraw && <DrawButton definition={definition} />}
+      {canDraw && <Opener label="Reserve">{(onClose) => <Reserve {...{ definition, onClose }} />}</Opener>}
+      {!isOnlyShared && <ImportList prefix={prefix} />}
       {hasNumbers && <CompareList prefix={prefix} />}
       {version > 0 && <Export prefix={prefix} />}
-      {!isOnlyShared && <AddRange definition={definition} onDone={onDone} />}
+      {!isOnlyShared && <AddRange definition={definition} />}
       <Opener label="Settings" if={may("operator", "allSites")}>
-        {(close) => <SequenceForm definition={definition} onClose={close} onSaved={onDone} />}
+        {(close) => <SequenceForm definition={definition} onClose={close} />}
       </Opener>
       {definition.per_tenant && <AddTenant />}
     </>
@@ -273,7 +265,7 @@ function Export({ prefix }: { readonly prefix: string }) {
   };
   return (
     <DialogButton label="Export" title={`Export ${prefix}`} action="Save the file" save={save} progress={progress}>
-      <Field label="Period" name="period" placeholder="all, or 2026, 2026-Q4, 2026-11" />
+      <Field label="Period" name="period" hint="Such as 2026, 2026-Q4 or 2026-11. Leave it empty for all periods." />
       <ChoiceField label="For" name="format" choices={FORMATS} />
     </DialogButton>
   );

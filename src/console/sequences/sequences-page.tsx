@@ -39,7 +39,7 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
   const wanted = useDebounced(search.trim());
   // A new search starts at its first page.
   const after = wanted === searched ? (query.get("after") ?? "") : "";
-  const { value, error, reload } = useLoaded<Found>(
+  const { value, error } = useLoaded<Found>(
     async (signal) => {
       const find = async (start: string): Promise<Found> => {
         const page = { after, starts_with: inTenant(shared, start) || withTenant(tenant, ""), limit: PAGE };
@@ -66,12 +66,12 @@ export function SequencesPage({ query }: { readonly query: URLSearchParams }) {
         />
         <Suspension />
         <Opener label="New sequence" class="primary" if={may("operator", "allSites")}>
-          {(close) => <SequenceForm onClose={close} onSaved={reload} />}
+          {(close) => <SequenceForm onClose={close} />}
         </Opener>
       </div>
-      <LoadState of={{ value, error, reload }} />
+      <LoadState of={{ value, error }} />
       {value !== undefined && (
-        <SequenceTable sequences={value.sequences} page={value.page} isSearched={wanted !== ""} onDrawn={reload} />
+        <SequenceTable sequences={value.sequences} page={value.page} isSearched={wanted !== ""} />
       )}
       {value !== undefined && (after !== "" || value.next !== null) && (
         <nav class="pager" aria-label="More sequences">
@@ -111,10 +111,9 @@ interface TableProps {
   readonly sequences: readonly Listed[];
   readonly page: Found["page"];
   readonly isSearched: boolean;
-  readonly onDrawn: () => void;
 }
 
-function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
+function SequenceTable({ sequences, page, isSearched }: TableProps) {
   const { connection } = useShared();
   const canDraw = useCanDraw();
   // Loaded after the sequences, because the first call may have to count a whole day of draws.
@@ -154,7 +153,7 @@ function SequenceTable({ sequences, page, isSearched, onDrawn }: TableProps) {
     { title: "Restarts", cell: ({ reset_rule: rule }) => rule, sortKey: ({ reset_rule: rule }) => rule, class: "wide" },
     {
       title: "Actions",
-      cell: (one) => canDraw(one) && <DrawButton definition={one} onDrawn={onDrawn} />,
+      cell: (one) => canDraw(one) && <DrawButton definition={one} />,
       class: "number",
     },
   ];

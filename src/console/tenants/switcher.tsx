@@ -44,7 +44,7 @@ function TenantList({ page, onClose }: { readonly page: string; readonly onClose
   const view = path.join("/") === page ? query : new URLSearchParams();
   const [text, setText] = useState("");
   const search = useDebounced(text.trim(), 150);
-  const { value, error, reload } = useLoaded(async (signal) => {
+  const { value, error } = useLoaded(async (signal) => {
     const found: Tenant[] = [];
     for await (const one of items(connection.until(signal), "listTenants", { search })) {
       found[one.tenant === search ? "unshift" : "push"](one);
@@ -90,7 +90,7 @@ function TenantList({ page, onClose }: { readonly page: string; readonly onClose
           ))}
         </ul>
       </search>
-      <LoadState of={{ value, error, reload }} />
+      <LoadState of={{ value, error }} />
       {found?.length === 0 && <Empty>No tenant matches.</Empty>}
       {found !== undefined && found.length > SHOWN_MAX && <Empty>There are more. Type to find them.</Empty>}
       <AddTenant onAdded={onClose} />

@@ -10,7 +10,7 @@ import { useShared } from "../state.js";
 
 /** Gives a tenant its copies of the shared sequences, and switches to it. */
 export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
-  const { connection, may, reloadTenant, showToast } = useShared();
+  const { connection, may, showToast } = useShared();
   /** The id that the user was warned about because it differs from an existing one only in letter case. */
   const [warned, setWarned] = useState<string>();
   /** The id that the user was warned about because adding it would restart a deleted sequence. */
@@ -37,7 +37,6 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
     else if (warning !== undefined && twin === undefined) showToast(sentence(warning), "bad");
     else showToast(created.length === 0 ? `${id} already has every shared sequence` : `Created ${created.join(", ")}`);
     location.hash = linkTo(["sequences"], { tenant: id });
-    reloadTenant();
     onAdded?.();
   };
   return (
@@ -56,13 +55,12 @@ export function AddTenant({ onAdded }: { readonly onAdded?: () => void }) {
 
 /** Suspends the chosen tenant, or resumes it. */
 export function Suspension() {
-  const { connection, may, tenant, isSuspended, reloadTenant, showToast } = useShared();
+  const { connection, may, tenant, isSuspended, showToast } = useShared();
   const action = isSuspended ? "Resume" : "Suspend";
   const title = `${action} ${tenant}`;
   const save = async ({ reason = "" }: Readonly<Record<string, string>>): Promise<void> => {
     await connection.call(isSuspended ? "resumeTenant" : "suspendTenant", { tenant, reason });
     showToast(`${tenant} was ${isSuspended ? "resumed" : "suspended"}`);
-    reloadTenant();
   };
   return (
     // If another administrator suspends or resumes the tenant first, the changed `key` remounts the button and closes

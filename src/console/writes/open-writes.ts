@@ -66,9 +66,11 @@ export class OpenWrites {
   /**
    * Forgets the request of a form that the user has left. They may enter it again under a new key, and a resend would
    * then be a second order, refund or draw.
+   * @param isWarned the form has shown its warning. If not, that is kept, because a reload may have aborted the request
    */
-  abandon(key: string): void {
-    this.#store(this.#writes.filter(({ id, path }) => id !== writeId(path, key)));
+  abandon(key: string, isWarned: boolean): void {
+    const left = (write: OpenWrite) => (isWarned ? [] : asWarning(write));
+    this.#store(this.#writes.flatMap((write) => (write.id === writeId(write.path, key) ? left(write) : write)));
   }
 
   /** Signing out forgets everything. Another caller only keeps the warnings, because idempotency keys are per caller. */

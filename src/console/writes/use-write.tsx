@@ -1,16 +1,23 @@
 import { Failure } from "../components/feedback.js";
 import { capitalised } from "../format.js";
+import { readAgain } from "../read-again.js";
 import { useShared } from "../state.js";
 import { isOutcomeUnknown, type Recovery, useWriteState, type Write, type WriteOptions } from "./write-state.js";
 
-/** Runs a form's writes, and asks the user to sign in if one needs an API key. */
+/** Runs a form's writes, and asks the user to sign in if one needs an API key. The page is read again after each. */
 export function useWrite(options: WriteOptions = {}): Write {
   const { connection, withKey, showToast } = useShared();
-  const write = useWriteState(options, (key) => {
-    if (key !== undefined) connection.openWrites.abandon(key);
+  const write = useWriteState(options, (key, isWarned) => {
+    if (key !== undefined) connection.openWrites.abandon(key, isWarned);
     showToast("Your last change may have gone through. Check before you make it again.", "bad");
   });
-  return { ...write, run: (send) => write.run((attempt) => withKey(() => send(attempt))) };
+  const run: Write["run"] = async (send) => {
+    const isDone = await write.run((attempt) => withKey(() => send(attempt)));
+    // The timer lets the form close first, and return the focus to its button.
+    if (isDone) setTimeout(readAgain);
+    return isDone;
+  };
+  return { ...write, run };
 }
 
 /** The label of a form's submit button. */

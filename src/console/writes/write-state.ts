@@ -65,9 +65,12 @@ export function isOutcomeUnknown(error: unknown): boolean {
 /**
  * Runs a form's writes, so that a second click never repeats an effect.
  * @param onAbandoned called if an outcome is unknown, and the form is no longer there to say so. It gets the key of
- *   the request that the form would have sent again.
+ *   the request that the form would have sent again, and whether the form had shown its warning.
  */
-export function useWriteState(options: WriteOptions, onAbandoned?: (key: string | undefined) => void): Write {
+export function useWriteState(
+  options: WriteOptions,
+  onAbandoned?: (key: string | undefined, isWarned: boolean) => void,
+): Write {
   const [state, setState] = useState<State>({ isBusy: false });
   // A second click can arrive before the next render.
   const current = useRef(state);
@@ -80,7 +83,7 @@ export function useWriteState(options: WriteOptions, onAbandoned?: (key: string 
   useEffect(
     () => () => {
       isUnmounted.current = true;
-      if (isLocked(current.current) && !current.current.isBusy) onAbandoned?.(kept.current?.key);
+      if (isLocked(current.current) && !current.current.isBusy) onAbandoned?.(kept.current?.key, true);
     },
     [],
   );
@@ -103,7 +106,7 @@ export function useWriteState(options: WriteOptions, onAbandoned?: (key: string 
       const recovery = isRetry ? "retry" : await recover(failure, { ...options, isRepeatable });
       if (recovery === "retry") kept.current = request;
       update({ isBusy: false, error: failure as Error, recovery });
-      if (recovery !== undefined && isUnmounted.current) onAbandoned?.(kept.current?.key);
+      if (recovery !== undefined && isUnmounted.current) onAbandoned?.(kept.current?.key, false);
       return false;
     }
   };

@@ -47,3 +47,14 @@ export const fileDescriptor: string = [
   "X2lkLkhlYWx0aENoZWNrUmVzcG9uc2USVwoMR2V0TmV4dEJhdGNoEiIuc2VxdWVudGlhbF9pZC5HZXROZXh0QmF0Y2hSZXF1ZXN0",
   "GiMuc2VxdWVudGlhbF9pZC5HZXROZXh0QmF0Y2hSZXNwb25zZWIGcHJvdG8z",
 ].join("");
+
+/** The fields of each RPC's messages, including nested ones. */
+export const rpcFields = {
+  getNext: { request: ["prefix","client_id","generated_by","correlation_id"], response: ["full_number","counter","prefix","message_id","generated_at"] },
+  getStatus: { request: ["prefix"], response: ["current_counter","next_counter","prefix","redis_healthy","queue_healthy","db_healthy","last_audit_counter"] },
+  resetCounter: { request: ["prefix","set_to","reason","admin_user","force"], response: ["success","message","old_value","new_value","reset_id"] },
+  updateConfig: { request: ["prefix","padding_length","format_template","reset_rule","admin_user","create_if_not_exists"], response: ["success","message","old_config","old_config.prefix","old_config.padding_length","old_config.format_template","old_config.reset_rule","old_config.last_reset_at","old_config.created_at","old_config.updated_at","new_config","new_config.prefix","new_config.padding_length","new_config.format_template","new_config.reset_rule","new_config.last_reset_at","new_config.created_at","new_config.updated_at"] },
+  getConfig: { request: ["prefix"], response: ["config","config.prefix","config.padding_length","config.format_template","config.reset_rule","config.last_reset_at","config.created_at","config.updated_at","exists"] },
+  healthCheck: { request: ["service"], response: ["status","details"] },
+  getNextBatch: { request: ["prefix","count","client_id","generated_by","correlation_id"], response: ["ids","ids.full_number","ids.counter","batch_id","count","generated_at"] },
+};

@@ -65,7 +65,7 @@ export interface GetNextResponse {
     | undefined;
   /** Only set if a retry names a different date than its number has: the number's date, counting corrections. */
   documentDate: string;
-  /** The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it. */
+  /** The date under which reports list the number, YYYY-MM-DD, counting corrections. */
   dated: string;
 }
 
@@ -158,10 +158,7 @@ export interface GetNextBatchResponse {
     | undefined;
   /** Only set if a retry names a different date than one of its numbers has: the first such date. */
   documentDate: string;
-  /**
-   * Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is
-   * unconfirmed, and then "confirmed".
-   */
+  /** Only set when a document is looked up: "issued" while any of the numbers is unconfirmed, and then "confirmed". */
   state: string;
   /** Only set together with `state`: another system issued the numbers, so they are in use whatever their state. */
   imported: boolean;
@@ -212,8 +209,8 @@ export interface ReserveRequest {
   correlationId: string;
   generatedBy: string;
   /**
-   * A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients
-   * never generate one, and don't retry by themselves after an unknown outcome.
+   * A retry with the same key gets the same reservation. Clients never generate one, and don't retry by themselves after
+   * an unknown outcome.
    */
   idempotencyKey: string;
 }
@@ -427,7 +424,7 @@ export interface ListUnconfirmedRequest {
     | undefined;
   /** Also list the shop's invoices and credit notes, which need no confirmation. */
   withOwned: boolean;
-  /** Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this. */
+  /** Only list the numbers that were drawn in a transaction, with an `attempt:` id. */
   onlyAttempts?: boolean | undefined;
 }
 
@@ -670,11 +667,14 @@ export interface ConfigInfo {
   documentRequired?:
     | boolean
     | undefined;
-  /** Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX. */
+  /** Give each tenant its own copy of this definition, as TENANT:PREFIX. */
   perTenant?:
     | boolean
     | undefined;
-  /** With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. */
+  /**
+   * With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+   * True by default if a sequence is created with per_tenant.
+   */
   tenantRequired?:
     | boolean
     | undefined;
@@ -1111,7 +1111,7 @@ export interface WatchRequest {
   expand: boolean;
   /**
    * Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and let
-   * them match the filters that it matches. Nodes before 0.17.0 ignore this.
+   * them match the filters that it matches.
    */
   withDraw: boolean;
 }

@@ -45,3 +45,17 @@ export const fileDescriptor: string = [
   "bG90bWVudHNSZXF1ZXN0Gh0uc3RvY2suTGlzdEFsbG90bWVudHNSZXNwb25zZRJDCgpXYXRjaFN0b2NrEhguc3RvY2suV2F0Y2hT",
   "dG9ja1JlcXVlc3QaGS5zdG9jay5XYXRjaFN0b2NrUmVzcG9uc2UwAWIGcHJvdG8z",
 ].join("");
+
+/** The fields of each RPC's messages, including nested ones. */
+export const rpcFields = {
+  getProduct: { request: ["product_id"], response: ["product_id","name","available","price","version","last_updated","set_aside"] },
+  listProducts: { request: ["offset","limit"], response: ["products","products.product_id","products.name","products.available","products.price","products.version","products.last_updated","products.set_aside","total"] },
+  changeStock: { request: ["change","change.product_id","change.delta","change.version","change.idempotency_key","store_id","number_sequence"], response: ["available","version","last_updated","document_number"] },
+  changeStockBatch: { request: ["changes","changes.product_id","changes.delta","changes.version","changes.idempotency_key","store_id"], response: ["items","items.product_id","items.refusal","items.detail","items.available","items.version"] },
+  createProducts: { request: ["products","products.product_id","products.name","products.available","products.price"], response: ["items","items.product_id","items.refusal","items.detail","items.available","items.version"] },
+  setProducts: { request: ["products","products.product_id","products.name","products.available","products.price","products.version"], response: ["items","items.product_id","items.refusal","items.detail","items.available","items.version"] },
+  deleteProducts: { request: ["product_ids"], response: ["items","items.product_id","items.refusal","items.detail","items.available","items.version"] },
+  setAllotments: { request: ["allotments","allotments.store_id","allotments.product_id","allotments.quantity","allotments.force"], response: ["items","items.product_id","items.refusal","items.detail","items.available","items.version"] },
+  listAllotments: { request: ["store_id"], response: ["allotments","allotments.store_id","allotments.product_id","allotments.quantity","allotments.force"] },
+  watchStock: { request: ["offset"], response: ["events","events.offset","events.kind","events.product","events.product.product_id","events.product.name","events.product.available","events.product.price","events.product.version","events.product.last_updated","events.product.set_aside","events.time","events.document_number","next_offset"] },
+};

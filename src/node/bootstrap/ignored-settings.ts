@@ -3,7 +3,7 @@ import type { Logger } from "pino";
 import type { Backend, IgnoredSetting } from "../../api/backend.js";
 import type { Config, SeedVariable } from "../../config/config.js";
 import { HOUR_MS, instantText } from "../../lib/time.js";
-import { levelFor, RETENTION_MS_MAX, type Settings } from "../../sequence/public/requests.js";
+import { RETENTION_MS_MAX, type Settings } from "../../sequence/public/requests.js";
 import type { Seeds } from "./seeder.js";
 
 interface ClusterState {
@@ -28,11 +28,10 @@ const HOURS_MAX = RETENTION_MS_MAX / HOUR_MS;
 export function ignoredSettings(
   config: Seeds & Pick<Config, "explicitSeeds">,
   state: ClusterState,
-  level: number,
 ): readonly IgnoredSetting[] {
   const settings = state.settings();
   if (settings === undefined || config.explicitSeeds.length === 0) return [];
-  const advise = (option: string, changedAt?: number) => changeAdvice(option, changedAt, state.restore()?.time, level);
+  const advise = (option: string, changedAt?: number) => changeAdvice(option, changedAt, state.restore()?.time);
   const limit = config.idempotencyRetentionHours > HOURS_MAX ? `, and its limit is ${HOURS_MAX}` : "";
   const comparisons: Record<SeedVariable, Comparison> = {
     AUTO_CREATE: {
@@ -67,19 +66,9 @@ export function ignoredSettings(
  * Tells the operator how to resolve the difference. If an administrator changed the cluster's value on purpose, it
  * advises updating the variable, because `folio change-settings` would undo that change.
  */
-function changeAdvice(
-  option: string,
-  changedAt: number | undefined,
-  restoredAt: number | undefined,
-  level: number,
-): string {
+function changeAdvice(option: string, changedAt: number | undefined, restoredAt: number | undefined): string {
   const run = `run \`folio change-settings ${option} --reason <text>\``;
-  if (changedAt === undefined) {
-    // `folio change-settings` only works once the cluster has reached the level that introduced it.
-    const needed = levelFor(["settingsChanges"]);
-    const first = level < needed ? `finish the upgrade to level ${needed}, then ` : "";
-    return `${ONLY_AT_CREATION}. To change the cluster, ${first}${run}`;
-  }
+  if (changedAt === undefined) return `${ONLY_AT_CREATION}. To change the cluster, ${run}`;
   const update = `An administrator chose that on ${instantText(changedAt).slice(0, 10)}, so update the variable`;
   // If the cluster was restored after that change, the backup may lack a newer one that the variable reflects.
   const isRestored = restoredAt !== undefined && restoredAt >= changedAt;

@@ -3,6 +3,7 @@ import { Problem, refusalProblem } from "../../api/schema/problem.js";
 import { restName } from "../../api/schema/setting-names.js";
 import { configureCommand } from "../../api/sequences/configure.js";
 import { overlapMessage } from "../../api/sequences/overlap-check.js";
+import { withTenantDefault } from "../../api/sequences/tenant-default.js";
 import { ZoneCache } from "../../api/sequences/zone-transitions.js";
 import type { NodeConfig } from "../../config/config.js";
 import { ConfigError } from "../../config/parsers.js";
@@ -91,7 +92,7 @@ function toCommands(sequences: readonly FileSequence[], timeZone: string): reado
   const author = provenance({ clientId: "SEQUENCES_FILE" }, NODE);
   const common = timeZone === "" ? {} : { timeZone };
   return sequences.map(({ prefix, change: fromFile, lineOf, settings }) => {
-    const change = { ...common, ...fromFile };
+    const change = withTenantDefault({ ...common, ...fromFile });
     try {
       const overlap = settings["allow_overlap"] === true && { allowsOverlap: true };
       return { ...configureCommand({ prefix, change, ifAbsent: true }, zones), ...overlap, provenance: author };

@@ -1,16 +1,10 @@
 import { isUtf8 } from "node:buffer";
 import { createReadStream } from "node:fs";
 import type { Readable } from "node:stream";
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 
 export const FILE_BYTES_MAX = 1_048_576;
 export const SEQUENCES_MAX = 1000;
-const NEWLINE = 0x0a;
-
-/** The byte-order marks of UTF-16, which Notepad and `>` in older PowerShells write. */
-const UTF16_MARKS = [
-  { encoding: "utf-16le", mark: [0xff, 0xfe] },
-  { encoding: "utf-16be", mark: [0xfe, 0xff] },
-] as const;
 
 /** An unusable sequences file. The message doesn't name the file: the caller adds that. */
 export class SequencesFileError extends Error {
@@ -28,14 +22,15 @@ export class SequencesFileError extends Error {
  */
 export async function readTextFile(source: string | Readable): Promise<string> {
   const bytes = await readBytes(source);
-  const utf16 = UTF16_MARKS.find(({ mark }) => mark.every((byte, index) => bytes[index] === byte));
-  if (utf16 === undefined && !isUtf8(bytes)) {
-    throw new SequencesFileError("it is not valid UTF-8: save it with UTF-8 encoding", brokenLine(bytes));
-  }
-  const text = new TextDecoder(utf16?.encoding ?? "utf-8").decode(bytes);
-  if (text.includes("\0")) throw new SequencesFileError("it is not UTF-8 text: it contains null bytes");
   // YAML also ends a line at a lone carriage return, but the library doesn't.
-  return text.replace(/\r\n?/g, "\n");
+  const text = legacyHookDecode(bytes).replace(/\r\n?/g, "\n");
+  const broken = text.indexOf("\ufffd");
+  if (broken >= 0 && !isUtf8(bytes)) {
+    const line = text.slice(0, broken).split("\n").length;
+    throw new SequencesFileError("it is not valid UTF-8: save it with UTF-8 encoding", line);
+  }
+  if (text.includes("\0")) throw new SequencesFileError("it is not UTF-8 text: it contains null bytes");
+  return text;
 }
 
 /** Stops at the size limit, since the source may be endless. */
@@ -59,16 +54,4 @@ function describeReadError({ code, message }: NodeJS.ErrnoException): string {
   if (code === "ENOENT") return "there is no such file";
   if (code === "EISDIR") return "it is a folder, not a file";
   return `it cannot be read: ${message}`;
-}
-
-/** Finds the first line with invalid UTF-8. No multi-byte character contains a newline byte. */
-function brokenLine(bytes: Uint8Array): number {
-  let line = 1;
-  let begin = 0;
-  for (let end = bytes.indexOf(NEWLINE); end >= 0; end = bytes.indexOf(NEWLINE, begin)) {
-    if (!isUtf8(bytes.subarray(begin, end))) return line;
-    begin = end + 1;
-    line += 1;
-  }
-  return line;
 }

@@ -74,7 +74,7 @@ export class Seeder {
       if (this.#isDone) return undefined;
       return describeRejection("the settings", await backend.proposeInternal(seed.command));
     } catch (error) {
-      // There is no leader yet, or a member runs an older version. Trying again is safe.
+      // There is no leader yet, or the cluster's level is too low. Trying again is safe.
       if (error instanceof OperatingFailure) return `The cluster cannot be initialized yet: ${error.message}`;
       throw error;
     }

@@ -6,6 +6,7 @@ import { EventFeed } from "../../api/events/feed.js";
 import { sequenceRpcs } from "../../api/grpc-service.js";
 import { Problem, toProblem } from "../../api/schema/problem.js";
 import type { FolioErrorCode } from "../../client/error.js";
+import { DrawsPaused } from "../../lib/errors.js";
 
 /** The principal that the audit trail records for calls from the host program. */
 export const PROGRAM = "program";
@@ -16,6 +17,8 @@ export interface Failure {
   readonly message: string;
   readonly field: string;
   readonly retryAfterMs: number | undefined;
+  /** Draws are paused after a restore. */
+  readonly isPaused: boolean;
 }
 
 /** The options of one attempt. */
@@ -83,7 +86,7 @@ export class InProcessRpcs {
 }
 
 export function toFailure(error: unknown): Failure {
-  const { code, message, errors, retryAfterSeconds } = toProblem(error);
+  const { code, message, errors, retryAfterSeconds, cause } = toProblem(error);
   const retryAfterMs = retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000;
-  return { code, message, field: errors[0]?.field ?? "", retryAfterMs };
+  return { code, message, field: errors[0]?.field ?? "", retryAfterMs, isPaused: cause instanceof DrawsPaused };
 }

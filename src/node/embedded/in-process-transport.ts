@@ -40,12 +40,17 @@ export class InProcessTransport implements Transport {
   async run<Name extends RpcName>(rpc: Name, request: Partial<RequestOf<Name>>, call: Call): Promise<ResponseOf<Name>> {
     requireUnicode(request);
     const { requestId = randomUUID(), deadlineMs = defaultRetryLimits.deadlineMs } = call.options;
+    // Waiting wouldn't end the pause after a restore: usually this very program has to.
+    let isPaused = false;
+    const rules = { ...call, givesUp: () => isPaused };
+    const failed = (error: unknown) => {
+      isPaused = (error as Partial<Failure>).isPaused === true;
+      return Promise.reject(callerError(error, requestId));
+    };
     // `keyed` is the request with a lane's idempotency key if it needs one, so that a retry can't draw twice.
     const answered = this.#idempotencyLanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
-      withFailover(this.#balancer, { ...LIMITS, deadlineMs: leftMs }, call, (channel, timeoutMs) =>
-        channel
-          .run(rpc, keyed, { requestId, timeoutMs, role: call.role ?? "administrator" })
-          .catch((error: unknown) => Promise.reject(callerError(error, requestId))),
+      withFailover(this.#balancer, { ...LIMITS, deadlineMs: leftMs }, rules, (channel, timeoutMs) =>
+        channel.run(rpc, keyed, { requestId, timeoutMs, role: call.role ?? "administrator" }).catch(failed),
       ),
     );
     return (await answered) as ResponseOf<Name>;

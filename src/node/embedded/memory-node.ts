@@ -1,4 +1,5 @@
 import type { Backend, ClusterView, QueryResult } from "../../api/backend.js";
+import { hasPlaceholder, placeholderRefusal } from "../../api/numbers/placeholders.js";
 import { MemoryReplica } from "../../raft/offline.js";
 import { mountMachines } from "../../recovery/state-machines.js";
 import { encodeCommand, SEQUENCE_MACHINE_ID, SequenceQueries } from "../../sequence/public/host.js";
@@ -30,6 +31,8 @@ export class MemoryNode implements Backend {
   }
 
   async propose(command: Command): Promise<CommandResult> {
+    const refusal = hasPlaceholder(command) ? await placeholderRefusal(this, command) : undefined;
+    if (refusal !== undefined) return refusal;
     return this.#memory.apply({ machine: SEQUENCE_MACHINE_ID, payload: encodeCommand(command) }) as CommandResult;
   }
 

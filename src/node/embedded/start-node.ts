@@ -20,8 +20,8 @@ export interface NodeStartOptions {
   readonly dataDir: string;
   /**
    * Settings by their names in docs/configuration.md, such as `{ NODE_ID: 2, PEERS: "1=10.0.0.1:7070,2=…", HOST:
-   * "10.0.0.2" }`. Without PEERS and JOIN, it runs as a single node. The REST and gRPC ports are only opened if PORT
-   * and GRPC_PORT are set.
+   * "10.0.0.2", PEER_TLS_DIR: "/tls" }`. Without PEERS and JOIN, it runs as a single node. The REST and gRPC ports are
+   * only opened if PORT and GRPC_PORT are set.
    */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Receives each log line, as JSON. Without it, nothing is logged. */

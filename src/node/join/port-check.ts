@@ -1,6 +1,7 @@
 import { createServer } from "node:net";
 import { type Config, pluginPorts } from "../../config/config.js";
 import { addressAt } from "../../config/parsers.js";
+import { peerHost } from "../../config/peer-port.js";
 import { listenFailure } from "../../lib/errors.js";
 import { listenAll } from "../../lib/net/listen-all.js";
 
@@ -12,8 +13,8 @@ import { listenAll } from "../../lib/net/listen-all.js";
  */
 export async function requirePorts(config: Config): Promise<void> {
   const { host, port, grpcPort, peerPort } = config;
-  await tryPort(host, peerPort).catch((error: Error) => {
-    throw listenFailure("the peer port", addressAt(host, peerPort), error);
+  await tryPort(peerHost(config), peerPort).catch((error: Error) => {
+    throw listenFailure("the peer port", addressAt(peerHost(config), peerPort), error);
   });
   await tryPort(host, port);
   for (const other of Object.values(pluginPorts(config))) {

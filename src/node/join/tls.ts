@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import type { Config } from "../../config/config.js";
 import { ConfigError } from "../../config/parsers.js";
-import { isLoopback } from "../../lib/net/loopback.js";
+import { isPeerPortOpen } from "../../config/peer-port.js";
 import { CertificateWatcher, type WatchOptions } from "../../lib/tls/certificate-watcher.js";
 import { CertificateError } from "../../lib/tls/certificates.js";
 import type { CallerSecurity } from "../../lib/tls/tls-server.js";
@@ -63,21 +63,16 @@ async function watch(variable: string, options: WatchOptions): Promise<Certifica
   }
 }
 
-/** The warning for peer traffic that leaves this machine without TLS; undefined if none does. */
-export function plainPeersWarning({
-  host,
-  peerTlsDir,
-  peerPort,
-  tlsOptional,
-}: Config): { readonly problem: string; readonly remedy: string } | undefined {
-  if (isLoopback(host)) return undefined;
+/** The warning for what ALLOW_PLAIN_PEERS leaves open; undefined if the peer port is protected. */
+export function plainPeersWarning(config: Config): { readonly problem: string; readonly remedy: string } | undefined {
+  if (!isPeerPortOpen(config)) return undefined;
+  const { host, peerTlsDir, peerPort } = config;
   if (peerTlsDir === "") {
     return {
       problem: `the peer port ${peerPort} has no TLS on ${host}: anyone who can reach it can read and change everything`,
-      remedy: "run folio certs and set PEER_TLS_DIR, or keep the port on a network that only the nodes share",
+      remedy: "run folio certs and set PEER_TLS_DIR instead of ALLOW_PLAIN_PEERS",
     };
   }
-  if (!tlsOptional) return undefined;
   return {
     problem: `the peer port ${peerPort} still accepts nodes without TLS`,
     remedy: "remove TLS_OPTIONAL once all nodes have PEER_TLS_DIR",

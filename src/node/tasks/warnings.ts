@@ -10,6 +10,7 @@ import {
   expiryWarning,
   PREFIXES_COMPARED_MAX,
   type PrefixInUse,
+  scopeTypos,
   tenantFindings,
   typoRemedy,
   typosAmong,
@@ -17,11 +18,11 @@ import {
 } from "../../sequence/public/advice.js";
 import { type Definition, scopeKeyOf } from "../../sequence/public/definitions.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
-import type { Drawn, Found, Query } from "../../sequence/public/requests.js";
+import type { Drawn, Found, Query, SeriesRef } from "../../sequence/public/requests.js";
 import { watchDocumentIds } from "./document-ids.js";
 
 /**
- * Creates the listeners that log warnings about draws: limits, likely typos, and suspicious tenants or document ids.
+ * Creates the listeners that log warnings about draws: limits, likely typos, and suspicious tenants, sites or document ids.
  */
 export function watchDraws(
   { registry }: { readonly registry: Registry },
@@ -29,7 +30,7 @@ export function watchDraws(
   logger: Logger,
 ): DrawListeners {
   const tenants = watchTenants(backend, logger);
-  const onDrawn = [watchRanges(logger), watchTypos(backend, logger), tenants.onDrawn];
+  const onDrawn = [watchRanges(logger), watchTypos(backend, logger), tenants.onDrawn, watchScopes(backend, logger)];
   return { onDrawn, onCopied: tenants.onCopied, onAnswered: watchDocumentIds(registry, logger) };
 }
 
@@ -64,11 +65,11 @@ const SUSPECTS_MAX = 100;
 const PAUSE_MS = 10_000;
 
 /**
- * Collects new sequences, and checks them in batches.
+ * Collects new sequences or counters, and checks them in batches.
  * @param check returns how many names it read
  */
-function inBatches(check: (suspects: readonly Definition[]) => Promise<number>, logger: Logger) {
-  const suspects: Definition[] = [];
+function inBatches<Suspect = Definition>(check: (suspects: readonly Suspect[]) => Promise<number>, logger: Logger) {
+  const suspects: Suspect[] = [];
   let isChecking = false;
   let nextCheckMs = 0;
   const checkAll = async (): Promise<void> => {
@@ -83,8 +84,8 @@ function inBatches(check: (suspects: readonly Definition[]) => Promise<number>, 
     }
     isChecking = false;
   };
-  return (definition: Definition): void => {
-    if (suspects.length < SUSPECTS_MAX) suspects.push(definition);
+  return (suspect: Suspect): void => {
+    if (suspects.length < SUSPECTS_MAX) suspects.push(suspect);
     if (isChecking) return;
     isChecking = true;
     void checkAll();
@@ -157,6 +158,36 @@ export function watchTenants(backend: Pick<Backend, "query">, logger: Logger) {
   };
   // `onCopied` is called when an import or a reset creates a tenant's copy of a shared sequence.
   return { onDrawn, onCopied: suspect };
+}
+
+/** After this many sites the set is cleared, so they are checked again. */
+const SCOPES_SEEN_MAX = 50_000;
+
+/**
+ * Logs a warning when a draw's site, partition or document type differs from another only in letter case.
+ * @returns the listener for draws
+ */
+function watchScopes(backend: Pick<Backend, "query">, logger: Logger): (drawn: Drawn) => void {
+  const suspect = inBatches<Pick<SeriesRef, "prefix" | "scopeKey">>(async (suspects) => {
+    let read = 0;
+    for (const prefix of new Set(suspects.map((one) => one.prefix))) {
+      const like = suspects.filter((one) => one.prefix === prefix).map(({ scopeKey }) => scopeKey);
+      const { scopeKeys, rowsRead } = (await backend.query({ kind: "scopeSpellings", prefix, like }, "local")).answer;
+      for (const warning of scopeTypos(prefix, scopeKeys)) logger.warn({ prefix }, warning);
+      read += rowsRead;
+    }
+    return read;
+  }, logger);
+  const seen = new Set<string>();
+  return ({ prefix, definition, scope }) => {
+    if (definition.scope === "global") return;
+    const scopeKey = scopeKeyOf(definition.scope, scope);
+    const name = `${prefix} ${scopeKey}`;
+    if (seen.has(name)) return;
+    if (seen.size >= SCOPES_SEEN_MAX) seen.clear();
+    seen.add(name);
+    suspect({ prefix, scopeKey });
+  };
 }
 
 /** A warning names at most this many sequences, to stay readable. */

@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
-import type { Authorisation, CallerAccess } from "../../api/auth/api-keys.js";
+import type { Authorisation, CallerAccess, KeyLag } from "../../api/auth/api-keys.js";
 import type { Bearer, KnownTokens } from "../../api/auth/jwt.js";
 import type { Role } from "../../api/auth/roles.js";
 
@@ -8,6 +8,8 @@ export interface Credentials {
   readonly kind: "none" | "key" | "token";
   /** If a key came with the token, it follows after a space. */
   readonly text: string;
+  /** The Host header of a REST call. */
+  readonly host?: string;
 }
 
 const CIPHER = "aes-256-ctr";
@@ -30,10 +32,15 @@ export class SealedCredentials implements CallerAccess {
     this.tokens = takesTokens ? { areNeeded: true, bearer } : undefined;
   }
 
-  authorise(key: string | undefined, _needed: Role, bearer?: Bearer): Authorisation {
-    if (bearer !== undefined && "principal" in bearer)
-      return this.#seal({ kind: "token", text: key ? `${bearer.principal} ${key}` : bearer.principal });
-    return this.#seal(key === undefined || key === "" ? { kind: "none", text: "" } : { kind: "key", text: key });
+  authorise(
+    key: string | undefined,
+    _needed: Role,
+    bearer?: Bearer,
+    _tolerated?: KeyLag,
+    host?: string,
+  ): Authorisation {
+    const sealed = this.#seal(credentialsOf(key ?? "", bearer));
+    return { ok: true, principal: host === undefined ? sealed : `${sealed} ${host}` };
   }
 
   /** The node waits for its keys itself (admission.ts). */
@@ -50,19 +57,31 @@ export class SealedCredentials implements CallerAccess {
 
   /** @param principal as returned by `authorise` */
   open(principal: string): Credentials {
-    const [kind = "none", counter = "", sealed = ""] = principal.split(":");
+    const space = principal.indexOf(" ");
+    if (space < 0) return this.#unseal(principal);
+    return { ...this.#unseal(principal.slice(0, space)), host: principal.slice(space + 1) };
+  }
+
+  #unseal(text: string): Credentials {
+    const [kind = "none", counter = "", sealed = ""] = text.split(":");
     if (kind !== "key" && kind !== "token") return { kind: "none", text: "" };
     const cipher = createDecipheriv(CIPHER, this.#secret, Buffer.from(counter, "base64"));
     return { kind, text: cipher.update(Buffer.from(sealed, "base64")).toString() };
   }
 
-  #seal({ kind, text }: Credentials): Authorisation & { readonly ok: true } {
-    if (kind === "none") return { ok: true, principal: kind };
+  /** @returns a text without spaces */
+  #seal({ kind, text }: Credentials): string {
+    if (kind === "none") return kind;
     // A fresh nonce each time, or an observer of two sealed texts could work out their difference.
     this.#sealed += 1n;
     const counter = Buffer.alloc(COUNTER_BYTES);
     counter.writeBigUInt64BE(this.#sealed);
     const sealed = createCipheriv(CIPHER, this.#secret, counter).update(text, "utf8").toString("base64");
-    return { ok: true, principal: `${kind}:${counter.toString("base64")}:${sealed}` };
+    return `${kind}:${counter.toString("base64")}:${sealed}`;
   }
+}
+
+function credentialsOf(key: string, bearer: Bearer | undefined): Credentials {
+  if (bearer === undefined || !("principal" in bearer)) return { kind: key === "" ? "none" : "key", text: key };
+  return { kind: "token", text: key === "" ? bearer.principal : `${bearer.principal} ${key}` };
 }

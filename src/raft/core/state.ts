@@ -302,10 +302,7 @@ export function shortTimeoutMs({ electionTimeoutMs }: Pick<CoreOptions, "electio
   return Math.min(electionTimeoutMs, Math.max(SHORT_TIMEOUT.leastMs, SHORT_TIMEOUT.share * electionTimeoutMs));
 }
 
-/**
- * The time between two heartbeats of an idle cluster. By default that is 100 ms, which also satisfies followers of
- * versions before 0.15.0, whose election timeout is 300 ms.
- */
+/** The time between two heartbeats of an idle cluster. By default that is 100 ms. */
 export function quietHeartbeatMs(options: CoreOptions): number {
   return Math.max(options.heartbeatMs, shortTimeoutMs(options) / 3);
 }

@@ -126,15 +126,17 @@ export class ClusterAdministration implements Administration {
 
   /** Waits for the node, which an operator may add before it has finished starting. */
   async #waitForListener(address: string, endsAt: number): Promise<Description | PeerCallFailure> {
+    let failure: PeerCallFailure | undefined;
     for (;;) {
+      const leftMs = Math.max(1, Math.ceil(endsAt - performance.now()));
       try {
-        return await this.#options.calls.describe(
-          address,
-          Math.min(DESCRIBE_MS, Math.max(1, endsAt - performance.now())),
-        );
+        return await this.#options.calls.describe(address, Math.min(DESCRIBE_MS, leftMs));
       } catch (error) {
         if (!(error instanceof PeerCallFailure)) throw error;
-        if (error.kind === "refused" || performance.now() + DESCRIBE_PAUSE_MS >= endsAt) return error;
+        // The last probe may have only a few milliseconds, so its timeout says less than the failure before it.
+        const wasCutShort = error.kind === "unanswered" && leftMs < DESCRIBE_MS;
+        if (failure === undefined || !wasCutShort) failure = error;
+        if (error.kind === "refused" || performance.now() + DESCRIBE_PAUSE_MS >= endsAt) return failure;
       }
       await pause(DESCRIBE_PAUSE_MS);
     }

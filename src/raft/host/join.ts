@@ -29,8 +29,6 @@ export interface Joining {
   readonly dataDir: string;
   /** 32 random hexadecimal digits. */
   readonly randomId: () => string;
-  /** The node uses TLS. The certificate for automatic ids is only valid for ids from FIRST_JOINER_ID up. */
-  readonly hasCertificate?: boolean;
   /** If the node's id belongs to another store that has stopped responding, the leader may remove that store first. */
   readonly replaces?: boolean;
   /** Reports why joining is taking time, whenever the reason changes. */
@@ -63,7 +61,7 @@ export interface ClaimedIdentity {
 export async function requestIdentity(joining: Joining, wanted: number | "auto"): Promise<ClaimedIdentity> {
   await finishLeaving(joining);
   if (wanted !== "auto") return { nodeId: wanted, store: undefined };
-  const { dataDir, randomId, hasCertificate } = joining;
+  const { dataDir, randomId } = joining;
   const noted = await readClaim(dataDir);
   const claim: IdentityClaim = noted ?? { storeId: randomId(), nodeId: undefined, stage: "claimed" };
   if (noted === undefined) await writeClaim(dataDir, claim);
@@ -79,7 +77,6 @@ export async function requestIdentity(joining: Joining, wanted: number | "auto")
     level: NEWEST_LEVEL,
     leastId: FIRST_JOINER_ID,
   });
-  if (nodeId < FIRST_JOINER_ID && hasCertificate === true) await releaseId(joining, { nodeId, storeId });
   await writeClaim(dataDir, { ...claim, nodeId });
   joining.notice(`The cluster has assigned the id ${nodeId} to this node.`);
   return { nodeId, store };
@@ -92,17 +89,6 @@ export async function requestIdentity(joining: Joining, wanted: number | "auto")
 export async function isIdentityKnown(dataDir: string, wanted: number | "auto"): Promise<boolean> {
   const claim = await readClaim(dataDir);
   return claim?.stage !== "leaving" && (wanted !== "auto" || claim?.nodeId !== undefined);
-}
-
-/**
- * Gives an assigned id back, and fails. A leader on an older version ignores `leastId`, so it may assign an id that
- * this node's certificate doesn't cover.
- */
-async function releaseId(joining: Joining, store: OwnStore): Promise<never> {
-  await askUntilDone(joining, removeRequest(store), "Still waiting for the cluster to release the assigned node id");
-  throw new Error(
-    `the cluster has assigned the id ${store.nodeId}, which this node's certificate does not cover: upgrade the other nodes first`,
-  );
 }
 
 /**

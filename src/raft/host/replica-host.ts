@@ -107,6 +107,11 @@ export class ReplicaHost {
     return this.#stores.log.storeId;
   }
 
+  /** Whether nothing had ever been written to the log when it was opened. */
+  get wasEmpty(): boolean {
+    return this.#stores.log.recovery.empty;
+  }
+
   /** The stores' current directories. The state moves to a new one when a snapshot is installed. */
   get directories(): readonly string[] {
     return directoriesOf(this.#stores, this.#options.dataDir);

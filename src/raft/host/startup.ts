@@ -83,7 +83,6 @@ export function joinOptions(options: Defaulted<MemberOptions>, calls: PeerCalls)
     dataDir,
     randomId: systemRandomness.id,
     notice: (message) => logger.info(message),
-    hasCertificate: options.tls !== undefined,
     // A node with a fixed id may take it back from its own lost store. Automatic ids start at FIRST_JOINER_ID.
     replaces: options.autoRejoin && nodeId !== "auto" && nodeId < FIRST_JOINER_ID,
   };

@@ -35,7 +35,11 @@ export class MemoryReplica<Machines extends Record<string, Machine>> {
     this.machines = createMachines(this.state);
     this.#replicated = new ReplicatedState(this.state, Object.values(this.machines));
     this.#append(this.#session.registration({ nodeId, storeId }, now()));
-    if (level > 1) this.#append(this.#session.levelRaise(level, now()));
+    if (level > 1) this.raiseLevel(level);
+  }
+
+  raiseLevel(level: number): void {
+    this.#append(this.#session.levelRaise(level, this.#now()));
   }
 
   get appliedIndex(): number {

@@ -1,9 +1,11 @@
-import { Batch } from "../../generated/folio/log/v1/log.js";
+import { Batch, SessionCommand } from "../../generated/folio/log/v1/log.js";
 import { RecoveryRefused } from "../../lib/recovery-errors.js";
 import type { Configuration, LogIndex, Member, NodeId, Position, Term } from "../core/types.js";
 import { savedSuspicion } from "../replica/health/state-check.js";
-import { ReplicatedState } from "../state-machine/replicated-state.js";
+import { readHeader } from "../state-machine/header.js";
+import { ReplicatedState, SESSION_MACHINE_ID } from "../state-machine/replicated-state.js";
 import type { LogRecovery } from "../storage/log-store.js";
+import { commandsOf } from "./entries.js";
 import { ENTRIES_PER_READ, endOf, type MachineFactory, type Stores } from "./stores.js";
 
 /** A summary of one node's log and state, read without asking its peers. */
@@ -107,6 +109,21 @@ function newestTime({ log }: Stores, first: LogIndex, last: LogIndex): number | 
     }
   }
   return undefined;
+}
+
+/** The feature level that the state reaches once it has applied the whole log. This changes nothing. */
+export function levelAfterLog({ log, state }: Stores): number {
+  const header = readHeader(state);
+  const last = endOf(log.recovery).index;
+  let { level } = header;
+  for (let first = header.applied.index + 1; first <= last; first += ENTRIES_PER_READ) {
+    const entries = log.read(first, Math.min(last, first + ENTRIES_PER_READ - 1));
+    for (const { machine, payload } of entries.flatMap((entry) => commandsOf(entry)?.commands ?? [])) {
+      const body = machine === SESSION_MACHINE_ID ? SessionCommand.decode(payload).body : undefined;
+      if (body?.$case === "raiseLevel") level = Math.max(level, body.value.level);
+    }
+  }
+  return level;
 }
 
 /**

@@ -186,7 +186,7 @@ export const LIMITS = {
   lostMajorityMs: 5_000,
   /** The digests of this many of the newest entries can be compared. */
   recentDigestsKept: 1_024,
-  /** For older versions and for peers that lag, `digestsKept` digests at multiples of this index are kept too. */
+  /** For peers that lag, `digestsKept` digests at multiples of this index are kept too. */
   digestIntervalEntries: 64,
   digestsKept: 256,
   /** How long callers wait for a majority to confirm this node's state, before they are rejected. */

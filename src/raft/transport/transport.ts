@@ -22,10 +22,7 @@ export interface Hello {
   readonly version: string;
   /** The newest level that the sender supports (src/raft/state-machine/feature-levels.ts). */
   readonly level: number;
-  /**
-   * The hash of the sequences that the sender would create the cluster with (SEQUENCES_FILE), or "" for none. Older
-   * versions omit it.
-   */
+  /** The hash of the sequences that the sender would create the cluster with (SEQUENCES_FILE); "" or absent: none. */
   readonly sequencesHash?: string | undefined;
   /** The level at which the sender wants to hold the cluster, although it knows a newer one. */
   readonly heldAt?: number | undefined;
@@ -134,8 +131,8 @@ export interface PeerStatus {
   readonly role: RoleName;
   readonly term: Term;
   readonly lastIndex: LogIndex;
-  /** The term of the entry at `lastIndex`. Older versions omit it. */
-  readonly lastTerm?: Term;
+  /** The term of the entry at `lastIndex`. */
+  readonly lastTerm: Term;
   readonly commitIndex: LogIndex;
   readonly appliedIndex: LogIndex;
   /** The leader's match index for each member; empty from other nodes. */
@@ -143,23 +140,20 @@ export interface PeerStatus {
   /** Where clients reach the sender, host:port. */
   readonly restAddress: string;
   readonly grpcAddress: string;
-  /** Absent if the sender has none, or runs an older version. */
+  /** Absent if the sender has none. */
   readonly name?: string;
   readonly ready: boolean;
   /** A rolling hash of everything applied, at the newest multiple of 64; absent before the first. */
   readonly stateDigest?: StateDigest;
   /** The latest hash of all rows. Every node computes these at the same indexes. Absent before the first. */
   readonly rowsDigest?: StateDigest;
-  /** Older versions omit it. */
-  readonly stateReport?: StateReport;
-  /** Older versions omit it. */
-  readonly witness?: WitnessReport;
-  /** Why this leader can't commit any node's commands; absent if it can. Older versions omit it. */
+  readonly stateReport: StateReport;
+  readonly witness: WitnessReport;
+  /** Why this leader can't commit any node's commands; absent if it can. */
   readonly blockage?: string;
-  /** The kind of cause that `blockage` describes. Versions before 0.15.0 omit it. */
+  /** The kind of cause that `blockage` describes. */
   readonly blockageKind?: string;
-  /** Older versions omit it. */
-  readonly vitals?: Vitals;
+  readonly vitals: Vitals;
 }
 
 /** Part of a large AppendRequest or Forward (codec/pieces.ts). */

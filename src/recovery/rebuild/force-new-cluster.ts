@@ -1,3 +1,5 @@
+import { RecoveryRefused } from "../../lib/recovery-errors.js";
+import { isLiveLevel, OLDEST_LIVE_LEVEL } from "../../raft/machine.js";
 import {
   blockIdUpTo,
   type Configuration,
@@ -10,7 +12,7 @@ import {
   survey,
 } from "../../raft/offline.js";
 import { beyond, EventCursors, readReaches, type SkippedSeries, skipAhead } from "../../sequence/public/offline.js";
-import { type Provenance, rulesAt } from "../../sequence/public/requests.js";
+import type { Provenance } from "../../sequence/public/requests.js";
 import { endAt } from "../archive/histories.js";
 import { allMachines, planShopRestore, readShopUsage } from "../state-machines.js";
 import type { LaterHistory, ReplacedData, Skipping } from "./issued.js";
@@ -30,7 +32,7 @@ export interface NewCluster {
   readonly idDistance?: number | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** Keeps the data's level, even if it is too low to record the restore. */
+  /** Keeps the data's level, which must have passed `requireHoldable`. */
   readonly holdsLevel?: boolean;
   /** What the archives show after this data. Those numbers are skipped first, and the safety distance follows them. */
   readonly later?: LaterHistory | undefined;
@@ -56,6 +58,18 @@ export interface RecoveryReport {
   readonly revoked: readonly string[];
   /** What the loss of later entries means for the shop; undefined if it isn't used. */
   readonly shopWarning?: string | undefined;
+}
+
+/**
+ * HOLD_LEVEL forbids raising the data's level, but no node serves at an old one.
+ * @throws RecoveryRefused
+ */
+export function requireHoldable(level: number): void {
+  if (isLiveLevel(level)) return;
+  throw new RecoveryRefused(
+    `Nothing was changed: HOLD_LEVEL keeps the data at feature level ${level}, but this version serves nothing below level ${OLDEST_LIVE_LEVEL}. ` +
+      "Unset HOLD_LEVEL, or run this command with the version that wrote the data.",
+  );
 }
 
 /**
@@ -162,12 +176,8 @@ export async function continueAlone(
   const last = blockIdUpTo(state, end.index);
   const ownEnds = last === undefined ? [] : [endAt(beginning.from, last)];
   const ends = [...ownEnds, ...(later?.ends ?? [])];
-  // With HOLD_LEVEL, the level may be too low to record where other histories ended. The new nodes would then refuse to
-  // serve because of any archived history that isn't a predecessor, so all are listed as predecessors.
-  const isUnrecorded = cluster.holdsLevel === true && !rulesAt(node.level).restoreRecordsEnds;
   const otherShops = [later, ...replaced].flatMap((data) => data?.shops ?? []);
-  const idSkip = { distance: idDistanceOf(beginning), level: node.level };
-  const shop = planShopRestore(await readShopUsage(state), otherShops, idSkip);
+  const shop = planShopRestore(await readShopUsage(state), otherShops, idDistanceOf(beginning));
   const series = await skipAhead(node, state, {
     distance: safetyDistance,
     known: beyond(later?.reaches ?? [], restored),
@@ -177,7 +187,7 @@ export async function continueAlone(
       issued: beyond(issued, restored),
       skipping: ofOther(skipping),
     })),
-    predecessors: isUnrecorded ? [...predecessors, ...ends.map((one) => one.clusterId)] : predecessors,
+    predecessors,
     ends,
     provenance,
     reason,

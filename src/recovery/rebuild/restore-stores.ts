@@ -12,7 +12,7 @@ import {
 } from "../../sequence/public/offline.js";
 import { allMachines, mountMachines } from "../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
-import { continueAlone, type NewCluster, type RecoveryReport } from "./force-new-cluster.js";
+import { continueAlone, type NewCluster, type RecoveryReport, requireHoldable } from "./force-new-cluster.js";
 import type { LaterHistory, ReplacedData, RestorePoint } from "./issued.js";
 import { assertPlausible } from "./plausible-clock.js";
 
@@ -103,6 +103,7 @@ export async function restoreStores(
     throw new RecoveryRefused("This directory is not empty: a backup can only be restored into a new one.");
   }
   const { header, position, configuration, time, rows, bytes } = await loadState(state, { parts, log: cluster.log });
+  if (cluster.holdsLevel === true) requireHoldable(readHeader(state).level);
   const { now } = cluster;
   const loaded = { state, clusterIds: [header.clusterId], point: { index: position.index, time } };
   const replaced = (await cluster.readReplaced?.(restorePointOf(loaded))) ?? [];

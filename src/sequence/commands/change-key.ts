@@ -15,7 +15,6 @@ import {
 } from "../state/api-keys.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
-import { isPattern, tenantOf } from "../tenants.js";
 import { CLUSTER } from "../text.js";
 
 export const KEY_ACTIONS = ["make", "rotate", "change", "end"] as const;
@@ -151,8 +150,6 @@ const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as con
 export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS> = {
   result: "keyChanged",
   needs: "apiKeys",
-  fieldsNeed: ({ limits }) =>
-    limits?.prefixes?.some((prefix) => isPattern(prefix) || tenantOf(prefix) !== "") ? ["tenants"] : [],
   toMessage: ({ limits, ...command }) => ({ ...command, limits: limits && changesMessage(limits) }),
   fromMessage: (message, provenance) => ({
     kind: "changeKey",

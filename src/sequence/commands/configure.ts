@@ -309,12 +309,8 @@ const UNUSED_REASON = "the range was added after the counter had passed it";
 
 export const CONFIGURE: CommandKind<Configure, Configured, typeof AUDIT_FIELDS> = {
   result: "configured",
-  fieldsNeed: ({ change, onlyCopy, keepsDeleted, resetCounters }) => [
-    resetCounters && "carriesResets",
-    keepsDeleted === true ? "keepsDeleted" : undefined,
-    onlyCopy === true ? "copiesBeforeDraw" : undefined,
-    ...settingsOf(change).flatMap((name) => [settingNeeds(name), ...valueNeeds(name, change[name] ?? "")]),
-  ],
+  fieldsNeed: ({ change }) =>
+    settingsOf(change).flatMap((name) => [settingNeeds(name), ...valueNeeds(name, change[name] ?? "")]),
   toMessage: ({
     prefix,
     change,

@@ -12,7 +12,7 @@ import {
   settlementDetails,
   settlementOf,
 } from "../settlement/result.js";
-import { type DrawnSite, drawnSiteNeeds } from "../state/api-keys.js";
+import type { DrawnSite } from "../state/api-keys.js";
 import { type NormalForms, normalForms } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import { recordedStep } from "../state/series.js";
@@ -56,7 +56,6 @@ const AUDIT_FIELDS = {
 export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   result: "confirmed",
   needs: "settlement",
-  fieldsNeed: drawnSiteNeeds,
   toMessage: (confirm) => {
     const { composed, decomposed } = normalForms(EMPTY_SCOPE, confirm.documentRef);
     const { prefix, reservation, period, scopeKey, counter, fullNumber, messageId, documentRef, date, epoch } = confirm;

@@ -352,10 +352,6 @@ const NO_NUMBERS = {
 export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
   result: "takenOver",
   needs: "imports",
-  fieldsNeed: ({ sharedVersion, ends }) => [
-    sharedVersion === undefined ? undefined : "copiesBeforeDraw",
-    ends === undefined ? undefined : "notesListEnds",
-  ],
   toMessage: (command) => ({
     ...command,
     behind: command.behind,

@@ -12,7 +12,7 @@ import {
   settlementDetails,
   settlementOf,
 } from "../settlement/result.js";
-import { type DrawnSite, drawnSiteNeeds } from "../state/api-keys.js";
+import type { DrawnSite } from "../state/api-keys.js";
 import type { KeyedCall } from "../state/idempotency-record.js";
 import type { Provenance } from "../state/provenance.js";
 import type { SequenceState } from "../state/state.js";
@@ -76,7 +76,6 @@ const AUDIT_FIELDS = { ...SETTLED_FIELDS, reservation: "text", reason: "text" } 
 export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
   result: "released",
   needs: "settlement",
-  fieldsNeed: (release) => [release.idempotencyKey ? "keyPerCall" : undefined, ...drawnSiteNeeds(release)],
   toMessage: ({ idempotencyKey = "", ...release }) => ({ ...release, counter: release.counter, idempotencyKey }),
   fromMessage: (message, provenance) => ({
     kind: "release",

@@ -187,7 +187,6 @@ const AUDIT_FIELDS = {
 export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
   result: "reserved",
   needs: "settlement",
-  fieldsNeed: ({ idempotencyKey }) => (idempotencyKey ? ["keyPerCall"] : []),
   toMessage: ({ idempotencyKey = "", ...reserve }) => ({
     ...reserve,
     idempotencyKey,

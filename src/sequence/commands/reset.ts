@@ -389,7 +389,6 @@ const AUDIT_FIELDS = {
 
 export const RESET: CommandKind<Reset, ResetDone, typeof AUDIT_FIELDS> = {
   result: "reset",
-  fieldsNeed: ({ resetKey }) => [resetKey === undefined ? undefined : "resetKeys"],
   toMessage: (reset) => ({
     ...reset,
     scope: presentScope(reset.scope),

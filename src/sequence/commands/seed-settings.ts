@@ -45,7 +45,6 @@ function isWithin(value: number, min: number, max: number): boolean {
 
 export const SEED_SETTINGS: CommandKind<SeedSettings, Seeded, never> = {
   result: "seeded",
-  fieldsNeed: ({ timeZone }) => (timeZone === undefined ? [] : ["chosenZones"]),
   toMessage: ({ timeZone = "", zoneTransitions = [], ...seed }) => ({
     ...seed,
     timeZone,

@@ -2,26 +2,10 @@ import type { CommandContext } from "../apply-context.js";
 import type { Rules } from "../levels.js";
 import { type EarlierDraw, isForgotten, parseFingerprint } from "../retries/earlier-draw.js";
 import { isSamePosition } from "../slots/slots.js";
-import type { Draw } from "../state/draw-request.js";
 import type { IdempotencyRecord, KeyedCall, KeyScope, KeyUsage } from "../state/idempotency-record.js";
 import { isLive, lastExpiry, messageIdOf, QUOTED_KEY, unquoteKey } from "../state/idempotency-record.js";
 import { isAbandoned } from "../state/reservation.js";
 import type { SequenceState } from "../state/state.js";
-
-/** Callers without a name are named after their API key. */
-const KEY_NAME = /^key:/;
-
-/**
- * Adapts a draw to a cluster whose level lacks the rule `lastingNames`. There, idempotency keys are stored under the
- * name of the API key, and former names aren't searched. So the draw is sent under that name, or a retry wouldn't find
- * its key.
- */
-export function drawForOlderMembers(draw: Draw, rules: Rules): Draw {
-  if (draw.earlierPrincipals === undefined || rules.lastingNames) return draw;
-  const { earlierPrincipals, ...rest } = draw;
-  const principal = earlierPrincipals.find((name) => KEY_NAME.test(name)) ?? draw.provenance.principal;
-  return { ...rest, provenance: { ...draw.provenance, principal } };
-}
 
 /**
  * The unexpired records of an idempotency key from before the rule `keyPerCall`, when single draws and batches stored

@@ -1,34 +1,12 @@
 import { isSkipping } from "../bounds/bounds.js";
 import { type Days, dayText } from "../definition/closed-periods.js";
-import {
-  DEFINITION_SETTINGS,
-  type Definition,
-  type DefinitionChange,
-  isSameValue,
-  SETTING_NAMES,
-  settingNeeds,
-} from "../definition/definition.js";
+import type { Definition } from "../definition/definition.js";
 import { hasExpired } from "../definition/ranges.js";
 import { todayOf } from "../draws/ranges.js";
-import { type Rules, supports } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
 import { runOf } from "../slots/slots.js";
 import type { NumberRange, Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
-
-/**
- * Removes from a change the settings that the cluster's level doesn't have yet, if they are at their default. Callers
- * often send back a whole definition that they read, including, say, an empty `ranges`. That must work during an
- * upgrade too.
- */
-export function changeForOlderMembers(change: DefinitionChange, rules: Rules): DefinitionChange {
-  const known = { ...change };
-  for (const name of SETTING_NAMES) {
-    const isDefault = isSameValue(change[name], DEFINITION_SETTINGS[name].initial);
-    if (isDefault && !supports(rules, settingNeeds(name))) delete known[name];
-  }
-  return known;
-}
 
 /**
  * Whether earlier imports added all these numbers, in one run. Before the rule `fills`, only those could be listed

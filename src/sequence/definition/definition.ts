@@ -213,13 +213,14 @@ export const DEFINITION_SETTINGS = {
     needs: "documentRequired",
   },
   perTenant: {
-    purpose: "Copy this definition for each tenant the first time that tenant draws from TENANT:PREFIX",
+    purpose: "Give each tenant its own copy of this definition, as TENANT:PREFIX",
     kind: "flag",
     initial: false,
     needs: "tenants",
   },
   tenantRequired: {
-    purpose: "Reject draws without a tenant, and draws for a tenant that hasn't been added (requires per_tenant)",
+    purpose:
+      "Reject draws without a tenant, and draws for a tenant that hasn't been added (requires per_tenant, and is on if a sequence is created with it)",
     kind: "flag",
     initial: false,
     needs: "tenantRequired",

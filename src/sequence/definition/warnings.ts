@@ -98,19 +98,18 @@ export function movedWarning(
 }
 
 /** Says what a change of reset rule or scope does to a counter that a reset has moved; "" if there is none. */
-export function resetWarning(
-  definition: Definition,
-  reset?: { counter: number; lastDay: number; isCarried: boolean },
-): string {
+export function resetWarning(definition: Definition, reset?: { counter: number; lastDay: number }): string {
   const { prefix, start } = definition;
   if (reset === undefined || reset.counter < start) return "";
   const moved = `a counter of ${prefix} was reset and stands at ${reset.counter}`;
-  if (!reset.isCarried) {
-    return `${moved}, but new counters won't continue from there until all nodes are upgraded: reset them before their first draw, or they can issue the skipped numbers`;
-  }
   const period = periodOf(civilFromDays(reset.lastDay), definition);
   const until = period === "" ? "" : ` up to and including ${period}`;
   return `${moved}, so new counters${until} continue from there unless you reset them`;
+}
+
+/** Whether the sequence uses UTC only because no zone was chosen, for it or for the cluster. */
+export function hasDefaultZone({ timeZone, hasChosenZone }: Definition): boolean {
+  return timeZone === "UTC" && !hasChosenZone;
 }
 
 /**
@@ -119,8 +118,8 @@ export function resetWarning(
  * @param time ms since the epoch
  */
 export function zoneWarning(definition: Definition, time: number): string {
-  const { prefix, timeZone, hasChosenZone, resetRule, zoneTransitions } = definition;
-  if (hasChosenZone || timeZone !== "UTC") return "";
+  const { prefix, resetRule, zoneTransitions } = definition;
+  if (!hasDefaultZone(definition)) return "";
   if (resetRule === "never" && templateOf(definition).dateTokens.size === 0) return "";
   const today = localDate(time, zoneTransitions);
   const yearly = { ...definition, resetRule: "yearly" } as const;

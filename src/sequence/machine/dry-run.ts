@@ -6,8 +6,8 @@ import { CORRECT_DATE, type CorrectDate, type DateCorrected } from "../commands/
 import { IMPORT, type Import, type Imported } from "../commands/import.js";
 import type { Rules } from "../levels.js";
 import type { ConfigureDryRun, MovedNumber } from "../query-types/dry-runs.js";
-import { type Refused, refused } from "../refusal.js";
-import type { Sequence } from "../state/ledger.js";
+import type { Refused } from "../refusal.js";
+import type { DatedCounter, Sequence } from "../state/ledger.js";
 import { identityText } from "../state/series-identity.js";
 import { SequenceTables } from "./tables/tables.js";
 
@@ -16,29 +16,38 @@ type Rows = Pick<StateStore, "get" | "put" | "delete">;
 /** An empty state, for dry runs of a new cluster's definitions. */
 export const NO_ROWS: Pick<Rows, "get"> = { get: () => undefined };
 
+/** The rows that a dry run has written; undefined for a deleted one. */
+export type ScratchRows = Map<string, Uint8Array | undefined>;
+
+interface DryRunOptions {
+  /** Previews a sequence's next numbers after a command. */
+  readonly nextNumbers?: (tables: SequenceTables, sequence: Sequence) => readonly string[];
+  /** Is called before each command, and the function that it returns afterwards. */
+  readonly watch?: (tables: SequenceTables, command: Configure) => () => MovedNumber | undefined;
+  /** Has the changes of an earlier dry run that this one continues, and gets this one's. */
+  readonly written?: ScratchRows;
+}
+
 /**
- * Applies the commands in order to scratch rows, by the same rules as apply, and discards the changes.
+ * Applies the commands in order to scratch rows, by the same rules as apply. The state doesn't change.
  * @param state the current state, with its caches written back
- * @param nextNumbers previews a sequence's next numbers after a command
- * @param watch is called before each command, and the function that it returns afterwards
  */
 export function dryRun(
   state: Pick<Rows, "get">,
   commands: readonly Configure[],
   context: Moment,
-  nextNumbers: (tables: SequenceTables, sequence: Sequence) => readonly string[] = () => [],
-  watch?: (tables: SequenceTables, prefix: string, ordinal: number) => () => MovedNumber | undefined,
+  { nextNumbers = () => [], watch, written }: DryRunOptions = {},
 ): readonly ConfigureDryRun[] {
-  const tables = new SequenceTables(scratchOver(state));
+  const tables = new SequenceTables(scratchOver(state, written));
   const entry = entryOf(context);
-  return commands.map((command, ordinal) => {
+  const outcomes = commands.map((command, ordinal) => {
     const { prefix, resetCounters } = command;
     const before = tables.sequence(prefix)?.definition;
     const generation = tables.sequence(prefix)?.ledger.floor.generation;
     // A real change would read outdated counters again, so they are no reason to predict a rejection.
     const counters = resetCounters && { ...resetCounters, ...readingPoint(tables.sequence(prefix)) };
     const read = { prefix, before, ...(resetCounters && { resetCounters }) };
-    const findMoved = watch?.(tables, prefix, ordinal);
+    const findMoved = watch?.(tables, command);
     const result = CONFIGURE.apply(tables, { ...command, resetCounters: counters }, { ...entry, ordinal });
     const after = result.kind === "refused" ? undefined : tables.sequence(prefix);
     if (after === undefined) return { ...read, result, nextNumbers: [] };
@@ -48,29 +57,26 @@ export function dryRun(
     const effects = { ...(isNewFloor && { floor }), ...(moved && { moved }) };
     const outcome = { ...read, result, nextNumbers: nextNumbers(tables, after), ...effects };
     if (before === undefined || identityText(before) === identityText(after.definition)) return outcome;
-    return { ...outcome, ...carriedEffects(tables, after, command, context.rules) };
+    return { ...outcome, ...carriedEffects(tables, after, prefix) };
   });
+  tables.writeBack();
+  return outcomes;
 }
 
 /** Describes the counters that a new reset rule or scope has carried over. */
 function carriedEffects(
   tables: SequenceTables,
   { ledger }: Sequence,
-  { prefix, resetCounters }: Configure,
-  rules: Rules,
-): Pick<ConfigureDryRun, "reset" | "followsRestore" | "carriesHighest"> {
-  const followsRestore = owesRestoreSkip(tables, prefix, undefined);
-  if (followsRestore && rules.carriesWhileSkipping) return { carriesHighest: true };
+  prefix: string,
+): Pick<ConfigureDryRun, "reset" | "carriesHighest"> {
+  if (owesRestoreSkip(tables, prefix, undefined)) return { carriesHighest: true };
   const { floor } = ledger;
-  const isCarried = rules.carriesResets;
   // A counter that was carried for a restore belongs to no settings, and no reset has moved it.
   const carried = ledger.carried.filter(({ isDormant, identity }) => !isDormant && identity !== "");
-  const reset = isCarried ? carried : (resetCounters?.counters ?? []);
-  const beyondFloor = reset.filter(({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay);
-  return {
-    ...(beyondFloor.length > 0 && { reset: { ...beyondFloor.reduce(covering), isCarried } }),
-    ...(followsRestore && { followsRestore }),
-  };
+  const beyondFloor: readonly DatedCounter[] = carried.filter(
+    ({ counter, lastDay }) => counter > floor.counter || lastDay > floor.latestDay,
+  );
+  return beyondFloor.length > 0 ? { reset: beyondFloor.reduce(covering) } : {};
 }
 
 /** Dry-runs import commands. */
@@ -81,7 +87,6 @@ export function dryRunImport(
 ): readonly (Imported | Refused)[] {
   const tables = new SequenceTables(scratchOver(state));
   const entry = entryOf(context);
-  if (!context.rules.imports) return commands.map(() => refused("NOT_EXECUTED", "", "upgradeNeeded"));
   return commands.map((command, ordinal) => IMPORT.apply(tables, command, { ...entry, ordinal }));
 }
 
@@ -90,7 +95,6 @@ export function dryRunCorrection(
   command: CorrectDate,
   context: Moment,
 ): DateCorrected | Refused {
-  if (!context.rules.dateCorrections) return refused("NOT_EXECUTED", "", "upgradeNeeded");
   return CORRECT_DATE.apply(new SequenceTables(scratchOver(state)), command, { ...entryOf(context), ordinal: 0 });
 }
 
@@ -106,8 +110,7 @@ function entryOf({ time, rules, steadyTime = time }: Moment): Omit<CommandContex
 }
 
 /** A scratch layer over the state. Its writes never reach the state. */
-export function scratchOver(state: Pick<Rows, "get">): Rows {
-  const written = new Map<string, Uint8Array | undefined>();
+export function scratchOver(state: Pick<Rows, "get">, written: ScratchRows = new Map()): Rows {
   return {
     get: (key) => (written.has(key) ? written.get(key) : state.get(key)),
     // The bytes may belong to a writer that is reused.

@@ -79,8 +79,8 @@ export class Reading {
   }
 
   /** The context of a command that would be applied now. */
-  commandContext(rules = this.rules): CommandContext {
-    return { time: this.now, stamp: this.now, steadyTime: this.steadyTime, rules, index: 0, ordinal: 0 };
+  commandContext(): CommandContext {
+    return { time: this.now, stamp: this.now, steadyTime: this.steadyTime, rules: this.rules, index: 0, ordinal: 0 };
   }
 
   /** Returns a function that gives the full number of each of a draw's counters. */

@@ -20,6 +20,7 @@ export { CLUSTER, isPrefix, isTenant, NAME_SYNTAX, PREFIX_SYNTAX, snakeCase, TEN
 
 export { withoutNull } from "../format/database-null.js";
 export {
+  comparableDocument,
   foldedDocument,
   isAttemptId,
   isUuid,

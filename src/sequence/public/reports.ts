@@ -27,5 +27,4 @@ export {
 
 export { documentFilter } from "../report/document-filter.js";
 export { countMissing } from "../report/import-gaps.js";
-export { countByMonth, numbersByMonth } from "../report/month-counts.js";
 export { LISTED_MAX } from "../report/period-records.js";

@@ -59,9 +59,6 @@ export { KEYS_MAX, RETENTION_MS_MAX, type Settings } from "../state/settings.js"
 export { sizeOf } from "../state/slot-ranges.js";
 export { mayBecome, type SlotState } from "../state/slot-states.js";
 
-// What a cluster's level supports
+// The rules of the newest level
 
-export { drawForOlderMembers } from "../compat/keys.js";
-export { needsUpgrade } from "../compat/needs-upgrade.js";
-export { changeForOlderMembers } from "../compat/old-rules.js";
-export { levelFor, NEWEST_RULES, rulesAt } from "../levels.js";
+export { NEWEST_RULES } from "../levels.js";

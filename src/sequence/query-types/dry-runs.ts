@@ -13,12 +13,12 @@ import type { FoundNumber } from "./numbers.js";
 
 /** What a command would do, without proposing it. */
 export interface DryRunQueries {
-  /** A dry run of these commands at the cluster's level, with their outcomes in the same order. */
-  dryRun: Kind<{ commands: readonly Configure[]; level: number }, { outcomes: readonly ConfigureDryRun[] }>;
+  /** A dry run of these commands, with their outcomes in the same order. */
+  dryRun: Kind<{ commands: readonly Configure[] }, { outcomes: readonly ConfigureDryRun[] }>;
 
   /** A dry run of an import. All commands are for the sequence `prefix`. */
   importDryRun: Kind<
-    { prefix: string; commands: readonly Import[]; level: number },
+    { prefix: string; commands: readonly Import[] },
     { results: readonly (Imported | Refused)[] },
     Absent
   >;
@@ -101,11 +101,12 @@ export interface ConfigureDryRun {
   readonly floor?: Floor;
   /** For the real command, if it names the reset rule, the scope or the fiscal year. */
   readonly resetCounters?: ResetCounters;
-  /** The highest counter that a reset set under other settings, and whether the cluster's level carries it over. */
-  readonly reset?: DatedCounter & { readonly isCarried: boolean };
-  /** Present if the change gives the sequence new series while a restore may have lost some of its numbers. */
-  readonly followsRestore?: true;
-  /** Replaces `followsRestore` and `reset` if the new series continue above all counters (bounds/carry-over.ts). */
+  /** The highest counter that a reset set under other settings. The new series continue from it. */
+  readonly reset?: DatedCounter;
+  /**
+   * Replaces `reset` if a restore may have lost some of the sequence's numbers. The new series then continue above all
+   * counters (bounds/carry-over.ts).
+   */
   readonly carriesHighest?: true;
 }
 

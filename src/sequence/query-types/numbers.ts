@@ -1,9 +1,10 @@
 import type { AuditRecord } from "../audit-trail.js";
+import type { Reserve } from "../commands/reserve.js";
 import { type CivilDate, formatCivilDate } from "../definition/civil-date.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import type { NumberSlot } from "../format/parse.js";
 import type { Absent, Kind } from "../query-kind.js";
-import type { Drawn } from "../state/draw-request.js";
+import type { Draw, Drawn } from "../state/draw-request.js";
 import type { SlotState } from "../state/slot-states.js";
 import type { Gap } from "./gaps.js";
 
@@ -18,6 +19,9 @@ export interface NumberQueries {
     { drawn: Drawn | undefined; use?: DocumentState },
     Absent
   >;
+
+  /** Whether the command's idempotency key still stands for an earlier call. */
+  keyInUse: Kind<{ command: Draw | Reserve }, { isInUse: boolean }>;
 
   /** The first date among a draw's numbers that isn't `documentDate`, counting corrections; undefined if there is none. */
   otherDate: Kind<{ drawn: Drawn; documentDate: string }, { date: string | undefined }>;

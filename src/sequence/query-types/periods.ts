@@ -3,8 +3,15 @@ import type { Closing, Days } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import type { Absent, Kind, OrShared } from "../query-kind.js";
 import type { Calendar } from "../report/calendar.js";
+import type { MonthCount } from "../report/month-counts.js";
+import type { SeriesName } from "../report/records.js";
 import type { ReportLists } from "../report/report.js";
 import type { NumberRange } from "../state/series.js";
+
+export interface SeriesMonth {
+  readonly series: SeriesName;
+  readonly count: MonthCount;
+}
 
 /** Periods and their reports. */
 export interface PeriodQueries {
@@ -38,6 +45,21 @@ export interface PeriodQueries {
       /** With `withMoved`: those corrections. */
       corrections: readonly AuditRecord[];
     },
+    Absent
+  >;
+
+  /** How many numbers each series has in each month, of those that are dated on these days. */
+  monthCounts: Kind<
+    {
+      prefix: string;
+      days: Days;
+      calendars: readonly Calendar[];
+      /** Decides which reservations have expired, ms since the epoch. */
+      time: number;
+      /** From `periodEntries`; absent: all entries. */
+      entries?: readonly NumberRange[];
+    },
+    { counts: readonly SeriesMonth[] },
     Absent
   >;
 

@@ -119,6 +119,20 @@ export interface SequenceQueries {
     }
   >;
 
+  /** Whether a series exists, in any period. */
+  hasCounter: Kind<
+    {
+      /** A prefix or a pattern. */
+      prefix: string;
+      /** Only series with this scope key. */
+      scopeKey?: string;
+    },
+    { hasCounter: boolean }
+  >;
+
+  /** The scope keys of a sequence's series that equal one of `like` in any letter case, each once. */
+  scopeSpellings: Kind<{ prefix: string; like: readonly string[] }, { scopeKeys: readonly string[]; rowsRead: number }>;
+
   /** The imports that haven't reached the end of their list, by sequence and series. */
   unfinishedImports: Kind<
     {

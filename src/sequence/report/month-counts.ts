@@ -5,7 +5,7 @@ import { type DatedSeries, NumbersByDate, stateAt } from "./numbers-by-date.js";
 import { monthText } from "./records.js";
 
 /** One series' numbers whose documents are dated in one month. */
-interface MonthCount {
+export interface MonthCount {
   readonly month: string;
   readonly first_counter: number;
   last_counter: number;

@@ -1,4 +1,3 @@
-import type { Rule } from "../levels.js";
 import { invalid, type Refused, refused } from "../refusal.js";
 import { selects } from "../tenants.js";
 
@@ -145,8 +144,4 @@ export function keyRefusal(
 export interface DrawnSite {
   /** The normalized site of the draw that the command's `messageId` names. The API reads it from the journal. */
   readonly drawnSite?: string | undefined;
-}
-
-export function drawnSiteNeeds({ drawnSite }: DrawnSite): readonly Rule[] {
-  return drawnSite === undefined ? [] : ["settlesByDrawnSite"];
 }

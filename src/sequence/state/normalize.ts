@@ -111,6 +111,11 @@ export function foldedDocument(documentRef: string): string {
   return isUuid(documentRef) ? documentRef.toLowerCase() : documentRef;
 }
 
+/** For comparing an application's id with a stored one: ids that a draw takes for the same document have the same form. */
+export function comparableDocument(documentRef: string): string {
+  return foldedDocument(withPlainBlanks(documentRef.normalize("NFC")));
+}
+
 export function isSameDocument(one: string, other: string, rules: Rules): boolean {
   return one === other || (rules.uuidsIgnoreCase && foldedDocument(one) === foldedDocument(other));
 }

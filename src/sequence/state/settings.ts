@@ -19,7 +19,10 @@ export interface Settings {
 export const RETENTION_MS_MAX = 366 * 24 * HOUR_MS;
 export const KEYS_MAX = 1_000_000_000;
 
-/** These apply until SeedSettings has run. They are also the defaults of the environment variables. */
+/**
+ * These apply until SeedSettings has run, so they must never change. They are also the defaults of the environment
+ * variables, except that AUTO_CREATE is false.
+ */
 export const DEFAULT_SETTINGS: Settings = {
   autoCreate: true,
   idempotencyRetentionMs: 24 * HOUR_MS,

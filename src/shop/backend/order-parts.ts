@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Backend } from "../../api/backend.js";
 import { provenance } from "../../api/schema/caller.js";
-import type { Replica } from "../../raft/host.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
 import { numberRenderer } from "../../sequence/public/formats.js";
@@ -14,17 +13,14 @@ import {
 } from "../../sequence/public/requests.js";
 import type { Author, NumberStatus } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
-import { rulesAt as stockRulesAt } from "../domain/inventory/levels.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import type { OrderedProduct } from "../domain/orders/cart.js";
-import { rulesAt } from "../domain/orders/levels.js";
 import { ORDERS_MACHINE_ID } from "../domain/orders/machine/orders-machine.js";
 import { type Outcome, refuses } from "../domain/orders/outcome.js";
 import type { CreditNote, Order } from "../domain/orders/state.js";
 import { type Part, sequencePart, stockPart } from "./parts.js";
 
 export interface OrderPartsOptions {
-  readonly replica: Pick<Replica, "level">;
   readonly products: Pick<InventoryQueries, "product" | "match">;
   /** If true, unknown products are rejected. If false, they can be ordered, and no stock is tracked for them. */
   readonly sellsStockOnly: boolean;
@@ -74,9 +70,9 @@ export class OrderParts {
 
   /** Looks up a product, tolerating differences in case, spaces and hyphens, or returns why it can't be ordered. */
   async findProduct(asked: string): Promise<OrderedProduct | Outcome> {
-    const { products, replica, sellsStockOnly } = this.#options;
+    const { products, sellsStockOnly } = this.#options;
     const product = products.product(asked);
-    if (product !== undefined || !rulesAt(replica.level).productSpellings) return { productId: asked, product };
+    if (product !== undefined) return { productId: asked, product };
     const meant = await products.match(asked);
     if (meant.kind === "known") return { productId: meant.productId, product: products.product(meant.productId) };
     if (meant.kind === "deleted") return refuses("conflict", `product ${meant.productId} was deleted`).outcome;
@@ -143,9 +139,8 @@ export class OrderParts {
     return this.#stockPart(pieces.filter(this.#exists), -1, author, reason);
   }
 
-  /** The products that `returned` leaves out, if the cluster's level lets a credit note record them. */
+  /** The products that `returned` leaves out. A credit note records them. */
   notReturned(pieces: readonly Pieces[]): string[] {
-    if (!rulesAt(this.#options.replica.level).voidsCreditNotes) return [];
     return pieces.filter((one) => !this.#exists(one)).map(({ productId }) => productId);
   }
 
@@ -163,13 +158,10 @@ export class OrderParts {
     const changes = [...deltas].map(([productId, delta]) => {
       return { productId, delta, ...unchecked, idempotencyKey: randomUUID() };
     });
-    const update = { changes, keyRetentionMs: STOCK_KEY_RETENTION_MS };
-    // From level 5 on, the stock history records the order, the author and the reason of a change.
-    const namesOrder = stockRulesAt(this.#options.replica.level).namesOrders;
     const command: StockCommand = {
-      author: namesOrder ? { ...author, storeId: "" } : undefined,
-      reason: namesOrder ? reason : undefined,
-      body: { $case: "update", value: namesOrder ? { ...update, ofOrder: true } : update },
+      author: { ...author, storeId: "" },
+      reason,
+      body: { $case: "update", value: { changes, keyRetentionMs: STOCK_KEY_RETENTION_MS, ofOrder: true } },
     };
     return stockPart(command);
   }

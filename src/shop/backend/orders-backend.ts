@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
-import type { AdmitDraw } from "../../node/replica-calls.js";
-import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
+import { type AdmitDraw, caughtUpAndLive } from "../../node/replica-calls.js";
+import type { Replica, TransactionResults } from "../../raft/host.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
 import type { CommandResult } from "../../sequence/public/requests.js";
 import type {
@@ -245,7 +245,7 @@ export class OrdersBackend implements OrdersPort {
       if (status !== CANCELLED || order.status === CANCELLED) return {};
       const { number, numberGone } = await parts.voided(order, reason, author);
       const cancellation = reason === "" && !numberGone ? undefined : { reason, numberGone };
-      // Only these orders need `invoiceVoid`. All others can be cancelled at lower levels, too.
+      // Only these orders need `invoiceVoid` to be cancelled, so the others save the lookup.
       const isFinal = order.cart !== undefined && (order.status === "delivered" || liveNotes(order).length > 0);
       const invoiceVoid = (isFinal && (await parts.numberStatus(order)).isVoid) || undefined;
       const stock = parts.returned(stockedPieces(order, uncreditedLines(order)), author, reason);
@@ -420,7 +420,7 @@ export class OrdersBackend implements OrdersPort {
   /** Resolves when this node has applied everything that was committed before the call. */
   #caughtUp(): Promise<void> {
     const { replica, requestDeadlineMs } = this.#options;
-    return caughtUp(replica, requestDeadlineMs);
+    return caughtUpAndLive(replica, requestDeadlineMs);
   }
 }
 

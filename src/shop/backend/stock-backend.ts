@@ -1,5 +1,5 @@
-import type { AdmitDraw } from "../../node/replica-calls.js";
-import { caughtUp, type Replica, type TransactionResults } from "../../raft/host.js";
+import { type AdmitDraw, caughtUpAndLive } from "../../node/replica-calls.js";
+import type { Replica, TransactionResults } from "../../raft/host.js";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
 import type { Draw } from "../../sequence/public/requests.js";
 import { type Count, type DrawRights, type StockPort, undecided } from "../api/inventory/backend.js";
@@ -7,7 +7,6 @@ import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";
 import type { FeedPage, HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
 import { keyProblemsIn } from "../domain/inventory/keyed-request.js";
-import { rulesAt } from "../domain/inventory/levels.js";
 import { INVENTORY_MACHINE_ID, type InventoryMachine } from "../domain/inventory/machine/inventory-machine.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
@@ -88,13 +87,9 @@ export class StockBackend implements StockPort {
    * sold units are subtracted once the shop has shipped an order.
    */
   async count(productId: string, commandWith: Parameters<StockPort["count"]>[1], withSold?: boolean): Promise<Count> {
-    const { orders, replica, requestDeadlineMs } = this.#options;
+    const { orders, requestDeadlineMs } = this.#options;
     for (let attempt = 1; ; attempt++) {
       const { version = 0, setAside = 0 } = (await this.product(productId)) ?? {};
-      // Below level 6 (`shelves`), apply can't subtract unshipped units, so the count is taken as it is. If the caller
-      // explicitly asked for the subtraction (`withSold`), the proposal below fails instead, because it needs that level.
-      if (!rulesAt(replica.level).shelves && withSold !== true)
-        return { outcome: (await this.change(commandWith()))[0], setAside };
       const pieces = await orders.unshipped(productId, withSold);
       const part = stockPart(commandWith({ pieces, version }));
       const [outcome] = (await this.#propose([part], requestDeadlineMs)) as readonly Outcome[];
@@ -104,8 +99,8 @@ export class StockBackend implements StockPort {
 
   /** For each change of a list, the rejection if an earlier change has the same idempotency key. */
   #keyProblems({ body }: StockCommand): readonly (Outcome | undefined)[] {
-    const checksKeys = body.$case === "update" && rulesAt(this.#options.replica.level).keysMatchRequests;
-    return checksKeys ? keyProblemsIn(body.value.changes).map((problem) => problem && readable(problem)) : [];
+    if (body.$case !== "update") return [];
+    return keyProblemsIn(body.value.changes).map((problem) => problem && readable(problem));
   }
 
   /**
@@ -203,9 +198,9 @@ export class StockBackend implements StockPort {
     });
   }
 
-  /** Resolves when this node has applied everything that was committed before the call. */
+  /** Resolves when this node is live, and has applied everything that was committed before the call. */
   caughtUp(deadlineMs = this.#options.requestDeadlineMs): Promise<void> {
-    return caughtUp(this.#options.replica, deadlineMs);
+    return caughtUpAndLive(this.#options.replica, deadlineMs);
   }
 }
 

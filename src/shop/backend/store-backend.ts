@@ -1,6 +1,7 @@
 import type { Logger } from "pino";
 import type { Clock } from "../../lib/clock.js";
 import { OperatingFailure } from "../../lib/errors.js";
+import { isLive, requireLevel } from "../../node/replica-calls.js";
 import type { SaleAuthor, StorePort, StoreStatus, StoreUpdate } from "../api/store/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import {
@@ -10,7 +11,6 @@ import {
   keyProblemsIn,
   keyRefusal,
 } from "../domain/inventory/keyed-request.js";
-import { rulesAt } from "../domain/inventory/levels.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import { productAtStore, type StoreView, sellFromShare } from "../domain/inventory/share-sale.js";
 import type { Product, ProductPage, ProductWindow } from "../domain/inventory/state.js";
@@ -133,6 +133,8 @@ export class StoreBackend implements StorePort {
   #isTaken = false;
   /** Updates whose outcome in the cluster is still unknown, by their keys, the oldest first. */
   readonly #doubted = new Map<string, KeyedRequest>();
+  /** Who made the unsettled sales of a connected store, by their keys. The sales journal doesn't record that. */
+  readonly #sellers = new Map<string, string>();
 
   constructor(options: StoreBackendOptions) {
     this.#options = options;
@@ -211,6 +213,10 @@ export class StoreBackend implements StorePort {
     };
   }
 
+  get firstContact(): Promise<unknown> {
+    return this.#contact.tried;
+  }
+
   storedBytes(): Promise<number> {
     return this.#options.storedBytes();
   }
@@ -220,9 +226,11 @@ export class StoreBackend implements StorePort {
   }
 
   /**
-   * Rejects reads while this node's state may be corrupt. Store reads bypass the leader, so nothing else checks that.
+   * Rejects reads while this node's state may be corrupt, or is below the oldest live level. Store reads bypass the
+   * leader, so nothing else checks that.
    */
   #requireTrusted(): void {
+    requireLevel(this.#options.replica);
     if (this.#options.replica.isDistrusted !== true) return;
     throw new OperatingFailure("NOT_EXECUTED", "This node's state may be wrong; see /ready for details.", 1000);
   }
@@ -261,7 +269,7 @@ export class StoreBackend implements StorePort {
       return { ...update, idempotencyKey: key === "" ? "" : keyAtStore(storeId, key) };
     });
     // Wait for the first attempt to reach the cluster, or a store that has just started would consider itself offline.
-    await this.#contact.tried;
+    await this.firstContact;
     const outcomes = await this.#throughCluster(changes, by);
     const problems = keyProblemsIn(changes);
     return Promise.all(
@@ -305,17 +313,18 @@ export class StoreBackend implements StorePort {
    * @param otherwise the outcome of the attempt through the cluster. It is returned if the share can't be sold either,
    * except that an offline store returns its own rejection if it has one
    */
-  async #fromShare(change: StoreUpdate, otherwise: Outcome, { numberFrom }: SaleAuthor): Promise<Outcome> {
-    const { journal, clock } = this.#options;
+  async #fromShare(change: StoreUpdate, otherwise: Outcome, { numberFrom, principal }: SaleAuthor): Promise<Outcome> {
+    const { journal, clock, replica } = this.#options;
     const { idempotencyKey: key } = change;
     const request = keyedRequest({ ...change, numberSequence: numberFrom }, this.#options.storeId, clock.wall());
     const doubted = this.#doubted.get(key);
     // A different request with this key timed out earlier, and the cluster may have applied either of the two.
     if (keyRefusal(doubted, request) !== undefined) return OUTCOME_UNKNOWN;
     if (otherwise.refusal === "timeout" && doubted === undefined) this.#doubt(key, request);
-    // Don't sell offline if the sale needs a number, which only the cluster can draw, or if the state may be corrupt.
-    const maySell = numberFrom === undefined && this.#options.replica.isDistrusted !== true;
+    // Don't sell offline if the sale needs a number, which only the cluster can draw, or if the state can't be read.
+    const maySell = numberFrom === undefined && replica.isDistrusted !== true && isLive(replica);
     const sale = maySell ? sellFromShare(this.#view, change, clock.wall()) : undefined;
+    if (sale?.sold !== undefined) this.#noteSeller(key, principal);
     // The first attempt of a retried sale may not be durable yet.
     if (sale?.sold !== undefined) await journal.add(sale.sold, this.#settled);
     else if (journal.under(key) !== undefined) await journal.written();
@@ -326,6 +335,18 @@ export class StoreBackend implements StorePort {
     return sale !== undefined && otherwise.refusal === "server_error" ? sale.outcome : otherwise;
   }
 
+  #noteSeller(key: string, principal: string): void {
+    if (key !== "" && this.#contact.isConnected) this.#sellers.set(key, principal);
+  }
+
+  /** The next sales to settle. A command has only one author, so they end where the seller changes. */
+  #oldestSales() {
+    const oldest = this.#options.journal.oldest(SETTLED_AT_ONCE);
+    const sellers = oldest.map(({ idempotencyKey: key }) => this.#sellers.get(key) ?? "");
+    const end = sellers.findIndex((seller) => seller !== sellers[0]);
+    return { sales: end === -1 ? oldest : oldest.slice(0, end), seller: sellers[0] };
+  }
+
   #doubt(key: string, request: KeyedRequest): void {
     this.#doubted.set(key, request);
     const [oldest] = this.#doubted.keys();
@@ -334,9 +355,7 @@ export class StoreBackend implements StorePort {
 
   /** Runs each time the cluster responds: registers this node as the one that runs the store, and settles its sales. */
   async #claimAndSettle(): Promise<void> {
-    const { replica, logger } = this.#options;
-    // The cluster's level is too low for stock commands until all of its members are upgraded.
-    if (!rulesAt(replica.level).stock) return;
+    const { logger } = this.#options;
     try {
       await this.#openStore();
       await this.#settle();
@@ -375,10 +394,12 @@ export class StoreBackend implements StorePort {
     for (;;) {
       const settled = this.#settled;
       await journal.forget(settled);
-      const sales = journal.oldest(SETTLED_AT_ONCE);
+      const { sales, seller } = this.#oldestSales();
       if (sales.length === 0) return;
       const value = { storeId, journal: journal.id, sales: [...sales], keyRetentionMs: KEY_RETENTION_MS };
-      const outcomes = await this.#propose({ $case: "settle", value });
+      const outcomes = await this.#propose({ $case: "settle", value }, seller);
+      // Even after a rejection: a seller who has lost access since must not hold up the next attempt.
+      for (const { idempotencyKey: key } of sales) this.#sellers.delete(key);
       // Without progress, an immediate retry would get the same result. The next contact tries again.
       if (this.#settled <= settled) return;
       logger.info({ sales: sales.length }, "synced the sales that this store made while offline");
@@ -392,8 +413,8 @@ export class StoreBackend implements StorePort {
     }
   }
 
-  #propose(body: StockCommand["body"]): Promise<readonly Outcome[]> {
+  #propose(body: StockCommand["body"], principal = ""): Promise<readonly Outcome[]> {
     const { stock, storeId } = this.#options;
-    return stock.change({ author: { principal: "", storeId, requestId: "" }, body }, undefined, CUSTOMER_WAITS_MS);
+    return stock.change({ author: { principal, storeId, requestId: "" }, body }, undefined, CUSTOMER_WAITS_MS);
   }
 }

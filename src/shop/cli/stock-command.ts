@@ -11,9 +11,8 @@ import { CONNECTED_CODES, FILE_EXISTS, NO_SHOP, PARTLY_DONE, READ_CODES, WRITE_C
 import { warn, withFileName } from "../../cli/import/list-options.js";
 import { addOutputOption, writeLine, writeListing } from "../../cli/output/output.js";
 import type { Column } from "../../cli/output/tables.js";
-import { readListFile } from "../../imports/spreadsheet/read-file.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
-import { workbookOf } from "../../lib/xlsx-writer.js";
+import { readListFile } from "../../lists/spreadsheet/read-file.js";
 import { changeOf, PRODUCT_FIELDS, type ProductResponse } from "../domain/inventory/product-fields.js";
 import { badRowsError, countBadRows, groupFaults, type RowFault } from "../lists/bad-rows.js";
 import { DECIMAL_MARKS, type DecimalMark } from "../lists/decimal-mark.js";
@@ -26,6 +25,7 @@ import {
   type ProductResult,
   planImport,
   sendProducts,
+  shareWarnings,
 } from "../lists/product-import.js";
 import { type ListedProduct, type ListOptions, type ProductList, readProductList } from "../lists/product-list.js";
 import { stockChangeCommands } from "./stock-change-commands.js";
@@ -276,7 +276,8 @@ async function importProducts(path: string | undefined, options: ImportOptions):
   // Don't fall back to the preset key `demo`, which may not create products.
   const client = connectToStock({ apiKey: "", ...options });
   const mode = { update, isPreview, skipBadRows };
-  const { products, expected, notes, faults } = await planImport(list.rows, eachListed(client, "/products"), mode);
+  const plan = await planImport(list.rows, eachListed(client, "/products"), mode);
+  const { products, expected, notes, faults } = plan;
   const skipped = [...list.faults, ...faults];
   printFaults(skipped);
   const put = async (part: readonly ListedProduct[]) => {
@@ -290,7 +291,12 @@ async function importProducts(path: string | undefined, options: ImportOptions):
     return data;
   };
   const results = isPreview ? expected : await sendProducts(products, put);
-  warn([...notes, ...missingValueWarnings(products, results), ...missingNameAdvice(products, results)]);
+  warn([
+    ...notes,
+    ...shareWarnings(plan),
+    ...missingValueWarnings(products, results),
+    ...missingNameAdvice(products, results),
+  ]);
   writeLine(countResults(results, mode));
   if (skipped.length > 0) writeLine(`${countBadRows(skipped)} ${isPreview ? "would be " : ""}left out`);
   printLeftOut(products, results, update);
@@ -384,5 +390,7 @@ async function allProducts(options: ConnectionOptions, kind: string): Promise<st
   }
   if (kind === "json") return toStockFile(products, before);
   const rows = [COLUMNS, ...products.map((product) => COLUMNS.map((name) => product[name]))];
-  return kind === "xlsx" ? workbookOf(rows) : BYTE_ORDER_MARK + rows.map(csvLine).join("");
+  if (kind !== "xlsx") return BYTE_ORDER_MARK + rows.map(csvLine).join("");
+  // Loaded on demand, because every command would otherwise wait for the library.
+  return (await import("../../lib/xlsx-writer.js")).workbookOf(rows);
 }

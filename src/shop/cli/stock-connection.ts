@@ -1,4 +1,5 @@
 import { type Command, Option } from "@commander-js/extra-typings";
+import { DEMO_KEY } from "../../api/auth/keyless.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { readToday } from "../../api-calls/today.js";
@@ -17,8 +18,6 @@ import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
 import { originOf, RestError, sendJson } from "../../client/rest/core.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";
-/** The key that the inventory port accepts while no keys are configured. */
-const PRESET_KEY = "demo";
 const DEFAULT_SERVER = "http://127.0.0.1:8081";
 const TIMEOUT_MS = 30_000;
 const INVENTORY_PORT_HINT =
@@ -34,7 +33,7 @@ export const withStockServer = optionGroup((command: Command, examples: readonly
  */
 export function connectToStock(options: ConnectionOptions): FolioRestClient {
   const { server = process.env["FOLIO_SERVER"] } = options;
-  return connectRest(server === undefined ? options : { apiKey: PRESET_KEY, ...options, server });
+  return connectRest(server === undefined ? options : { apiKey: DEMO_KEY, ...options, server });
 }
 
 /**

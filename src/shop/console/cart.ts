@@ -1,11 +1,11 @@
 import { decimalOf, decimalsOf, TAX_RATE_UNIT, totalsOf } from "../domain/orders/money.js";
+import { isInvalid, oneMore, type Quantity } from "./parts/quantity.js";
 import type { Product, Tax } from "./shop.js";
 
-export interface Line {
+export interface Line extends Quantity {
   readonly product: Product;
   /** The price when the product was put into the cart. */
   readonly firstPrice: number;
-  readonly quantity: number;
   /** As typed; "" for the cart's rate. */
   readonly taxRate: string;
 }
@@ -28,15 +28,17 @@ export function cartTotals(
   terms: Terms,
 ): { readonly total: number; readonly taxes: readonly Tax[] } {
   const { currency, taxesIncluded } = terms;
-  const priced = lines.map((line) => ({
-    productId: line.product.product_id,
-    name: line.product.name,
-    quantity: line.quantity,
-    unitPrice: Math.round(line.product.price * 10 ** decimalsOf(currency)),
-    discount: 0,
-    taxRate: Math.round(rateOf(line, terms) * TAX_RATE_UNIT),
-    takesStock: true,
-  }));
+  const priced = lines
+    .filter((line) => !isInvalid(line))
+    .map((line) => ({
+      productId: line.product.product_id,
+      name: line.product.name,
+      quantity: line.quantity,
+      unitPrice: Math.round(line.product.price * 10 ** decimalsOf(currency)),
+      discount: 0,
+      taxRate: Math.round(rateOf(line, terms) * TAX_RATE_UNIT),
+      takesStock: true,
+    }));
   const { total, taxes } = totalsOf({ lines: priced, currency, taxesIncluded, billingAddress: "", request: "" });
   return {
     total: decimalOf(total, currency),
@@ -52,7 +54,7 @@ export function cartTotals(
 export function withPiece(lines: readonly Line[], product: Product): readonly Line[] {
   const known = lines.find((line) => line.product.product_id === product.product_id);
   if (known === undefined) return [...lines, { product, firstPrice: product.price, quantity: 1, taxRate: "" }];
-  return lines.map((line) => (line === known ? { ...line, product, quantity: line.quantity + 1 } : line));
+  return lines.map((line) => (line === known ? { ...line, product, ...oneMore(line) } : line));
 }
 
 export function withCurrentProducts(lines: readonly Line[], products: readonly Product[]): readonly Line[] {

@@ -1,6 +1,4 @@
-import { useEffect, useState } from "preact/hooks";
 import type { Connection } from "../../console/api/connection.js";
-import { count } from "../../console/format.js";
 import { useLoaded, useShared } from "../../console/state.js";
 import type { ProductResponse } from "../domain/inventory/product-fields.js";
 import { decimalsOf } from "../domain/orders/money.js";
@@ -36,7 +34,12 @@ export interface Order {
   readonly fully_credited?: boolean;
   /** `number_gone`: the invoice number wasn't voided, because its sequence no longer has it. */
   readonly cancellation?: { readonly number_gone: boolean };
-  readonly lines?: readonly { readonly line: number; readonly product_id: string; readonly quantity: number }[];
+  readonly lines?: readonly {
+    readonly line: number;
+    readonly product_id: string;
+    readonly name: string;
+    readonly quantity: number;
+  }[];
   /** Not in lists, nor while the user service is unreachable. */
   readonly user?: Pick<User, "id" | "email" | "name">;
 }
@@ -44,6 +47,7 @@ export interface Order {
 export interface Invoice {
   readonly void: boolean;
   readonly seller: string;
+  readonly customer: Pick<User, "name"> | null;
   readonly currency: string;
   readonly billing_address: string;
   readonly taxes_included: boolean;
@@ -57,8 +61,7 @@ export interface Invoice {
     readonly number: string;
     readonly total_price: number;
     readonly void?: boolean;
-    /** Nodes before 0.18.0 don't send it. */
-    readonly pieces?: readonly { readonly line: number; readonly quantity: number; readonly restocked: boolean }[];
+    readonly pieces: readonly { readonly line: number; readonly quantity: number; readonly restocked: boolean }[];
   }[];
 }
 
@@ -156,11 +159,6 @@ export function useProducts(query: { readonly search: string; readonly cursor?: 
   );
 }
 
-/** Describes an order's pieces. */
-export function describeItems({ lines, ...single }: Order): string {
-  return (lines ?? [single]).map(({ quantity, product_id: id }) => `${count(quantity)} × ${id}`).join(", ");
-}
-
 /** Whether an order has credit notes that it hasn't voided. */
 export function hasCredits({ credit_notes: notes = [], voided_credit_notes: voided = [] }: Order): boolean {
   return notes.length > voided.length;
@@ -173,23 +171,3 @@ export const NEXT_STATUS: Partial<Record<OrderStatus, { readonly status: OrderSt
   shipped: { status: "delivered", action: "Mark as delivered" },
   cancelled: { status: "pending", action: "Reopen the order" },
 };
-
-/** Loads users' names, since lists of orders only have their ids. */
-export function useNames(ids: readonly number[]): ReadonlyMap<number, string> {
-  const { connection } = useShared();
-  const [names, setNames] = useState<ReadonlyMap<number, string>>(new Map());
-  const missing = [...new Set(ids)].filter((id) => !names.has(id));
-  useEffect(() => {
-    if (missing.length === 0) return;
-    const nameOf = async (id: number): Promise<readonly [number, string]> => {
-      try {
-        return [id, (await connection.get<One<User>>(`api/v1/users/${id}`)).data.name];
-      } catch {
-        // The user was deleted, or is in an external service.
-        return [id, `Customer ${id}`];
-      }
-    };
-    void Promise.all(missing.map(nameOf)).then((found) => setNames((before) => new Map([...before, ...found])));
-  }, [missing.join()]);
-  return names;
-}

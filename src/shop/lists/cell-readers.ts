@@ -1,5 +1,5 @@
-import { numberRepairer } from "../../imports/number-lists/number-text.js";
 import { unescapeFormulas } from "../../lib/csv-writer.js";
+import { numberRepairer } from "../../lists/number-lists/number-text.js";
 import { EXPECTED, TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import {
   AMBIGUOUS,

@@ -1,9 +1,9 @@
 // Says which ignored columns could hold a field that a product list seems to lack. It never chooses one.
 
-import { plainName } from "../../imports/number-lists/column-names.js";
-import { firstExamples } from "../../imports/number-lists/question.js";
-import { type Row, textsIn } from "../../imports/spreadsheet/rows.js";
 import { shellWord } from "../../lib/shell-word.js";
+import { plainName } from "../../lists/number-lists/column-names.js";
+import { firstExamples } from "../../lists/number-lists/question.js";
+import { type Row, textsIn } from "../../lists/spreadsheet/rows.js";
 import { PRODUCT_FIELDS } from "../domain/inventory/product-fields.js";
 import { type NumberStyle, readerOf } from "./cell-readers.js";
 import {

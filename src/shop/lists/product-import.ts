@@ -1,7 +1,7 @@
 // Previews and imports a product list, for the command line and the console.
 
-import { abridge } from "../../imports/spreadsheet/rows.js";
-import { PRODUCT_FIELDS, type ProductResponse } from "../domain/inventory/product-fields.js";
+import { abridge } from "../../lists/spreadsheet/rows.js";
+import { PRODUCT_FIELDS, type ProductResponse, sharesOnTop } from "../domain/inventory/product-fields.js";
 import type { RowFault } from "./bad-rows.js";
 import { type ColumnOptions, columnOption, type FieldName, fieldWord } from "./product-columns.js";
 import { type ListedProduct, type ProductRow, withSuffix } from "./product-list.js";
@@ -189,4 +189,14 @@ export function missingValueWarnings(products: readonly ListedProduct[], results
     const subject = ids.length === 1 ? "1 new product has" : `${ids.length} new products have`;
     return ids.length === 0 ? [] : `Warning: ${subject} no ${fieldWord(field)}, so it is set to 0: ${abridge(ids)}`;
   });
+}
+
+/** Warns of previewed quantities that the stores' shares would come on top of, as they do after a count. */
+export function shareWarnings({ products, expected, stored }: ImportPlan): readonly string[] {
+  const affected = products.flatMap(({ product_id: id, available }, index) => {
+    const { set_aside: setAside = 0, available: before } = stored.get(id) ?? {};
+    const isCounted = expected[index]?.result === "changed" && available !== undefined && available !== before;
+    return isCounted && setAside > 0 ? `for ${id}, ${sharesOnTop(Number(available), setAside)}` : [];
+  });
+  return affected.length === 0 ? [] : [`Warning: ${abridge(affected)}`];
 }

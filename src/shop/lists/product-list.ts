@@ -1,9 +1,9 @@
-import { plainName } from "../../imports/number-lists/column-names.js";
-import { CellCheck, describeFlaw, isUnreadable } from "../../imports/spreadsheet/cell-check.js";
-import { encodingHint } from "../../imports/spreadsheet/encoding.js";
-import { ListError, lineInSheet } from "../../imports/spreadsheet/errors.js";
-import { type FileOptions, openSheets } from "../../imports/spreadsheet/open-sheets.js";
-import { abridge, type Line, type Row, type Sheet, textsIn } from "../../imports/spreadsheet/rows.js";
+import { plainName } from "../../lists/number-lists/column-names.js";
+import { CellCheck, describeFlaw, isUnreadable } from "../../lists/spreadsheet/cell-check.js";
+import { encodingHint } from "../../lists/spreadsheet/encoding.js";
+import { ListError, lineInSheet } from "../../lists/spreadsheet/errors.js";
+import { type FileOptions, openSheets } from "../../lists/spreadsheet/open-sheets.js";
+import { abridge, type Line, type Row, type Sheet, textsIn } from "../../lists/spreadsheet/rows.js";
 import { TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import { REPEATED_ID, type RowFault } from "./bad-rows.js";
 import { type NumberStyle, type Reader, readerOf } from "./cell-readers.js";

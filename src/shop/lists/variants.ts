@@ -1,4 +1,4 @@
-import type { Row } from "../../imports/spreadsheet/rows.js";
+import type { Row } from "../../lists/spreadsheet/rows.js";
 import { type FieldName, matches } from "./product-columns.js";
 
 /** What Shopify writes as the option of a product that has no variants. */

@@ -26,10 +26,8 @@ const SERVICES = [
 ] as const;
 
 /** Builds the configured ports for users, orders and audit logs. */
-export async function servicePorts(
-  { config, portOptions }: PluginHost,
-  orders: OrdersPort,
-): Promise<readonly PluginPort[]> {
+export async function servicePorts(host: PluginHost, orders: OrdersPort): Promise<readonly PluginPort[]> {
+  const { config, portOptions } = host;
   const ports: PluginPort[] = [];
   for (const [name, service] of SERVICES) {
     const settings = config.orders[name];
@@ -39,7 +37,7 @@ export async function servicePorts(
       service,
       rejectsUnknownFields: config.rejectsUnknownFields,
       orders,
-      directory: name === "orders" ? await userDirectoryOf(config.orders) : undefined,
+      directory: name === "orders" ? await userDirectoryOf(host) : undefined,
       tokens: await tokensOf(config.orders),
       limit: serviceLimiter(settings.rateLimit, systemClock.monotonic),
     });
@@ -49,9 +47,9 @@ export async function servicePorts(
 }
 
 /** Creates a client for the external user service, if one is configured. The app that uses it closes it on shutdown. */
-export async function userDirectoryOf(settings: OrdersConfig): Promise<UserDirectory | undefined> {
-  const { userService } = settings;
-  return userService && new RemoteUsers(userService.url, userService, await tokensOf(settings));
+export async function userDirectoryOf({ config, logger }: PluginHost): Promise<UserDirectory | undefined> {
+  const { userService } = config.orders;
+  return userService && new RemoteUsers(userService.url, { ...userService, logger }, await tokensOf(config.orders));
 }
 
 async function tokensOf({ login }: OrdersConfig): Promise<LoginTokens | undefined> {
@@ -97,7 +95,7 @@ export async function openStore(host: PluginHost, stock: StockBackend): Promise<
 }
 
 function optionsOf({ config, access, configuredKeys, portOptions }: PluginHost, name: string) {
-  const stockAccess = new StockAccess(configuredKeys.current, () => access.isClosed);
+  const stockAccess = new StockAccess(configuredKeys.current, () => access.areMandatory);
   configuredKeys.onChange((keys) => stockAccess.replace(keys));
   const { rejectsUnknownFields } = config;
   return { ...portOptions(name), rejectsUnknownFields, access: stockAccess };

@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import { ConfigError } from "../../config/parsers.js";
+import { ConfigError, isPlaceholder } from "../../config/parsers.js";
 import { described, flag, integer, optionalPort } from "../../config/variable-schemas.js";
 import type { LoginSettings } from "../api/users/token-issuer.js";
 
@@ -84,9 +84,11 @@ export interface OrdersConfig {
 function loginOf(variables: Static<typeof orderSchema>): LoginSettings | undefined {
   const { AUTH_JWT_SECRET: secret, AUTH_CLIENT_SECRET: clientSecret } = variables;
   if (secret === "" && clientSecret === "") return undefined;
-  for (const absent of ["AUTH_JWT_SECRET", "AUTH_CLIENT_SECRET"] as const) {
-    if (variables[absent] === "")
-      throw new ConfigError(absent, `${absent} is empty; expected both secrets, or neither.`);
+  for (const variable of ["AUTH_JWT_SECRET", "AUTH_CLIENT_SECRET"] as const) {
+    if (variables[variable] === "")
+      throw new ConfigError(variable, `${variable} is empty; expected both secrets, or neither.`);
+    if (isPlaceholder(variables[variable]))
+      throw new ConfigError(variable, `${variable} is an unresolved placeholder; expected the secret itself.`);
   }
   if (secret.length < SECRET_LENGTH_MIN) {
     const expected = `expected at least ${SECRET_LENGTH_MIN} random characters`;

@@ -1,6 +1,6 @@
 import t from "tap";
-import { levelOf } from "../../../src/sequence/command.js";
 import { positionOf } from "../../../src/sequence/report/records.js";
+import { firstLevelOf } from "../../sequence/model/first-level.js";
 import { batch, draw, NOBODY, NumberingWorld, release } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -32,7 +32,7 @@ t.test("an explanation appears in the audit records of both its sequence and its
   });
 });
 
-t.test("adding an explanation is rejected until all cluster members support the feature", (t) => {
+t.test("below level 5, apply rejects an explanation", (t) => {
   const world = new NumberingWorld();
   world.drawn(draw("INV"));
   const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "" } as const;
@@ -91,7 +91,7 @@ t.test("explaining a number needs level 11, and below it apply ignores the numbe
   const { messageId } = world.drawn(draw("INV", { documentRef: "bill" }));
   const number = { fullNumber: "INV000001", counter: 1, date: "2026-05-04", ...positionOf(messageId) };
   const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "", number } as const;
-  t.equal(levelOf(command), 11);
+  t.equal(firstLevelOf(command), 11);
   t.same(Object.keys(world.apply(command)), ["kind", "messageId"]);
   world.apply({ ...command, number: undefined, documentRef: "bill" });
   t.match(await world.query({ kind: "number", prefix: "INV", fullNumber: "INV000001", withReasons: true }), {

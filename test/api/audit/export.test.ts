@@ -2,6 +2,7 @@ import { createPublicKey, verify } from "node:crypto";
 import t from "tap";
 import type { ExportOptions } from "../../../src/client/index.js";
 import type { ExportRecordsResponse } from "../../../src/generated/sequentialid/sequential_id.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { configure, draw, NOBODY, NumberingWorld } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -15,7 +16,7 @@ t.test("an export contains only the requested sequence's records, in both NDJSON
   // Records are only numbered and chained from level 3. An earlier one is exported as record 0.
   world.level = 2;
   world.apply(draw("INV"));
-  world.level = 3;
+  world.level = NEWEST_LEVEL;
   const provenance = { ...NOBODY, clientId: "=1+1", generatedBy: 'Ann "Lee", B' };
   world.entry([{ ...draw("INV", { documentRef: "-5" }), provenance }, draw("PO"), configure("INV", { padding: 7 })]);
 

@@ -77,3 +77,17 @@ t.test("an unconfirmed number drawn while the clocks ran fast is still listed af
   const url = "/api/v1/unconfirmed/I?drawn_since=2020-10-21T00:00:00Z&drawn_before=2021-01-01T00:00:00Z";
   t.match((await call(app, { url })).body["numbers"], [{ first_full_number: early, last_full_number: early }]);
 });
+
+t.test("a sequence with a step lists only the numbers that it drew", async (t) => {
+  const world = new NumberingWorld();
+  const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
+  world.time = Date.UTC(2020, 9, 22);
+  world.configured("I", { template: "I-{SEQ}", step: 10 });
+  const drawn = [world.number("I"), world.number("I"), world.number("I")];
+  const { body } = await call(app, { url: "/api/v1/unconfirmed/I?drawn_before=2021-01-01T00:00:00Z" });
+  const listed = body["numbers"] as readonly Record<string, string>[];
+  t.same(
+    listed.map((one) => [one["first_full_number"], one["last_full_number"]]),
+    drawn.map((number) => [number, number]),
+  );
+});

@@ -42,7 +42,7 @@ t.test(
   "a page can draw numbers through a trusted proxy even if the proxy's host name differs from the node's",
   async (t) => {
     const { app } = await startTestServer(t, { proxies });
-    const headers = { host: "10.0.0.7:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
+    const headers = { host: "127.0.0.1:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
     t.equal((await call(app, { url: URL, headers, remoteAddress: PROXY })).status, 200);
     t.equal((await call(app, { url: URL, headers, remoteAddress: "203.0.113.1" })).status, 403);
   },

@@ -5,7 +5,7 @@ import { Tokens } from "../../../src/api/auth/jwt.js";
 import { callerOf, type TokenSettings } from "../../../src/api/auth/token-claims.js";
 import { loadConfig } from "../../../src/config/config.js";
 import { until } from "../../cluster/harness/wait.js";
-import { MANY_GROUPS, mockProvider } from "../../support/identity-provider.js";
+import { MANY_GROUPS, mockProvider, OWN_ROLE_NAMES } from "../../support/identity-provider.js";
 
 const TOKENS: Readonly<Record<string, object>> = {
   Keycloak: {
@@ -52,7 +52,7 @@ const TOKENS: Readonly<Record<string, object>> = {
 
 function settingsOf(env: NodeJS.ProcessEnv): TokenSettings {
   const needed = { JWT_ISSUER: "issuer", JWT_AUDIENCE: "folio", JWT_KEYS_URL: "http://127.0.0.1/unused" };
-  return loadConfig({ ...needed, ...env }).tokens as TokenSettings;
+  return loadConfig({ ...needed, JWT_ROLES: OWN_ROLE_NAMES, ...env }).tokens as TokenSettings;
 }
 
 async function tokensOf(env: NodeJS.ProcessEnv): Promise<Tokens> {
@@ -94,27 +94,26 @@ function callerWith(env: NodeJS.ProcessEnv, claims: object) {
   return "fault" in caller ? undefined : caller;
 }
 
-t.test("with JWT_ROLES only whole, mapped names count, and without it only Folio's own", async (t) => {
+t.test("JWT_ROLES is required, and only its whole names grant a role", async (t) => {
   const JWT_ROLES = "admins=administrator, Billing Team = drawer, cn=audit=reader";
-  for (const [roles, mapped, unmapped] of [
-    ["Printer administrator", undefined, "administrator"],
+  for (const [roles, mapped] of [
+    ["Printer administrator"],
     ["Printer admins"],
     [["Printer admins", "Admins", "constructor", "__proto__", ["admins"], { name: "admins" }]],
     // Zitadel's reference also shows its object inside a list.
     [[{ "Billing Team": { 1234: "acme.example" } }], "drawer"],
-    [["administrator", "Billing Team"], "drawer", "administrator"],
+    [["administrator", "Billing Team"], "drawer"],
     ["Billing Team", "drawer"],
     [["cn=audit", "admins"], "administrator"],
     [{ administrator: true, "cn=audit": true }, "reader"],
     ...[false, null, 0, "", "false", "False"].map((admins) => [{ admins, "Billing Team": {} }, "drawer"]),
   ]) {
-    const found = [{ JWT_ROLES }, {}].map((env) => callerWith(env, { roles })?.role);
-    t.strictSame(found, [mapped, unmapped], JSON.stringify(roles));
+    t.equal(callerWith({ JWT_ROLES }, { roles })?.role, mapped, JSON.stringify(roles));
   }
   for (const claim of ["scope", "scp"]) {
     t.equal(callerWith({ JWT_ROLES, JWT_ROLES_CLAIM: claim }, { [claim]: "openid admins" })?.role, "administrator");
   }
-  for (const wrong of ["admins", "=administrator", "admins=", "admins=king", "a=reader,a=drawer", ","]) {
+  for (const wrong of ["", "admins", "=administrator", "admins=", "admins=king", "a=reader,a=drawer", ","]) {
     t.throws(() => settingsOf({ JWT_ROLES: wrong }), { message: /^JWT_ROLES .* expected/ }, wrong);
   }
 });

@@ -9,9 +9,8 @@ const STATES = { confirm: "confirmed", release: "released", void: "void" };
 const invoice = (counter: number) => ({ prefix: "INV", full_number: `N${counter}` });
 
 /** One counter for all sites. N1 is drawn for the key's site, N2 for another, and N3 for none. */
-async function sharedCounter(t: Test, level?: number) {
+async function sharedCounter(t: Test) {
   const { world, backend, access, callRest, make } = await startServerWithKeys(t);
-  world.level = level ?? world.level;
   world.configured("INV", { template: "N{SEQ}", gapPolicy: "reuse" });
   const key = await make("till", "drawer", { sites: ["Café"] });
   for (const site of ["Cafe\u0301 ", "B", ""]) await callRest("POST", "/next", { prefix: "INV", site });
@@ -48,13 +47,6 @@ for (const [action, state] of Object.entries(STATES)) {
     const settle = () => asTill(`/${action}`, { ...invoice(1), ...reason });
     t.match(await settle(), { status: 409, detail: /drawn again/ }, "between the lookup and the command");
     t.match(await settle(), { status: 403, detail: /can't change site B/ }, "before the lookup");
-  });
-
-  t.test(`below level 17, only an unrestricted key can ${action} a number of a shared counter`, async (t) => {
-    const { callRest, asTill } = await sharedCounter(t, 16);
-    const body = { ...invoice(1), ...reason };
-    t.match(await asTill(`/${action}`, body), { status: 403 });
-    t.match((await callRest("POST", `/${action}`, body)).body, { state });
   });
 }
 

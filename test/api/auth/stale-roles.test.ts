@@ -55,7 +55,9 @@ t.test("on a node that has just started, no route or RPC makes a change for a ke
   t.teardown(() => grpc.close());
   const admitted: string[] = [];
   // A ticket only stands for the key, which is checked when the ticket is used.
-  const withEffect = WITHOUT_COMMAND.filter((route) => route !== "POST /events/ticket");
+  // A node's own rate limit can be reset without a majority, so that call doesn't wait for the cluster's keys.
+  const local = ["POST /events/ticket", "POST /v1/admin/rate-limit/reset"];
+  const withEffect = WITHOUT_COMMAND.filter((route) => !local.includes(route));
   const withoutCommand = withEffect.map((route) => `${route.replace(":id", "1")} {}`);
   for (const line of [...WRITING_CALLS, ...withoutCommand]) {
     const [method = "", path = "", json] = line.replace(/^\? /, "").split(" ");

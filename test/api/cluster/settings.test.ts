@@ -65,16 +65,12 @@ t.test("an invalid change names its field", async (t) => {
 });
 
 t.test(
-  "settings can't be changed before they are initialized or below level 13, and initializing them again doesn't undo a change",
+  "settings can't be changed before they are initialized, and initializing them again doesn't undo a change",
   async (t) => {
     const world = new NumberingWorld();
     const early = world.apply(changeSettings({ autoCreate: false }));
     t.match(early, { code: "NOT_EXECUTED" });
     const { change, draw } = await start(t, world);
-    // Level 13 introduced the command that changes these settings.
-    world.level = 12;
-    t.match(await change({ auto_create: false }), { status: 503 });
-    world.level = 13;
     await change({ auto_create: false });
     world.apply(seed({ autoCreate: true }));
     t.match(await draw("INV"), { status: 404 });

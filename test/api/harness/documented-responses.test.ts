@@ -16,7 +16,7 @@ for (const [status, type, body, fault] of [
   t.test(`a test fails if its server sends ${status} ${body} against its OpenAPI document`, async (t) => {
     const app = createPluginApp({ idleTimeoutMs: 1000, notFound: "" });
     t.teardown(() => app.close());
-    await describe(app, { title: "A", version: "1", hasKeys: false, fault: Type.Object({ code: Type.String() }) });
+    await describe(app, { title: "A", version: "1", fault: Type.Object({ code: Type.String() }) });
     const schema: object = { response: { 200: Type.Object({ counter: Type.Integer() }) } };
     app.get("/next", { schema }, (_request, reply) => reply.code(status).type(type).send(body));
     const check = recordResponses(app, "sample");

@@ -1,5 +1,6 @@
 import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../../../src/api/backend.js";
 import type { Consistency } from "../../../src/lib/administration.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import type { Found, Query, QueryAnswer, QueryKind } from "../../../src/sequence/query.js";
@@ -70,7 +71,7 @@ export class ScriptedBackend implements Backend {
     nodeId: 2,
     leaderId: 3,
     term: 4,
-    level: 2,
+    level: NEWEST_LEVEL,
     commitIndex: 50,
     appliedIndex: 49,
     logEntries: 30,
@@ -127,6 +128,6 @@ export const LEADER: MemberView = {
   appliedIndex: 50,
   matchIndex: 51,
   version: "0.1.0",
-  newestLevel: 2,
+  newestLevel: NEWEST_LEVEL,
   lag: 0,
 };

@@ -88,4 +88,27 @@ t.test("looking up a document says whether its numbers are confirmed or imported
   t.has((await post("next", { prefix: "INV", document_ref: "other" })).body, { counter: 4 });
   t.has(await find("three"), { state: "confirmed" }, "a number that went to another document doesn't count");
   t.has(await find("other", "*"), { sequences: [{ state: "issued", imported: false }] });
+  await post("release", { prefix: "INV", counter: 1, reason: "never sent" });
+  t.has((await post("next", { prefix: "INV", document_ref: "new" })).body, { counter: 1 });
+  t.has(
+    await find("new"),
+    { state: "issued", imported: false },
+    "Folio drew this one, although it was imported before",
+  );
+});
+
+t.test("looking up a document in many tenants lets the node do other work meanwhile", async (t) => {
+  const { world, callRest } = await startServerWithKeys(t);
+  world.configured("I", { template: "I-{SEQ}", perTenant: true });
+  world.entry(Array.from({ length: 200 }, (_, tenant) => draw(`t${tenant}:I`, { documentRef: "order-7" })));
+  const lookups = { inThisTurn: 0, most: 0 };
+  const query = world.query.bind(world);
+  world.query = (asked) => {
+    if (lookups.inThisTurn++ === 0) setImmediate(() => Object.assign(lookups, { inThisTurn: 0 }));
+    lookups.most = Math.max(lookups.most, lookups.inThisTurn);
+    return query(asked);
+  };
+  const { body } = await callRest("GET", "/numbers?prefix=*:I&document_ref=order-7");
+  t.equal(Object(body["sequences"]).length, 200);
+  t.ok(lookups.most <= 50, `${lookups.most} lookups without a pause`);
 });

@@ -38,7 +38,7 @@ t.test("over REST, a reservation's key is a header, and is free again once the r
   t.match((await call(app, reservation())).body, { counter: 2 });
 });
 
-t.test("the client doesn't retry a reservation with a key, because an older node may ignore the key", async (t) => {
+t.test("the client doesn't retry a reservation with a key by itself", async (t) => {
   const fetch = t.captureFn(() => Promise.reject(new Error("connection reset")));
   const folio = new FolioClient({ addresses: ["127.0.0.1:1", "127.0.0.1:2"], fetch });
   await t.rejects(folio.reserve("INV", { ttlSeconds: 60, idempotencyKey: "cart-17" }), { code: "OUTCOME_UNKNOWN" });

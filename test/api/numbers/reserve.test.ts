@@ -1,4 +1,5 @@
 import t, { type Test } from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { confirm, NumberingWorld, release, reserve } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
@@ -10,7 +11,7 @@ const prefix = "BILL";
  * `hold` reserves numbers under an idempotency key. It uses the legacy multi-site route, where the invoice type
  * "suppressed" makes a reservation that expires after the sequence's suppressed_seconds.
  */
-async function billing(t: Test, level = 6) {
+async function billing(t: Test, level = NEWEST_LEVEL) {
   const world = new NumberingWorld();
   world.level = level;
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
@@ -26,7 +27,7 @@ t.test(
   async (t) => {
     for (const [level, retry] of [
       [5, { sequenceNumbers: [2], replayed: false }],
-      [6, { sequenceNumbers: [1], replayed: true }],
+      [NEWEST_LEVEL, { sequenceNumbers: [1], replayed: true }],
     ] as const) {
       const { world, hold } = await billing(t, level);
       await hold("bill-17");
@@ -46,13 +47,13 @@ t.test(
     await hold("expires");
     world.apply(confirm({ prefix, counter: 1 }));
     world.apply(release({ prefix, counter: 4 }));
-    t.match(await hold("released in part", 2), { success: false, error: /BILL000004 ended/ });
+    t.match(await hold("released in part", 2), { success: false, error: /no longer in use \(BILL000004\)/ });
     world.time += HELD_MS;
-    t.match(await hold("expires in part", 2), { success: false, error: /BILL000002 ended/ });
+    t.match(await hold("expires in part", 2), { success: false, error: /no longer in use \(BILL000002\)/ });
     t.match(await hold("expires"), { sequenceNumbers: [2], replayed: false });
     t.match(
       await hold("expires in part", 2),
-      { success: false, error: /BILL000002 ended/ },
+      { success: false, error: /no longer in use \(BILL000002\)/ },
       "the retry still fails after number 2 is issued to another caller",
     );
   },
@@ -64,14 +65,8 @@ t.test("retrying a reservation returns the same number even if suppressed_second
     await hold(`bill-${place}`);
     world.configured(prefix, { suppressedSeconds });
     t.match(await hold(`bill-${place}`), { sequenceNumbers: [place + 1], replayed: true }, `${suppressedSeconds} s`);
-    t.match(await hold(`bill-${place}`, 2), { success: false, error: /another request/ });
+    t.match(await hold(`bill-${place}`, 2), { success: false, error: /a different request/ });
   }
-  world.level = 5;
-  t.match(
-    await hold("bill-1"),
-    { success: false, error: /another request/ },
-    "at level 5, a changed duration makes it a different request",
-  );
 });
 
 t.test("at feature level 6 and above, document_required also applies when a reservation is confirmed", (t) => {

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import t, { type Test } from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { StreamNextRequest, type StreamNextResponse } from "../../../src/generated/sequentialid/sequential_id.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpc } from "../harness/grpc.js";
@@ -104,11 +105,12 @@ t.test("only a retry looks up its date, and a batch has none", async (t) => {
 });
 
 t.test(
-  "a number that was drawn without a date has the day of its draw, even in a cluster at an older level",
+  "a number that was drawn without a date has the day of its draw, even if it was drawn at an older level",
   async (t) => {
     const { world, post } = await startWithInvoices(t);
     world.level = 11;
-    await post("next", { prefix: "INV", document_ref: "7" });
+    world.number("INV", { documentRef: "7" });
+    world.level = NEWEST_LEVEL;
     const next = (document_date: string) => post("next", { prefix: "INV", document_ref: "7", document_date });
     t.equal((await next("2026-11-20"))["document_date"], undefined);
     t.equal((await next("2026-11-21"))["document_date"], "2026-11-20");

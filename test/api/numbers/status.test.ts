@@ -1,5 +1,6 @@
 import t from "tap";
 import { OperatingFailure } from "../../../src/lib/errors.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
 import { until } from "../../cluster/harness/wait.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -260,12 +261,12 @@ t.test("the cluster status reflects the view of the responding node", async (t) 
     term: 4,
     commit_index: 50,
     applied_index: 49,
-    level: 2,
+    level: NEWEST_LEVEL,
     nodes: [
       {
         id: 3,
         version: "0.1.0",
-        newest_level: 2,
+        newest_level: NEWEST_LEVEL,
         role: "leader",
         address: "127.0.0.1:7072",
         match_index: 51,

@@ -1,4 +1,5 @@
 import t from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
 import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
@@ -51,7 +52,9 @@ t.test("a cross-site page can't draw numbers or change data through any route", 
 });
 
 t.test("same-origin pages, the address bar and non-browser clients can draw", async (t) => {
-  const { app, backend } = await startTestServer(t);
+  // A link or the address bar sends no key, so the node must need none under this name.
+  const keyless = { host: "0.0.0.0", advertiseAddress: "folio.example", allowAnonymous: true };
+  const { app, backend } = await startTestServer(t, { access: new ApiKeys({ clients: [], admins: [], keyless }) });
   for (const page of OWN) {
     const headers = { host: HOST, ...page };
     t.equal((await call(app, { url: "/api/v1/next/SG", headers })).status, 200, JSON.stringify(page));
@@ -61,9 +64,21 @@ t.test("same-origin pages, the address bar and non-browser clients can draw", as
   t.equal(backend.commands.length, 2 * OWN.length);
 });
 
+t.test("a browser's prefetch can read, but can't draw or change anything", async (t) => {
+  const { app, backend } = await startTestServer(t);
+  const headers = { ...ADMIN, "sec-fetch-site": "none", "sec-purpose": "prefetch;prerender" };
+  const changes = [{ url: "/api/v1/next/SG" }, { method: "POST", url: "/api/v1/config/SG", payload: {} }] as const;
+  for (const request of changes) {
+    const { status, body } = await call(app, { ...request, headers });
+    t.match({ status, body }, { status: 403, body: { code: "FORBIDDEN", detail: /Sec-Purpose/ } }, request.url);
+  }
+  t.same(backend.commands, []);
+  t.equal((await call(app, { url: "/api/v1/cluster", headers })).status, 200);
+});
+
 t.test("cross-site links to read-only routes are allowed", async (t) => {
   const { app } = await startTestServer(t);
-  const headers = { host: HOST, "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
+  const headers = { host: "localhost:8080", "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
   for (const url of ["/swagger/", "/health", "/api/v1/cluster"])
     t.equal((await call(app, { url, headers })).status, 200);
 });

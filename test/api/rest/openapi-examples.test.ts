@@ -68,7 +68,7 @@ async function drawSome(app: RestApp): Promise<void> {
     app,
     postText(
       "/api/v1/config/INV",
-      '{"format_template":"{PREFIX}{YYYY}-{SEQ:4}","reset_rule":"yearly","per_tenant":true}',
+      '{"format_template":"{PREFIX}{YYYY}-{SEQ:4}","reset_rule":"yearly","per_tenant":true,"tenant_required":false}',
     ),
   );
   await call(app, postText("/api/v1/batch/INV", '{"count":3}'));

@@ -28,7 +28,7 @@ async function send(port: number, text: string): Promise<RawAnswer> {
 }
 
 function requestText(line: string, headers: readonly string[], body = ""): string {
-  return [`${line} HTTP/1.1`, "Host: folio", "Connection: close", ...headers, "", body].join("\r\n");
+  return [`${line} HTTP/1.1`, "Host: localhost", "Connection: close", ...headers, "", body].join("\r\n");
 }
 
 const JSON_TYPE = "Content-Type: application/json";
@@ -48,7 +48,7 @@ t.test("malformed HTTP gets a problem details response with a Folio error code, 
     ["a header with a control character", post(["X-Request-ID: a\u0001b"]), 400],
     [
       "a header injected by a line feed",
-      "GET /livez HTTP/1.1\r\nHost: a\r\nX-Request-ID: a\nSet-Cookie: b\r\n\r\n",
+      "GET /livez HTTP/1.1\r\nHost: localhost\r\nX-Request-ID: a\nSet-Cookie: b\r\n\r\n",
       400,
     ],
     ["headers of 40 000 bytes", post([`X-Long: ${"a".repeat(40_000)}`]), 431],

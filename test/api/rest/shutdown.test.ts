@@ -93,7 +93,7 @@ t.test("on shutdown, the server drops connections that never sent anything", { t
   t.equal(app.server.listening, false);
 });
 
-const JSON_HEAD = ["POST /api/v1/next HTTP/1.1", "Host: folio", "Content-Type: application/json"];
+const JSON_HEAD = ["POST /api/v1/next HTTP/1.1", "Host: localhost", "Content-Type: application/json"];
 const BODY = '{"prefix":"SG"}';
 /** The text of a complete draw request. */
 const WHOLE = [...JSON_HEAD, `Content-Length: ${BODY.length}`, "", BODY].join("\r\n");
@@ -165,7 +165,7 @@ t.test(
       }
     };
     const socket = await connected(t, app);
-    const head = ["GET /api/v1/cluster/backup HTTP/1.1", "Host: folio", `X-API-Key: ${ADMIN["x-api-key"]}`, "", ""];
+    const head = ["GET /api/v1/cluster/backup HTTP/1.1", "Host: localhost", `X-API-Key: ${ADMIN["x-api-key"]}`, "", ""];
     socket.pause().write(head.join("\r\n"));
     // The client isn't reading. Wait until the socket buffers are full and the server stops taking chunks.
     let before = -1;

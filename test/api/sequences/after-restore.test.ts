@@ -6,12 +6,10 @@ import { ADMIN, call, startTestServer } from "../harness/rest.js";
 const LOST_FORMAT = { format_template: "B/{SITE}/{YYYY}-{SEQ}" };
 const LOST_NUMBERS = [{ full_number: "B/HQ/2026-501", count: 10 }];
 const YEARLY = { reset_rule: "yearly" };
-const WARNING = /if the restore lost a new format of INV, .*first set that format .*import your list/;
 
 /** The backup has 500 numbers of INV. The restore lost LOST_FORMAT and LOST_NUMBERS, and skips 100 numbers. */
-async function restored(t: Test, level = 16) {
+async function restored(t: Test) {
   const world = new NumberingWorld();
-  world.level = level;
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   const post = async (url: string, payload: object) =>
     (await call(app, { method: "POST", url: `/api/v1${url}`, headers: ADMIN, payload })).body;
@@ -23,40 +21,11 @@ async function restored(t: Test, level = 16) {
   world.apply(reset("INV", 600, { mayBeIssued: true }));
   const skip = { since, distance: 100, lost: [] };
   world.apply({ kind: "noteRestore", provenance: NOBODY, predecessors: [], skip, reason: "restored" });
-  /** Makes the change, and returns whether its dry run and its response had the warning. */
-  const warns = async (change: object) => {
-    const { sequences } = await post("/sequences/plan", { sequences: [{ prefix: "INV", ...change }] });
-    const done = await set(change);
-    t.has(done, change);
-    return [Object(sequences)[0].warning, done["notice"]].map((text) => WARNING.test(text ?? ""));
-  };
-  return { world, post, set, next, warns };
+  return { world, post, set, next };
 }
 
-t.test("at level 16, a new reset rule or scope warns of a lost format until the skipping ends", async (t) => {
-  const { world, warns } = await restored(t);
-  t.same(await warns(YEARLY), [true, true], "the lost format may be set afterwards");
-  t.same(await warns({ ...LOST_FORMAT, ...YEARLY }), [false, false], "the rule stays the same");
-  t.same(await warns({ scope: "site" }), [true, true]);
-  world.apply({ kind: "endSkipping", provenance: NOBODY, reason: "imported" });
-  t.same(await warns({ scope: "global" }), [false, false]);
-});
-
-t.test("the warning's advice keeps the counter above the lost numbers, even once the change is made", async (t) => {
-  for (const change of [YEARLY, { scope: "site" }]) {
-    for (const isMade of [false, true]) {
-      const { post, set, next, warns } = await restored(t);
-      if (isMade) t.same(await warns({ ...LOST_FORMAT, ...change }), [true, true]);
-      await set({ ...LOST_FORMAT, reset_rule: "never", scope: "global" });
-      t.has(await post("/import/INV", { numbers: LOST_NUMBERS, reason: "lost" }), { taken_over: 10 });
-      await set(change);
-      t.ok(Number((await next())["counter"]) > 510);
-    }
-  }
-});
-
 t.test("a redone change says why it continues higher, and its advice repeats no lost number", async (t) => {
-  const { world, post, set, next } = await restored(t, 17);
+  const { world, post, set, next } = await restored(t);
   await set({ ...LOST_FORMAT, maximum: 600 });
   const { notice } = await set(YEARLY);
   t.match(notice, /the restore may have lost numbers of INV.*import your list first/);

@@ -95,7 +95,7 @@ t.test(
   },
 );
 
-t.test("deleting a sequence is rejected until every cluster member supports the feature", async (t) => {
+t.test("at level 1, apply rejects the deletion of a sequence", async (t) => {
   const world = new NumberingWorld();
   world.configured("A", {});
   const { time } = world;

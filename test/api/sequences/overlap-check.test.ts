@@ -65,7 +65,7 @@ t.test("an overlap error says whether it concerns an earlier format of the other
 
   await define("acme:A", { format_template: "T-{SEQ:4}" });
   await draw("acme:A");
-  const perTenant = { format_template: "T-{SEQ:4}", per_tenant: true };
+  const perTenant = { format_template: "T-{SEQ:4}", per_tenant: true, tenant_required: false };
   t.match(await detail("B", perTenant), /^B and acme:A could both/);
   t.equal((await define("acme:A", { format_template: "Y-{SEQ:4}" })).status, 200);
   t.match(await detail("B", perTenant), /^B and an earlier format of acme:A could both/);

@@ -34,7 +34,7 @@ t.test("a node's backups and exports can be verified against its signed checkpoi
   const withKey = async (...more: string[]) => (await folio(["verify", backup, "--key", key, ...more])).stdout;
   t.has(JSON.parse(await withKey("--checkpoint", checkpointFile)), { signing_keys: [key], key_vouched: true });
   t.match(await withKey("--checkpoint", checkpointFile, "-o", "table"), `${key}\n--key vouched for this key`);
-  t.has(JSON.parse(await withKey()), { valid: true, signing_keys: [], key_given: true, key_vouched: false });
+  t.has(JSON.parse(await withKey()), { valid: false, signing_keys: [], key_given: true, key_vouched: false });
   const part = await folio(["verify", exported, "--checkpoint", checkpointFile, "--key", key, "-o", "json"]);
   t.match(JSON.parse(part.stdout), { valid: true, last_record: 4, proven_to_record: 3 });
   const other = await folio([

@@ -61,7 +61,7 @@ t.test("a repaired learner remains a learner", async (t) => {
   const steps = await stepsOf(place, [voter, learner]);
   t.match(
     steps,
-    /keys and LEAVE as before\); it stays a learner:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 VOTER=false DATA_DIR=/,
+    /keys, TLS settings and LEAVE as before\); it stays a learner:\n {2}NODE_ID=4 JOIN=10\.0\.0\.1:7070 VOTER=false DATA_DIR=/,
   );
   t.notMatch(steps, "members add");
   // A data directory has a claim file if the cluster assigned the node's id (NODE_ID=auto).

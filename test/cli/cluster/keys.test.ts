@@ -24,7 +24,7 @@ t.test("folio keys prints only the new key to stdout, and can update an existing
   });
   t.match(await folio(`keys change erp --name shop ${to}`), { code: 0, stdout: "erp (drawer) was updated.\n" });
   t.match(backend.commands[1], { action: "change", name: "erp", newName: "shop" });
-  t.match(await folio(`keys make erp --role king ${to}`), {
+  t.match(await folio(`keys create erp --role king ${to}`), {
     code: 2,
     stderr: /reader, drawer, operator, administrator/,
   });
@@ -38,12 +38,10 @@ t.test("folio reads the key from stdin, so it doesn't appear in the process list
   t.match(await folioProcess(keys, {}, { input: "" }), { code: 2, stderr: /reads the key from standard input/ });
 });
 
-t.test("`keys make` and `keys end` still work as hidden aliases of `keys create` and `keys revoke`", async (t) => {
-  const { stdout: help } = await folio("keys --help");
-  t.match(help, /^ +create .*^ +revoke /ms);
-  t.notMatch(help, /^ +(make|end) /m);
+t.test("`keys create` and `keys revoke` change the keys, and their former names change nothing", async (t) => {
   const { backend, url } = await restNode(t);
-  for (const command of ["create", "make", "revoke", "end"])
-    await folio(`keys ${command} erp --server ${url} --api-key admin-key`);
-  t.match(backend.commands, [{ action: "make" }, { action: "make" }, { action: "end" }, { action: "end" }]);
+  const run = (command: string) => folio(`keys ${command} erp --server ${url} --api-key admin-key`);
+  for (const command of ["make", "end"]) t.has(await run(command), { code: 2 });
+  for (const command of ["create", "revoke"]) await run(command);
+  t.match(backend.commands, [{ action: "make" }, { action: "end" }]);
 });

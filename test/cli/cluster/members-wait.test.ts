@@ -65,7 +65,7 @@ t.test("members --wait waits for a node in --server that is joining, and for no 
   const waits = /^6 .*ms: the node at 127\S+ has not joined yet: Starting/;
   t.match(await outcome({ isJoining: true, clusterId: "" }), waits, "an empty node");
   t.match(await outcome({ isJoining: true }), waits, "a node that returns with its data");
-  t.equal(await outcome({}), "0 ", "a removed node, or an older version");
+  t.equal(await outcome({}), "0 ", "a removed node");
   t.equal(await outcome({ isJoining: true, clusterId: "other" }), "0 ", "a node of another cluster");
   t.equal(await outcome({ isJoining: true, clusterId: "", nodeId: 1 }), "0 ", "a second process with a member's id");
   t.equal(await outcome({ isJoining: true, clusterId: "" }, "resize 1"), "0 ", "resize doesn't wait for it");

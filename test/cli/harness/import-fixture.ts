@@ -20,6 +20,7 @@ export async function importFixture(t: Test) {
     (await call(app, { url: `/api/v1/${path}` })).body[name] as Record<string, unknown>[];
   return {
     app,
+    url: env.FOLIO_SERVER,
     world,
     folder,
     file: (content: string | Buffer, name = "list.csv") => {

@@ -51,12 +51,16 @@ function interruption(random: Random, rows: number, calls: number): (command: Co
 
 /**
  * Interrupts `folio import` up to three times, draws in between, and runs it again.
+ * @param dropsListEnds plants a bug: no import announces the end of its list
  * @returns what went wrong
  */
-export async function playInterruptedImport(t: Test, seed: number, level?: number): Promise<readonly string[]> {
+export async function playInterruptedImport(t: Test, seed: number, dropsListEnds = false): Promise<readonly string[]> {
   const random = new Random(seed, "import");
   const { script, list, world, callRest, failCommands } = await tenantOffice(t, { tenant_required: true });
-  world.level = level ?? world.level;
+  if (dropsListEnds) {
+    const apply = world.apply.bind(world);
+    world.apply = (command) => apply(command.kind === "takeOver" ? { ...command, ends: [] } : command);
+  }
   const sizes = seed % 2 === 0 ? [random.integer(1001, 2300)] : [40, 3, 25, random.chance(0.3) ? 1100 : 60, 2];
   const rows = sizes.flatMap((size, index) => rowsOf(random, `t${index}`, size));
   const cells = (row: Row) => [row.tenant, row.number, row.date, row.document, row.isVoid ? "void" : "paid"];

@@ -30,6 +30,7 @@ export async function soloNode(
     ...portVariables(ports),
     PEERS: `${nodeId}=${HOST}:${ports.peer}`,
     DATA_DIR: dataDir,
+    AUTO_CREATE: "true",
     ELECTION_TIMEOUT_MS: "50",
     HEARTBEAT_MS: "10",
     ADMIN_API_KEYS: adminKey,
@@ -49,6 +50,12 @@ export async function draw(node: RunningNode, prefix: string, count: number): Pr
     drawn.push(result.ranges[0]?.first ?? 0);
   }
   return drawn;
+}
+
+/** Ends the pause after a restore or recovery, without an import. */
+export async function endSkipping(node: RunningNode): Promise<void> {
+  const result = await node.backend.propose({ kind: "endSkipping", provenance: PROVENANCE, reason: "no list" });
+  if (result.kind !== "skippingEnded" || !result.wasSkipping) throw new Error(JSON.stringify(result));
 }
 
 /**

@@ -10,7 +10,12 @@ export const BY_COMPANY = ["--tenant-column", "Company"];
 /** The fixture for tenant tests: an in-memory node on which each tenant gets its own copy of INV. None has one yet. */
 export async function tenantOffice(t: Test, settings: object = {}) {
   const node = await person(t);
-  await node.callRest("POST", "/config/INV", { per_tenant: true, time_zone: "UTC", ...settings });
+  await node.callRest("POST", "/config/INV", {
+    per_tenant: true,
+    tenant_required: false,
+    time_zone: "UTC",
+    ...settings,
+  });
   const folder = t.testdir();
   const { backend } = node;
   const propose = backend.propose.bind(backend);

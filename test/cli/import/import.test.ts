@@ -1,7 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { errorCause } from "../../../src/api-calls/errors.js";
 import { MESSAGES } from "../../../src/sequence/messages.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
@@ -97,9 +96,8 @@ t.test("a list that can't be imported is rejected with the reason, and nothing i
 t.test("an import's advice follows the cause of a rejection, whatever its wording", async (t) => {
   const { importAfterDraw } = MESSAGES;
   t.teardown(() => Object.assign(MESSAGES, { importAfterDraw }));
-  // An older node sends these words for another cause, which has other advice.
+  // These words belong to another cause, which has other advice.
   const misleading = "void it so that";
-  t.equal(errorCause(new Error(misleading)), "listedButReleased");
   Object.assign(MESSAGES, { importAfterDraw: misleading });
   const { app, importing, next } = await startImportNode(t);
   await next("2025-01-01");

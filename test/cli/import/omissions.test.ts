@@ -13,7 +13,7 @@ t.test("reconcile counts unlisted periods and sites as not compared, or as missi
   const november = file("Number\nA202611-HQ-1");
   const verdict =
     "1 number in the list, 1 issued: no differences. Not compared: 4 numbers in 3 series: 2 later (2026-12 HQ), 1 of other sites (2026-11 MUC), 1 earlier (2026-10 HQ).";
-  for (const options of [[], ["--period", "2026-11"]]) {
+  for (const options of [[], ["--period", "2026-11", "--partial"]]) {
     const shown = await run("reconcile", "A", november, ...options);
     t.strictSame([shown.code, lastLine(shown)], [0, verdict]);
   }
@@ -24,7 +24,7 @@ t.test("reconcile counts unlisted periods and sites as not compared, or as missi
     { period: "2026-10", scope_key: "site=HQ", reason: "earlier", count: 1 },
   ]);
   t.match(await run("reconcile", "A", november, "--period", "2026-12"), { code: 4, stdout: /: 2 missing from/ });
-  t.match(await run("reconcile", "A", november, "--period", "2026"), { code: 4, stdout: /: 3 missing from/ });
+  t.match(await run("reconcile", "A", november, "--period", "2026"), { code: 4, stdout: /: 4 missing from/ });
 });
 
 t.test("with --period, unlisted days of a daily sequence are missing, but undated numbers aren't", async (t) => {
@@ -47,7 +47,7 @@ t.test("with --period, unlisted days of a daily sequence are missing, but undate
 
 t.test("reconcile names tenants that aren't in the list, or whose document ids it didn't compare", async (t) => {
   const { file, run, runPlain, define, post } = await importFixture(t);
-  await define("T", "{PREFIX}{YYYY}-{SEQ}", { reset_rule: "yearly", per_tenant: true });
+  await define("T", "{PREFIX}{YYYY}-{SEQ}", { reset_rule: "yearly", per_tenant: true, tenant_required: false });
   for (const [tenant, year] of ["a 2026", "a 2027", "b 2026", "c 2026"].map((one) => one.split(" "))) {
     await post("next", { prefix: `${tenant}:T`, document_date: `${year}-01-02`, document_ref: `${tenant}-${year}` });
   }

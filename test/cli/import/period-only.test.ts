@@ -35,7 +35,7 @@ t.test("reconcile --period-only", async (t) => {
   });
 
   await t.test("compares each tenant's rows", async (t) => {
-    await define("T", "{PREFIX}-{SEQ}", { per_tenant: true });
+    await define("T", "{PREFIX}-{SEQ}", { per_tenant: true, tenant_required: false });
     for (const tenant of ["acme", "globex"]) draw(`${tenant}:T`, "2020-01-31", "2020-02-01", "2020-02-02");
     const rows = file("Company,Invoice\nacme,T-2\nacme,T-3\nglobex,T-2");
     t.match(await run("reconcile", "*:T", rows, "--tenant-column", "Company", ...FEBRUARY), {

@@ -6,7 +6,7 @@ t.test("reconcile fails if --period can't be the list's", async (t) => {
   const { world, file, run, runPlain, define } = await importFixture(t);
   await define("A", "{PREFIX}-{SEQ}");
   await define("FY", "{PREFIX}{FY}-{SEQ}", { reset_rule: "yearly", fiscal_year_start: 4 });
-  await define("T", "{PREFIX}-{SEQ}", { per_tenant: true });
+  await define("T", "{PREFIX}-{SEQ}", { per_tenant: true, tenant_required: false });
   world.time = Date.UTC(2027, 0, 2);
   for (const prefix of ["A", "FY", "acme:T"])
     for (const day of [10, 11, 12]) world.apply(draw(prefix, { documentDate: `2026-12-${day}` }));

@@ -3,12 +3,12 @@ import pg from "pg";
 import t, { type Test } from "tap";
 import type { Api } from "../../../src/api-calls/calls.js";
 import { byName } from "../../../src/cli/base/connection.js";
-import { Database } from "../../../src/cli/number-rows/database.js";
-import { readDatabaseSettings } from "../../../src/cli/number-rows/database-settings.js";
-import type { Layout } from "../../../src/cli/number-rows/layout.js";
-import { Numbering } from "../../../src/cli/number-rows/numbering.js";
-import { Waits } from "../../../src/cli/number-rows/waits.js";
 import { FolioRestClient } from "../../../src/client/rest/client.js";
+import { Database } from "../../../src/number-rows/database.js";
+import { readDatabaseSettings } from "../../../src/number-rows/database-settings.js";
+import type { Layout } from "../../../src/number-rows/layout.js";
+import { Numbering } from "../../../src/number-rows/numbering.js";
+import { Waits } from "../../../src/number-rows/waits.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { once, until, WAIT_MS } from "../../cluster/harness/wait.js";
 import { Books } from "../../docs/afterwards/books.js";
@@ -100,12 +100,10 @@ export class SteppedCopy {
         return client.call(name, request, options);
       },
     };
-    const waits = new Waits(
-      () => this.nowMs,
-      (line) => /^(numbering|warning:) /.test(line) || this.lines.push(line),
-    );
+    const now = () => this.nowMs;
+    const waits = new Waits(now, (line) => /^(numbering|warning:) /.test(line) || this.lines.push(line));
     const stop = new AbortController().signal;
-    this.numbering = new Numbering({ layout, database, folio, waits, stop, lockWaitMsMax });
+    this.numbering = new Numbering({ layout, database, folio, waits, stop, now, lockWaitMsMax });
   }
 
   /** Numbers pages until no row is left. @returns the lines that this logged */

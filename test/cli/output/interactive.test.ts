@@ -64,7 +64,7 @@ t.test(
     const { script, world } = await person(t);
     const { stdout } = await script("config set RE --template RE{YYYY}-{SEQ} --reset-rule yearly --start 4712");
     const [, advice = ""] = /restarts yearly at 4712.*run: folio (.*)/.exec(JSON.parse(stdout).message) ?? [];
-    await script("config set RE --start 1");
+    await script("config set RE --start 1 --yes");
     await script(advice);
     t.same([world.number("RE"), world.number("RE", { documentDate: "2027-01-01" })], ["RE2026-4712", "RE2027-1"]);
   },
@@ -75,15 +75,15 @@ t.test("creating the first API key warns that unauthenticated calls will be reje
   world.time = Math.max(world.time, Date.now());
   const keyless = async () => (await callRest("POST", "/next", { prefix: "INV" }, "")).status;
   await Promise.all([keyless(), keyless(), script("next INV")]);
-  t.notMatch((await atTerminal("keys make boss --role administrator")).stderr, /had no API key/);
-  for (const line of ["keys make till", "keys change boss --role operator"]) {
+  t.notMatch((await atTerminal("keys create boss --role administrator")).stderr, /had no API key/);
+  for (const line of ["keys create till", "keys change boss --role operator"]) {
     t.match(await atTerminal(line, "n\n"), { code: 2, stderr: /2 draws had no API key in the last 24 hours/ }, line);
   }
   t.equal(await keyless(), 200);
-  const made = await script("keys make till");
+  const made = await script("keys create till");
   t.match(made, { code: 0, stderr: /3 draws had no API key/ });
   t.match(JSON.parse(made.stdout), { key: /^folio_/, warning: /requests without an API key are rejected/ });
   t.equal(await keyless(), 401);
-  t.match(await atTerminal("keys make shop"), { code: 0, stderr: /^API key for shop/ });
+  t.match(await atTerminal("keys create shop"), { code: 0, stderr: /^API key for shop/ });
   t.equal((await callRest("POST", "/keys", { name: "erp", role: "drawer" })).body["warning"], undefined);
 });

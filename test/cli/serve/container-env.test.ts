@@ -15,7 +15,7 @@ t.test(
   async (t) => {
     const env = adapted({
       FOLIO_TIME_ZONE: "Europe/Berlin",
-      AUTO_CREATE: "false",
+      AUTO_CREATE: "true",
       FOLIO_OTEL_SERVICE_NAME: "numbers",
       API_KEYS: "",
       FOLIO_API_KEYS: "one",
@@ -26,7 +26,7 @@ t.test(
     });
     t.match(loadConfig(env), {
       timeZone: "Europe/Berlin",
-      autoCreate: false,
+      autoCreate: true,
       apiKeys: ["one"],
       adminApiKeys: ["two"],
       logLevel: "warn",

@@ -1,7 +1,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { findDataDir } from "../../../src/cli/serve/node.js";
+import { findDataDir, requireFixedDataDir } from "../../../src/cli/serve/data-dir.js";
+import { loadConfig } from "../../../src/config/config.js";
 import { withoutOddFileNames } from "../../support/probes.js";
 
 const skip = withoutOddFileNames;
@@ -51,5 +52,39 @@ t.test("unexpanded shell syntax in DATA_DIR is rejected unless that folder alrea
   for (const text of ["/data", "./it's/d", "C:\\folio data", "./données", "./a#1"]) t.equal(findDataDir(text), text);
   const at = withData(t, "$HOME");
   t.equal(findDataDir(at("$HOME")), at("$HOME"));
+  t.end();
+});
+
+t.test("shell syntax in the working directory's own path is part of a name", (t) => {
+  t.chdir(withData(t, "$shop #1")("$shop #1"));
+  const below = (name: string) => join(process.cwd(), name);
+  t.equal(findDataDir(below("node-1")), below("node-1"));
+  t.throws(() => findDataDir(below("~/node-1")), { message: /expected a plain path/ });
+  t.end();
+});
+
+t.test("a node creates a cluster only in a folder with an absolute path", (t) => {
+  const at = withData(t, "old", "other/data/node-1");
+  const start = (env: NodeJS.ProcessEnv) => () => requireFixedDataDir(loadConfig(env), env);
+  t.chdir(at(""));
+  t.throws(start({}), { variable: "DATA_DIR", message: /^DATA_DIR is empty; expected an absolute path/ });
+  t.throws(start({ DATADIR: at("old") }), { message: /^DATA_DIR is empty, although DATADIR is set; expected/ });
+  t.throws(start({ DATA_DIR: "new" }), { message: /^DATA_DIR is "new"; expected an absolute path/ });
+  t.throws(
+    start({ DATA_DIR: "other" }),
+    { message: /expected an absolute path/ },
+    "the folder exists, but has no data",
+  );
+  t.throws(
+    start({ PEERS: "1=127.0.0.1:7070,2=127.0.0.1:7071" }),
+    { message: /expected an absolute path/ },
+    "one of several",
+  );
+
+  t.doesNotThrow(start({ DATA_DIR: at("new") }));
+  t.doesNotThrow(start({ DATA_DIR: "old" }), "a relative folder with data");
+  t.doesNotThrow(start({ NODE_ID: "4", JOIN: "127.0.0.1:7071" }), "a node that joins");
+  t.chdir(at("other"));
+  t.doesNotThrow(start({}), "the default folder with data");
   t.end();
 });

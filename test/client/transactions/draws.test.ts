@@ -43,35 +43,30 @@ t.test("a stored id keeps its number through a rollback", async (t) => {
   }
 });
 
-for (const release of ["this release", "a release whose lookups have no state"]) {
-  t.test(`a doubtful replay stops with its cause, unless it is accepted, on ${release}`, async (t) => {
-    const { folio, transactions, faults, states } = await desk();
-    if (release !== "this release") {
-      faults.find = async (send) => ({ ...Object(await send()), state: undefined, imported: false });
-    }
-    await folio.importNumbers("N", [{ fullNumber: "N1", documentRef: "imported" }], { reason: "the old system" });
-    await folio.confirm(await folio.next("N", { documentRef: "copied" }));
-    await folio.next("N", { documentRef: "redated", documentDate: "2026-05-01" });
-    const draws = transactions.begin();
-    const id = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
-    await draws.next("N", { documentRef: id });
-    const cases = [
-      ["imported", "confirmed", "N1"],
-      ["copied", "confirmed", "N2"],
-      ["redated", "other_date", "N3"],
-      [` ${id.toUpperCase()}`, "repeated", "N4"],
-    ] as const;
-    for (const [documentRef, reason, fullNumber] of cases) {
-      const options = { documentRef, documentDate: "2026-05-04" };
-      const error = await draws.next("N", options).catch((thrown: unknown) => thrown);
-      t.ok(error instanceof ReplayError && error instanceof FolioError);
-      t.match(error, { code: "CONFLICT", field: "document_ref", reason, number: { fullNumber }, message: fullNumber });
-      t.match(await draws.next("N", { ...options, accept: [reason, "other_date"] }), { fullNumber });
-    }
-    await draws.committed();
-    t.same(await states(), ["confirmed", "confirmed", "confirmed", "confirmed"]);
-  });
-}
+t.test("a doubtful replay stops with its cause, unless it is accepted", async (t) => {
+  const { folio, transactions, states } = await desk();
+  await folio.importNumbers("N", [{ fullNumber: "N1", documentRef: "imported" }], { reason: "the old system" });
+  await folio.confirm(await folio.next("N", { documentRef: "copied" }));
+  await folio.next("N", { documentRef: "redated", documentDate: "2026-05-01" });
+  const draws = transactions.begin();
+  const id = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
+  await draws.next("N", { documentRef: id });
+  const cases = [
+    ["imported", "confirmed", "N1"],
+    ["copied", "confirmed", "N2"],
+    ["redated", "other_date", "N3"],
+    [` ${id.toUpperCase()}`, "repeated", "N4"],
+  ] as const;
+  for (const [documentRef, reason, fullNumber] of cases) {
+    const options = { documentRef, documentDate: "2026-05-04" };
+    const error = await draws.next("N", options).catch((thrown: unknown) => thrown);
+    t.ok(error instanceof ReplayError && error instanceof FolioError);
+    t.match(error, { code: "CONFLICT", field: "document_ref", reason, number: { fullNumber }, message: fullNumber });
+    t.match(await draws.next("N", { ...options, accept: [reason, "other_date"] }), { fullNumber });
+  }
+  await draws.committed();
+  t.same(await states(), ["confirmed", "confirmed", "confirmed", "confirmed"]);
+});
 
 t.test("a stopped replay isn't confirmed, and one of two concurrent draws for an id is stopped", async (t) => {
   const { folio, transactions, states } = await desk();

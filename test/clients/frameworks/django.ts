@@ -4,7 +4,7 @@ import { outputOf } from "../language.js";
 import { editMigration, type Framework, recipeIn, writeFiles } from "./framework.js";
 
 const { blocks, issue, copy } = recipeIn("python");
-const [CLEARING = "", FIELDS = "", BACKFILL = ""] = blocks;
+const [FIELDS = "", BACKFILL = "", GUARD = ""] = blocks;
 
 const indented = (code: string, depth: number) => code.trim().replaceAll("\n", `\n${"    ".repeat(depth)}`);
 
@@ -101,14 +101,20 @@ export const django: Framework = {
         await generate(models);
         await manage("migrate");
       },
-      async clearProvisional() {
-        await generate(models.replace("unique=True, default=provisional", "null=True"));
-        editMigration(migrations, / {4}]\n$/, (end) => CLEARING + end);
+      async adopt() {
+        const nullable = models.replace("unique=True, default=provisional", "null=True");
+        await generate(nullable.replace(/class Meta:.*/s, `${indented(FIELDS, 1)}\n`));
+        editMigration(migrations, / {8}migrations\.AddIndex\(/, (index) => BACKFILL + index);
         await manage("migrate");
       },
-      async adopt() {
-        await generate(models.replace(/class Meta:.*/s, `${indented(FIELDS, 1)}\n`));
-        editMigration(migrations, /.*migrations\.AddField\(.*?\n {8}\),\n/s, (fields) => fields + BACKFILL);
+      async guard(sql) {
+        writeFiles(migrations, { "guard.sql": sql });
+        await manage("makemigrations --empty shop");
+        editMigration(
+          migrations,
+          /^(.*) {4}]\n$/s,
+          (text) => `from pathlib import Path\n${text.replace(/]\n$/, `${GUARD}]\n`)}`,
+        );
         await manage("migrate");
         await manage("migrate shop 0002");
         await manage("migrate");

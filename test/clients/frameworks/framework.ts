@@ -12,10 +12,10 @@ import type { Command } from "../language.js";
 export interface Project {
   /** Writes the application as it was before Folio. */
   create(): Promise<void>;
-  /** Takes the provisional numbers out, if the application had any. */
-  clearProvisional?(): Promise<void>;
-  /** Adds the page's code. It also reverts that migration, and runs it again. */
+  /** Adds the page's code. Unless it had provisional numbers, it also reverts that migration, and runs it again. */
   adopt(): Promise<void>;
+  /** Adds this SQL as the page says, in a second migration, which it also reverts and runs again. */
+  guard(sql: string): Promise<void>;
   /** Widens the number's column to 60 characters, and renames `status` to `state`. */
   widenAndRename(): Promise<void>;
   /** Has the framework generate a migration for a new column, `note`. */
@@ -68,7 +68,7 @@ export function editMigration(folder: string, place: RegExp, edit: (found: strin
  * - `load NAME ID` reads a row.
  * - `issue NAME` and `pay NAME` change the status and save, and `save NAME` writes every column back.
  * - `reprice NAME` saves another total.
- * - A save that a trigger rejects is answered with `rejected`.
+ * - A save that the guard rejects is answered with `rejected`.
  * - `show NAME ID` answers with that row's number, from the cache if the framework has one.
  */
 export function startSession(t: Test, { program, parameters, cwd, env }: Command) {

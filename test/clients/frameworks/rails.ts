@@ -4,7 +4,7 @@ import { outputOf, succeeds } from "../language.js";
 import { editMigration, type Framework, recipeIn, writeFiles } from "./framework.js";
 
 const { blocks, issue, copy } = recipeIn("ruby");
-const [ATTRIBUTE = "", MIGRATION = ""] = blocks;
+const [ATTRIBUTE = "", MIGRATION = "", GUARD = ""] = blocks;
 
 const model = (body: string) => ({ "app/models/sale.rb": `class Sale < ActiveRecord::Base\n${body}end` });
 
@@ -98,6 +98,11 @@ export const rails: Framework = {
       async adopt() {
         writeFiles(cwd, model(ATTRIBUTE));
         await migrate("NumberSales", MIGRATION);
+        await run("db:migrate:redo");
+      },
+      async guard(sql) {
+        writeFiles(migrations, { "guard.sql": sql });
+        await migrate("GuardSales", GUARD);
         await run("db:migrate:redo");
       },
       widenAndRename() {

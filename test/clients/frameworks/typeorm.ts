@@ -6,7 +6,8 @@ import { editMigration, type Framework, recipeIn, writeFiles } from "./framework
 const PACKAGES = ["typeorm@1.1.4", "pg@8.23.1", "@types/node@20.19.43"];
 
 const { blocks, issue, copy } = recipeIn("ts");
-const [ADDITIONS = "", BACKFILL = "", REVERSAL = ""] = blocks;
+const [ADDITIONS = "", BACKFILL = "", GUARD = ""] = blocks;
+const [GUARD_UP, GUARD_DOWN] = GUARD.split("\n");
 
 const COMPILER_OPTIONS = {
   strict: true,
@@ -109,7 +110,16 @@ export const typeorm: Framework = {
         await compile(adopted, { "program.ts": program(issue, copy) });
         await generate("NumberSales");
         editMigration(migrations, endOfUp, (end) => `\n${BACKFILL}${end}`);
-        editMigration(migrations, /async down\(.*\n/, (start) => start + REVERSAL);
+        await run("migration:run");
+        await run("migration:revert");
+        await run("migration:run");
+      },
+      async guard(sql) {
+        writeFiles(migrations, { "guard.sql": sql });
+        await node("node_modules/typeorm/cli.js", "migration:create", "migrations/GuardSales", "--outputJs");
+        editMigration(migrations, /async up\(.*\n/, (start) => `${start}${GUARD_UP}\n`);
+        editMigration(migrations, /async down\(.*\n/, (start) => `${start}${GUARD_DOWN}\n`);
+        editMigration(migrations, /^/, () => 'const { readFileSync } = require("node:fs");\n');
         await run("migration:run");
         await run("migration:revert");
         await run("migration:run");

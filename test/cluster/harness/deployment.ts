@@ -48,6 +48,7 @@ export async function deployment(t: Test, founders: readonly number[], shared: N
       PEER_PORT: String(peerPort),
       DATA_DIR: folder(slot),
       ADMIN_API_KEYS: ADMIN_KEY,
+      AUTO_CREATE: "true",
       AUTO_REJOIN: "true",
       LEARNER_EXPIRY_MS: "3000",
       PEERS: founders.map((id) => `${id}=${peer(id)}`).join(),

@@ -15,6 +15,8 @@ const BUNDLE = "dist/bin/folio";
 export const RELEASES: readonly { readonly level: number; readonly version: string; readonly commit: string }[] =
   JSON.parse(readFileSync(join(ROOT, "test/released/releases.json"), "utf8"));
 
+export const LAST_RELEASE = RELEASES.reduce((_earlier, later) => later);
+
 /** The first release of each level, which fixed that level's rules. */
 export const RELEASED_LEVELS = RELEASES.filter(({ level }, at) => level !== RELEASES[at - 1]?.level);
 
@@ -37,6 +39,11 @@ export function hasCommit(commit: string): boolean {
 /** Reads a file as it was in a commit. */
 export function readAt(commit: string, path: string): string {
   return execFileSync("git", ["show", `${commit}:${path}`], { cwd: ROOT, encoding: "utf8", timeout: WAIT_MS });
+}
+
+/** The folder that has an earlier version's SOURCES, and its build in dist/bin. */
+export function folderOfVersion(commit: string): string {
+  return join(programOfVersion(commit), "../../../..");
 }
 
 /** The command that runs a node of an earlier version. */

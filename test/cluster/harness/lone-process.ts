@@ -18,6 +18,7 @@ export async function loneProcess(t: Test, env: NodeJS.ProcessEnv, options: read
       ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(folder, "node-1"),
+      AUTO_CREATE: "true",
       FRONT_PROCESSES: "0",
       ...env,
     },

@@ -6,11 +6,19 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
 import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { type NodeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { ROOT } from "../../runner/files.js";
 import { InProcessNode } from "./in-process-node.js";
 import { fetch, until, within } from "./wait.js";
 
 export const HOST = "127.0.0.1";
 export const ADMIN_KEY = "test-admin";
+/**
+ * The harnesses let a draw create its sequence. Tests of the manual, the examples, the older services, the demos, the
+ * shop and the deployments add this to their settings, so that they get the default that users get.
+ */
+export const DEFAULT_CREATION = { AUTO_CREATE: undefined };
+/** The same, with the sample sequences of `npm start` and Compose. */
+export const WITH_SAMPLES = { ...DEFAULT_CREATION, SEQUENCES_FILE: join(ROOT, "cluster/sequences.yaml") };
 
 /** The launcher's cluster, with a time limit on waiting for nodes to exit. */
 export class TestCluster extends LocalCluster {
@@ -56,7 +64,7 @@ export async function realClusterIn(t: Test, options: RealClusterOptions = {}) {
     nodes,
     dataDir,
     ports,
-    env: () => ({ ADMIN_API_KEYS: ADMIN_KEY, LOG_LEVEL: "info", ...options.env }),
+    env: () => ({ ADMIN_API_KEYS: ADMIN_KEY, AUTO_CREATE: "true", LOG_LEVEL: "info", ...options.env }),
     onUnexpectedExit: options.onUnexpectedExit ?? ((exit) => t.fail(`node ${exit.id} exited unexpectedly`, { exit })),
     get command() {
       return options.command?.() ?? nodeCommand();
@@ -71,6 +79,19 @@ export async function realClusterIn(t: Test, options: RealClusterOptions = {}) {
   });
   await cluster.start();
   return { cluster, dataDir, ports };
+}
+
+/** Defines sequences with the default format, such as INV000001. */
+export async function defineSequences(cluster: LocalCluster, ...prefixes: string[]): Promise<void> {
+  const request = {
+    method: "POST",
+    headers: { "x-api-key": ADMIN_KEY, "content-type": "application/json" },
+    body: "{}",
+  };
+  for (const prefix of prefixes) {
+    const response = await fetch(`${cluster.rest(1)}/api/v1/sequences/${prefix}`, request);
+    if (!response.ok) throw new Error(`${prefix} wasn't defined: ${await response.text()}`);
+  }
 }
 
 export async function getJson<Body>(url: string): Promise<Body> {

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { appendFileSync, readdirSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
 import { join } from "node:path";
@@ -5,27 +6,29 @@ import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
 import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
+import { makesPrintedCalls } from "../../legacy/printed-calls.js";
 import { withoutPostgres } from "../../support/postgres.js";
-import { storesCommand } from "../container-files.js";
+import { read, storesCommand } from "../container-files.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { clonedFolder, imageOf, keepContainerLogs, noteVolumes, runningOf, showingLogs, skipReason } from "./engine.js";
+import { goBackToLastRelease, pullToday } from "./last-release.js";
 import { surviveDisasters } from "./production.js";
 
 // Runs the Compose commands of docs/operations/containers.md against a real Docker engine.
 
 const page = new PageCommands("Compose");
 const THREE = [1, 2, 3];
-/**
- * The lines for .env, with and without the optional FOLIO_ prefix. Timeouts are long, because tests share the machine.
- */
-const SETTINGS = `ADMIN_API_KEYS=operations: ${ADMIN_KEY}
-FOLIO_API_KEYS=${CLIENT_KEY}
-FOLIO_TIME_ZONE=Europe/Berlin
-AUTO_CREATE=false
+/** The lines for .env that the README asks for. Timeouts are long, because tests share the machine. */
+const TRIAL_SETTINGS = `ADMIN_API_KEYS=operations: ${ADMIN_KEY}
 ELECTION_TIMEOUT_MS=2000
 HEARTBEAT_MS=200
 SHUTDOWN_DRAIN_MS=3000
+`;
+/** Adds lines with and without the optional FOLIO_ prefix. */
+const SETTINGS = `${TRIAL_SETTINGS}FOLIO_API_KEYS=${CLIENT_KEY}
+TIME_ZONE=Europe/Berlin
 `;
 const TLS_SETTINGS = "FOLIO_CERTS=./certs\nPEER_TLS_DIR=/tls\nTLS_DIR=/tls\nTLS_OPTIONAL=true\n";
 
@@ -49,11 +52,14 @@ class ComposeCluster {
   readonly t: Test;
   readonly folder: string;
   readonly terminal: Terminal;
+  readonly #key: string;
   #last = 0;
 
-  constructor(test: Test) {
+  /** @param key the one that draws send; "" for none */
+  constructor(test: Test, settings = SETTINGS, key = CLIENT_KEY) {
     this.t = test;
-    this.folder = clonedFolder(test, SETTINGS);
+    this.#key = key;
+    this.folder = clonedFolder(test, settings);
     this.terminal = new Terminal(test, this.folder);
   }
 
@@ -74,6 +80,13 @@ class ComposeCluster {
     const failures: string[] = [];
     for (const id of ids) failures.push(...(await this.#draw(id)));
     this.t.same(failures, [], `the voters are ${ids}, and each draws`);
+  }
+
+  /** Asserts that a restore has paused the draws, ends the pause, and asserts that three voters draw again. */
+  async resumes(): Promise<void> {
+    await eventually("the draws are paused", async () => /Draws are paused/.test(String(await draw(1))));
+    await this.terminal.type("docker compose exec folio-1 folio end-skipping --reason rehearsal --yes");
+    await this.hasVoters(THREE);
   }
 
   /**
@@ -105,7 +118,7 @@ class ComposeCluster {
   }
 
   async #draw(id: number): Promise<readonly string[]> {
-    const counter = await draw(id);
+    const counter = await draw(id, "SG", this.#key);
     if (typeof counter === "string") return [counter];
     if (counter <= this.#last) return [`node ${id} issued ${counter} after ${this.#last}`];
     this.#last = counter;
@@ -117,9 +130,14 @@ async function start(cluster: ComposeCluster): Promise<void> {
   const { t } = cluster;
   await cluster.type(/--build/);
   await cluster.hasVoters(THREE);
-  t.equal((await cluster.members()).time_zone, "Europe/Berlin", "a setting with the FOLIO_ prefix reaches the nodes");
-  t.match(await draw(1, "TYPO"), "node 1: 404", "a setting without the FOLIO_ prefix reaches the nodes");
-  t.match(await draw(1, "SG", ""), "node 1: 401", "draws need a key");
+  t.equal(
+    (await cluster.members()).time_zone,
+    "Europe/Berlin",
+    "a setting without the FOLIO_ prefix reaches the nodes",
+  );
+  t.match(await draw(1, "SG", ""), "node 1: 401", "a setting with the FOLIO_ prefix reaches the nodes");
+  t.match(await draw(1, "TYPO"), "node 1: 404", "a draw creates no sequence");
+  await makesPrintedCalls(t, { origin: rest(1), grpc: `127.0.0.1:${localPorts(1).grpc}`, key: ADMIN_KEY });
 }
 
 async function backUp(cluster: ComposeCluster): Promise<void> {
@@ -182,7 +200,7 @@ async function previewRestore(cluster: ComposeCluster): Promise<void> {
 
 async function restore(cluster: ComposeCluster): Promise<void> {
   await cluster.type(RESTORE, "yes\n");
-  await cluster.hasVoters(THREE);
+  await cluster.resumes();
   const others = runningOf("learner").length + runningOf("backup").length;
   cluster.t.equal(others, 3, "the learners and the daily backups run again");
   await cluster.terminal.type("docker compose rm -sfv learner");
@@ -207,7 +225,7 @@ async function chooseHistory(cluster: ComposeCluster): Promise<void> {
   await terminal.read(`docker compose exec folio-1 rm -r /archive/${old}`);
   t.match(await preview(), `/archive/${current}/`, "a deleted history doesn't make its backup files the default");
   await terminal.type(`${page.find(RESTORE)} --cluster ${current} --yes`);
-  await cluster.hasVoters(THREE);
+  await cluster.resumes();
 }
 
 /**
@@ -223,7 +241,7 @@ async function restoreOnNewMachine(cluster: ComposeCluster): Promise<void> {
   const [file] = readdirSync(join(folder, "backups"));
   const restore = `cluster/compose.sh restore backups/${file} --safety-distance 10000 --yes`;
   await terminal.type(restore);
-  await cluster.hasVoters(THREE);
+  await cluster.resumes();
   // Unset BACKUP_TO. With the archive, a second restore would be allowed, because it could skip the numbers issued
   // since the first one.
   const again = await terminal.attempt(`BACKUP_TO= ${restore}`);
@@ -271,6 +289,54 @@ t.test("the documented Compose steps work", { skip }, async (t) => {
 t.test("a production setup survives disasters by following the printed advice", { skip: skipProduction }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   await surviveDisasters(t, page);
+});
+
+t.test("a cluster of the last release, without client keys or TLS, upgrades under load", { skip }, async (t) => {
+  if (reason !== undefined) throw new Error(reason);
+  const cluster = new ComposeCluster(t, TRIAL_SETTINGS, "");
+  const { folder, terminal } = cluster;
+  const versions = () =>
+    Promise.all(THREE.map((id) => terminal.read(`docker compose exec folio-${id} folio --version`)));
+  await showingLogs(t, terminal, async () => {
+    await goBackToLastRelease(folder, terminal);
+    await terminal.type("docker compose up -d --wait");
+    await cluster.hasVoters(THREE);
+    t.match(await versions(), Array(3).fill(LAST_RELEASE.version));
+    pullToday(folder);
+    await cluster.underLoad(THREE, () => cluster.type(/upgrade/), true);
+    t.match(await versions(), Array(3).fill(JSON.parse(read("package.json")).version));
+    await cluster.hasVoters(THREE);
+    const rebound = `curl -s -o /dev/null -w '%{http_code}' -H 'Host: rebound.example:8080' ${rest(1)}/api/v1/next/SG`;
+    t.equal(await terminal.read(rebound), "401", "a web page can't draw through DNS rebinding");
+  });
+});
+
+t.test("one container needs only keys, and keeps its peer port to itself", { skip }, async (t) => {
+  if (reason !== undefined) throw new Error(reason);
+  const single = new PageCommands("One container");
+  // The user may have a container or a volume with the page's name.
+  const name = `folio-test-${randomUUID()}`;
+  const terminal = new Terminal(t, clonedFolder(t));
+  const run = single
+    .find(/^docker run/)
+    .replaceAll(/(?<=--name |-v )folio/g, name)
+    .replace("=CLIENT_KEY", `=${CLIENT_KEY}`)
+    .replace("=KEY", `=${ADMIN_KEY}`);
+  await terminal.type(single.find(/^docker build/));
+  try {
+    await terminal.type(run);
+    await eventually("the node is ready", () => serves(rest(1)));
+    await terminal.type(`docker exec ${name} folio config set SG --template '{PREFIX}{SEQ:4}'`);
+    t.equal(await draw(1), 1);
+    t.match(await draw(1, "SG", ""), "node 1: 401");
+    // The table is in hexadecimal: 127.0.0.1:7070.
+    t.same((await terminal.read(`docker exec ${name} cat /proc/net/tcp`)).match(/\w+:1B9E(?= 0+:0000 0A)/g), [
+      "0100007F:1B9E",
+    ]);
+  } finally {
+    await terminal.attempt(`docker rm --force --volumes ${name}; docker volume rm ${name}`);
+  }
+  t.same(single.unused, []);
 });
 
 t.test("the stores start in a fresh clone, which has no .env", { skip }, async (t) => {

@@ -177,7 +177,9 @@ async function loseTwoVolumes(setup: Setup): Promise<void> {
 
   t.match(await finishRestore(setup), { code: 4, output: "end-skipping" }, "a number is in no list");
   await checkPause("until the operator overrides that");
-  await terminal.type("docker compose exec folio-1 folio end-skipping --reason 'the other numbers were never saved'");
+  await terminal.type(
+    "docker compose exec folio-1 folio end-skipping --yes --reason 'the other numbers were never saved'",
+  );
   await numberRows.restart();
   await isWhole(setup, 3);
   await terminal.type(`docker compose exec folio-1 folio void INV ${unsaved} --reason 'never saved'`);

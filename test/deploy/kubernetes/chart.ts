@@ -1,7 +1,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import t from "tap";
+import t, { type Test } from "tap";
 import { numberRowsCommand } from "../../../src/cli/number-rows/command.js";
 import { once, until, WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
@@ -27,7 +27,7 @@ t.test("the plain manifests match the output of cluster/kubernetes/render.sh", {
 });
 
 t.test("the chart rejects invalid values and names them", { skip }, async (t) => {
-  t.throws(() => render({ voters: [1, 2, 4] }), /voters is \[1 2 4\]/);
+  t.throws(() => render({ voters: [1, 2, 3, 4, 5] }), /voters is \[1 2 3 4 5\].*'voters=\[\]' --set replicas=5/);
   t.throws(() => render({ replicas: 4 }), /replicas/);
   t.throws(() => render({ replica: 5 }), /replica/);
   t.throws(() => render({ backups: { keeps: 5 } }), /keeps/);
@@ -40,6 +40,19 @@ t.test("the chart rejects invalid values and names them", { skip }, async (t) =>
   t.throws(() => render({ restore: { safetyDistance: 1, cluster: CLUSTER } }), /cluster.*backups.to is empty/);
   t.throws(() => render({ backups: { to: "/archive" } }), /backups.to/);
   t.throws(() => render({ settings: { BACKUP_TO: "s3://bucket" } }), /expected backups.to/);
+});
+
+t.test("the chart only renders a peer port without TLS if the settings allow that", { skip }, async (t) => {
+  const why = "not every network enforces it.*settings.ALLOW_PLAIN_PEERS=true";
+  for (const ALLOW_PLAIN_PEERS of [null, false, "false", ""]) {
+    t.throws(() => render({ settings: { ALLOW_PLAIN_PEERS } }), new RegExp(`tls is false.*${why}`));
+  }
+  const secured = (settings: object) => render({ tls: true, settings: { ALLOW_PLAIN_PEERS: null, ...settings } });
+  t.throws(() => secured({ TLS_OPTIONAL: true }), new RegExp(`TLS_OPTIONAL is true.*${why}`));
+  t.notMatch(JSON.stringify(byName(secured({ TLS_OPTIONAL: false }))["ConfigMap folio"]), "ALLOW_");
+  const plain = byName(render({ settings: { ALLOW_PLAIN_PEERS: "true" } }));
+  t.has(plain["ConfigMap folio"]?.data, { ALLOW_PLAIN_PEERS: "true" });
+  t.match(read(manifests, "folio.yaml"), /^# ALLOW_PLAIN_PEERS is set.*^ {2}ALLOW_PLAIN_PEERS: "true"$/ms);
 });
 
 t.test("the chart renders with a wildcard host and with a restore from one file", { skip }, async (t) => {
@@ -60,7 +73,7 @@ t.test(
       TIME_ZONE: "Europe/Berlin",
       OTEL_TRACES_SAMPLER_ARG: 0.1,
     };
-    const resources = render({ voters: [1, 2, 3, 4, 5], settings }, "numbers");
+    const resources = render({ voters: [], replicas: 5, settings }, "numbers");
     t.notOk(JSON.stringify(resources).includes('"folio-'), "no resource uses the default release name");
     const found = byName(resources);
     t.equal(found["StatefulSet numbers"]?.spec?.replicas, 5);
@@ -75,12 +88,6 @@ t.test(
     t.end();
   },
 );
-
-t.test("the nodes pause after a restore only if the settings say so", { skip }, async (t) => {
-  const setting = (values: object) => byName(render(values))["ConfigMap folio"]?.data?.["PAUSE_AFTER_RESTORE"];
-  t.equal(setting({}), undefined);
-  t.equal(setting({ settings: { PAUSE_AFTER_RESTORE: true } }), "true");
-});
 
 t.test("the service exposes the legacy ports that the settings enable", { skip }, async (t) => {
   const settings = { USERS_PORT: 8081, ORDERS_PORT: "8082", AUDIT_LOGS_PORT: 8083, INVENTORY_PORT: "" };
@@ -97,7 +104,11 @@ t.test("number-rows is optional, gets valid options and its own secret, and can 
   const name = "Deployment folio-number-rows";
   t.same([byName(render({}))[name], byName(render({ numberRows: null }))[name]], [undefined, undefined]);
   const numberRows = { table: 'app."Sale: #1"', columns: "id=uuid,site=", prefix: "INV", touch: "updatedAt" };
-  const found = byName(render({ numberRows, monitoring: true, settings: { TLS_DIR: "/tls" } }));
+  const exemptions = { switchedAt: "2020-12-01T09:00:00+01:00", unguarded: true };
+  t.notMatch(JSON.stringify(byName(render({ numberRows }))[name]), /--unguarded|--switched-at/);
+  const found = byName(
+    render({ numberRows: { ...numberRows, ...exemptions }, monitoring: true, settings: { TLS_DIR: "/tls" } }),
+  );
   t.has(found[name]?.spec, { replicas: 1, strategy: { type: "Recreate" } });
   const [container] = found[name]?.spec?.template?.spec.containers ?? [];
   const command = numberRowsCommand()
@@ -106,6 +117,7 @@ t.test("number-rows is optional, gets valid options and its own secret, and can 
   await command.parseAsync(container?.args?.slice(1) ?? [], { from: "user" });
   t.same([container?.args?.[0], ...command.args], [command.name(), numberRows.table]);
   t.has(command.opts(), { columns: { id: "uuid", site: "" }, prefix: "INV", touch: "updatedAt", metricsPort: 9470 });
+  t.has(command.opts(), { switchedAt: Date.parse(exemptions.switchedAt), unguarded: true });
   t.same(container?.envFrom, [{ secretRef: { name: "folio-number-rows" } }]);
   t.same(container?.env.at(-1), { name: "TLS_DIR", value: "/tls" });
   t.notMatch(JSON.stringify(found[name]), '"app.kubernetes.io/name":"folio"', "the nodes' service doesn't select it");
@@ -224,27 +236,62 @@ t.test("a sync by Argo CD neither restores nor deletes a volume", { skip }, asyn
   t.match(claims, [{ metadata: { annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } } }]);
 });
 
-t.test("before a sync, the hook removes the voters that are about to go, and no others", { skip }, async (t) => {
+/** Stands in for `folio members`. It exits with MADE_UP_KEY_CODE if it is given a key. */
+const FAKE_FOLIO = `#!/bin/sh
+if [ -n "$FOLIO_API_KEY" ]; then echo "exit code $MADE_UP_KEY_CODE" >&2; exit "$MADE_UP_KEY_CODE"
+elif [ "$2" = resize ]; then echo "resize $3"
+elif [ "$3" = json ]; then echo "$STATUS"
+else yes ,voter, | head -n "$VOTERS"; fi
+`;
+
+type Rendered = ReturnType<typeof byName> | undefined;
+
+/** Runs the script of `next`'s job, as in a cluster that `before` has set up. @returns its exit code and output */
+function runHook(t: Test, before: Rendered, next: Rendered, cluster: NodeJS.ProcessEnv, job = "upgrade"): string {
   const folder = temporaryFolder(t);
-  const folio = '#!/bin/sh\nif [ "$2" = resize ]; then echo "resize $3"; else yes ,voter, | head -n "$VOTERS"; fi\n';
-  writeFileSync(join(folder, "folio"), folio, { mode: 0o755 });
+  writeFileSync(join(folder, "folio"), FAKE_FOLIO, { mode: 0o755 });
+  const [hook] = next?.[`Job folio-${job}`]?.spec?.template?.spec.containers ?? [];
+  const script = hook?.command?.at(-1)?.replaceAll("/tmp/", "") ?? "";
+  const PATH = `${folder}:${process.env["PATH"]}`;
+  const env = { ...before?.["ConfigMap folio"]?.data, PATH, MADE_UP_KEY_CODE: "5", ...cluster };
+  const { status, stdout } = spawnSync("sh", ["-ec", script], { cwd: folder, env, encoding: "utf8", timeout: WAIT_MS });
+  return `${status} ${stdout.trim()}`;
+}
+
+t.test("the hook stops an upgrade after which a cluster without keys would reject every draw", { skip }, async (t) => {
+  const [closed, open, off] = [null, true, "false"].map((ALLOW_ANONYMOUS) =>
+    byName(render({ settings: { ALLOW_ANONYMOUS } })),
+  );
+  const keyless = { VOTERS: "5", MADE_UP_KEY_CODE: "0" };
+  const refusal = /^1 The cluster needs no API key.*ALLOW_ANONYMOUS=true.*API_KEYS[^\n]*$/;
+  t.match(runHook(t, closed, closed, keyless), refusal, "before it removes a voter");
+  t.match(runHook(t, open, off, keyless), refusal, "only the new settings count");
+  t.equal(runHook(t, closed, open, keyless), "0 resize 3");
+  t.equal(runHook(t, open, closed, { VOTERS: "5" }), "0 resize 3", "a cluster with keys needs no setting");
+  t.equal(runHook(t, closed, closed, { MADE_UP_KEY_CODE: "6" }), "6 exit code 6", "no answer is not a rejected key");
+  t.equal(runHook(t, closed, closed, keyless, "rollback"), "0 resize 3");
+});
+
+t.test("before a sync, the hook removes the voters that are about to go, and no others", { skip }, async (t) => {
   const [three, five] = [3, 5].map((replicas) => byName(render({ replicas })));
-  const run = (before: typeof three, next: typeof three, voters: number) => {
-    const [hook] = next?.["Job folio-upgrade"]?.spec?.template?.spec.containers ?? [];
-    const script = hook?.command?.at(-1)?.replaceAll("/tmp/members", "members") ?? "";
-    const env = { ...before?.["ConfigMap folio"]?.data, PATH: `${folder}:${process.env["PATH"]}`, VOTERS: `${voters}` };
-    const { status, stdout } = spawnSync("sh", ["-ec", script], {
-      cwd: folder,
-      env,
-      encoding: "utf8",
-      timeout: WAIT_MS,
-    });
-    return `${status} ${stdout.trim()}`;
-  };
+  const run = (before: Rendered, next: Rendered, voters: number, cluster = {}) =>
+    runHook(t, before, next, { VOTERS: `${voters}`, STATUS: JSON.stringify(cluster, undefined, 2) });
   t.match(run(undefined, three, 0), /^0 This is the first sync/);
   t.equal(run(five, three, 5), "0 resize 3");
   t.equal(run(three, five, 3), "0 resize 3", "it doesn't wait for pods that the sync has yet to start");
   t.equal(run(five, five, 3), "0 resize 5", "voters that are still joining stay");
+  const skipping = { distance: 100 };
+  for (const cluster of [{ skipping }, { skipping, draws_paused: false }])
+    t.match(run(five, three, 5, cluster), /^1 The cluster is still skipping.*end-skipping/, "it would pause");
+  t.equal(run(five, three, 5, { skipping, draws_paused: true }), "0 resize 3");
+});
+
+t.test("the hook stops an upgrade that would replace the pods of an old cluster one at a time", { skip }, async (t) => {
+  const chart = byName(render({}));
+  const run = (cluster: object) => runHook(t, chart, chart, { VOTERS: "5", STATUS: JSON.stringify(cluster, null, 2) });
+  t.match(run({ level: 16, ready: true }), /^1 The cluster is below level 17[^\n]*upgrades\.md#below-level-17$/);
+  t.equal(run({ level: 17, ready: true }), "0 resize 3");
+  t.equal(run({ level: 1, ready: false, nodes: [{ ready: true }] }), "0 resize 3", "a replaying node proves nothing");
 });
 
 t.test("pull secrets, the storage class and the user id reach every pod and volume", { skip }, async (t) => {

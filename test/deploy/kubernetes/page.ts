@@ -25,8 +25,8 @@ const SERVICE = ["folio"];
 const FIRST_PODS = THREE.map((id) => `folio-${id}.folio-peers`);
 /** Timeouts are long, because tests share the machine. */
 const VALUES =
-  "--set settings.ELECTION_TIMEOUT_MS=2000,settings.HEARTBEAT_MS=200,settings.AUTO_CREATE=false " +
-  "--set-file sequences=cluster/sequences.yaml";
+  "--set settings.ELECTION_TIMEOUT_MS=2000,settings.HEARTBEAT_MS=200 --set-file sequences=cluster/sequences.yaml";
+const PLAIN_PEERS = "--set settings.ALLOW_PLAIN_PEERS=true";
 const DEFAULT_CLASS = "kubectl get storageclass | awk '/\\(default\\)/ { print $1 }'";
 
 class Release {
@@ -135,7 +135,7 @@ class Release {
     const since = async () => (await this.draws()).slice(start);
     await eventually("the load is paused", async () => (await since()).some((line) => line.includes("finish-restore")));
     this.t.same((await since()).filter(isNumber), [], "nothing is drawn during the pause");
-    await this.terminal.type("kubectl exec folio-1 -- folio end-skipping --reason 'the load keeps no list'");
+    await this.terminal.type("kubectl exec folio-1 -- folio end-skipping --yes --reason 'the load keeps no list'");
   }
 
   async underLoad(hosts: readonly string[], work: () => Promise<unknown>): Promise<void> {
@@ -157,8 +157,8 @@ async function install(release: Release): Promise<void> {
   await terminal.type(
     `kubectl apply --dry-run=server ${manifests.map((name) => `-f cluster/kubernetes/${name}.yaml`).join(" ")}`,
   );
-  // Without the pause, which loseMajority must then turn on.
-  const notes = await release.type(/image=IMAGE/, `${VALUES} --set learners=1,settings.PAUSE_AFTER_RESTORE=null`);
+  // Without TLS, which a later step must then turn on.
+  const notes = await release.type(/image=IMAGE/, `${VALUES} ${PLAIN_PEERS} --set tls=false,learners=1`);
   release.t.match(notes, /has no backup.*backups.to=/s);
   await release.hasVoters(THREE);
   await release.startLoad([...SERVICE, ...FIRST_PODS]);
@@ -166,7 +166,7 @@ async function install(release: Release): Promise<void> {
 
 async function installWithTls(release: Release): Promise<void> {
   for (const command of [/secret generic folio /, /^folio certs/, /^for node/]) await release.type(command);
-  await release.type(/image=IMAGE/, `${VALUES} --set tls=true,settings.TLS_DIR=/tls,settings.TLS_OPTIONAL=true`);
+  await release.type(/image=IMAGE/, `${VALUES} ${PLAIN_PEERS} --set settings.TLS_DIR=/tls,settings.TLS_OPTIONAL=true`);
   await release.hasVoters(THREE);
   await release.startLoad(SERVICE);
 }
@@ -207,7 +207,7 @@ async function upgrade(release: Release): Promise<void> {
   await terminal.read("kubectl wait --for condition=Ready=false pod/folio-3 --timeout 300s");
   // 40 successful draws in a row show that the service no longer routes to node 3.
   await release.untilDrawing(SERVICE, 40);
-  await release.underLoad(SERVICE, () => Promise.all([release.type(/tls=true/, "--timeout 10m"), bringBack()]));
+  await release.underLoad(SERVICE, () => Promise.all([release.type(/TLS_OPTIONAL/, "--timeout 10m"), bringBack()]));
   t.notMatch(await release.podIds([1, 2]), new RegExp(before.replace("\n", "|")), "the pods were replaced");
   await release.hasVoters(THREE);
 }
@@ -256,7 +256,7 @@ async function loseMajority(release: Release): Promise<void> {
   t.equal(advice, documented);
   const lostAt = (await release.draws()).length;
   const survivor = await release.podIds([3]);
-  for (const command of [/patch configmap/, /numberRows.replicas=0/, /patch secret/]) await release.type(command);
+  for (const command of [/numberRows.replicas=0/, /patch secret/]) await release.type(command);
   await terminal.read(`kubectl patch secret folio -p "stringData: {API_KEYS: ${CLIENT_KEY}}"`);
   t.equal(await release.podIds([3]), survivor, "these work without a majority, and don't restart the survivor");
   t.match(await terminal.type(advice, "yes\n"), /What may be lost.*only the data of folio-3.*is recovered/s);
@@ -399,7 +399,7 @@ async function restoreFromArchive(release: Release): Promise<void> {
  */
 async function syncRendered(release: Release): Promise<void> {
   const { t, terminal } = release;
-  const values = `${VALUES} --set image=${IMAGE},minReadySeconds=0,userId=1000650000,storageClass=$(${DEFAULT_CLASS})`;
+  const values = `${VALUES} ${PLAIN_PEERS} --set image=${IMAGE},minReadySeconds=0,userId=1000650000,storageClass=$(${DEFAULT_CLASS})`;
   const withRestore = `${values} --set restore.safetyDistance=1000`;
   const volumes = () => terminal.read("kubectl get pvc -o 'jsonpath={.items[*].metadata.uid}'");
   await release.type(/secret generic folio /);

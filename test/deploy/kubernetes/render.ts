@@ -52,9 +52,11 @@ export function resourcesIn(text: string): readonly Resource[] {
   });
 }
 
+/** Renders the chart with ALLOW_PLAIN_PEERS, unless the values' settings name it. */
 export function render(values: object, release = "folio", chart = CHART): readonly Resource[] {
+  const settings = { ALLOW_PLAIN_PEERS: true, ...Object(values).settings };
   const { status, stdout, stderr } = spawnSync("helm", ["template", release, chart, "--values", "-"], {
-    input: JSON.stringify(values),
+    input: JSON.stringify({ ...values, settings }),
     encoding: "utf8",
     timeout: WAIT_MS,
   });

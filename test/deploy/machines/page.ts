@@ -6,6 +6,7 @@ import { withoutSeaweed } from "../../support/seaweedfs.js";
 import { startApplications } from "./applications.js";
 import { startBilling } from "./billing.js";
 import { startBucket } from "./bucket.js";
+import { upgradeUnderLoad, useLastRelease } from "./last-release.js";
 import { canBoot, type Machine } from "./machine.js";
 import { startMonitoring } from "./monitoring.js";
 import { startNumberRows } from "./number-rows.js";
@@ -15,8 +16,8 @@ import { breakShare, serveWithBrokenShare } from "./share.js";
 import { block, file, IDS, openSite, type Site, SLOWLY, step, unused } from "./site.js";
 
 // Follows the production page and the runbook with their own commands and files, on a workstation and machines that run
-// real systemd. test/README.md lists the stand-ins. `--grep=share` or `--grep=S3` runs one variant, and
-// FOLIO_PAGE_TASKS=PATTERN runs only those of the first variant's TASKS whose names match.
+// real systemd. test/README.md lists the stand-ins. `--grep=share`, `--grep=S3` or `--grep=release` runs one variant,
+// and FOLIO_PAGE_TASKS=PATTERN runs only those of the first variant's TASKS whose names match.
 
 async function createCluster(t: Test, site: Site, settings = file("ini", /^NODE_ID=/m)): Promise<void> {
   const { workstation } = site;
@@ -310,3 +311,9 @@ t.test(
     t.ok(counterOf(await draw(site, "after-the-restore")) > 100, "a new document skips the safety distance");
   },
 );
+
+t.test("a cluster of the last release that followed its production page upgrades under load", { skip }, async (t) => {
+  const site = await openSite(t);
+  await t.test("three machines form a cluster", (t) => createCluster(t, site, useLastRelease(site)));
+  if (t.passing()) await t.test("no draw fails", (t) => upgradeUnderLoad(t, site));
+});

@@ -40,6 +40,6 @@ export async function rehearse(t: Test, site: Site, { billing }: Callers): Promi
   const trailBefore = await trail();
   const compare = (command: string) => workstation.run(`exported=${exported}\n${command} -o table 2>&1`);
   await t.rejects(compare(block(/finish-restore/)), /\bROWS\b/, "the dry run notices a forgotten list");
-  t.match(await compare(withBothLists(block(/finish-restore/))), "All lists agree with Folio");
+  t.match(await compare(withBothLists(block(/finish-restore/))), "The listed numbers agree with Folio");
   t.equal(await trail(), trailBefore, "production's trail is unchanged");
 }

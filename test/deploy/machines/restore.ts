@@ -1,5 +1,3 @@
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import type { Test } from "tap";
 import { until } from "../../cluster/harness/wait.js";
 import type { Billing } from "./billing.js";
@@ -23,11 +21,11 @@ interface Variation {
   readonly beforeOthers?: () => Promise<void>;
 }
 
-/** Exports billing.csv and rows.csv, for an operator whose .psqlrc would spoil them. */
+/** Exports billing.csv and rows.csv. */
 export async function exportLists({ workstation }: Site): Promise<void> {
-  writeFileSync(join(workstation.home, ".psqlrc"), "\\timing on\n\\pset null '(null)'\n");
-  for (const pattern of [/^cp .*export.sql/, /^psql/]) await workstation.run(step(pattern));
-  await workstation.run(`DATABASE_URL='${ROWS_DATABASE}'\n${step(/^psql/).replace("billing.csv", "rows.csv")}`);
+  const command = step(/^folio table list /);
+  await workstation.run(command);
+  await workstation.run(`DATABASE_URL='${ROWS_DATABASE}' ${command.replace("billing.csv", "rows.csv")}`);
 }
 
 export const withBothLists = (command: string) => command.replace("billing.csv", "billing.csv rows.csv");
@@ -37,16 +35,8 @@ const failureOf = (machine: Machine, script: string) => machine.run(`{ ${script}
 
 const NOT_MOVED = /^Nothing was moved.*\nexit code 1$/;
 
-/** Step 1. The last machine lacks the setting at first, like one that was set up for an earlier version. */
-async function stopNodes(t: Test, site: Site): Promise<void> {
-  const last = site.machine(3);
-  await last.run("sudo sed -i '/^PAUSE_AFTER_RESTORE=/d' /etc/folio/node.env");
-  t.match(
-    await failureOf(last, step(/disable --now/)),
-    /Add PAUSE_AFTER_RESTORE=true.*\nexit code 1$/,
-    "step 1 notices a missing setting",
-  );
-  await last.run("echo PAUSE_AFTER_RESTORE=true | sudo tee -a /etc/folio/node.env");
+/** Step 1. */
+async function stopNodes(site: Site): Promise<void> {
   for (const id of IDS) await site.machine(id).run(step(/disable --now/));
 }
 
@@ -81,7 +71,7 @@ async function finish(t: Test, site: Site, callers: Callers, first: number, chec
     t.match(await failureOf(machine, step(/before-restore/)), NOT_MOVED, "nothing is moved while a node is starting");
   }
   const findings = await failureOf(workstation, step(/folio backup/));
-  t.match(findings, /draws are paused .* on nodes 1, 2, 3.*exit code 1$/s, "doctor says that all nodes are paused");
+  t.match(findings, /draws are paused since the restore.*exit code 1$/s, "doctor says that draws are paused");
   t.same((await site.membersWith(3)).voters, IDS);
   for (const machine of others) await repeatStepFour(t, machine);
 
@@ -109,7 +99,7 @@ export async function restore(
   callers: Callers,
   { distance = "auto", whenStopped, beforeOthers }: Variation = {},
 ): Promise<void> {
-  await stopNodes(t, site);
+  await stopNodes(site);
   whenStopped?.();
   const checkPause = await saveInvoices(t, callers);
   await site.machine(1).run(step(/--dry-run/));
@@ -122,7 +112,7 @@ export async function restore(
 
 /** Takes the steps of "Continue without a majority". */
 export async function recover(t: Test, site: Site, callers: Callers, survivor: number): Promise<void> {
-  await stopNodes(t, site);
+  await stopNodes(site);
   const checkPause = await saveInvoices(t, callers);
   await site.machine(survivor).run(step(/folio recover/).replace("--new-cluster", "--new-cluster --yes"));
   await checkPause();

@@ -43,6 +43,8 @@ export class Site {
   readonly network: Network;
   /** Runs on each node's machine before the page's steps. */
   prepare: (machine: Machine) => Promise<void> = async () => {};
+  /** Runs on each node's machine once the package is installed. */
+  installed: (machine: Machine) => Promise<unknown> = async () => {};
   readonly #machines = new Map<number, Machine>();
 
   constructor(network: Network, workstation: Machine) {
@@ -69,6 +71,7 @@ export class Site {
     this.#machines.set(id, machine);
     machine.profile = block(/^id=1 /).replace(/\b1\b/g, String(id));
     await machine.run(block(/npm install/));
+    await this.installed(machine);
     await this.workstation.run(`${machine.profile}\n${block(/^scp -r folio-config certs/)}`);
     await machine.run(block(/useradd/));
   }

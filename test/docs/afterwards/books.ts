@@ -18,6 +18,8 @@ import { compiledProgram, exampleOf } from "../page.js";
 
 export const RECIPE = exampleOf("number-afterwards.mts");
 export const FORMAT = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" };
+/** The guard only lets a test empty the table if it asks for that. Send it in one query with what follows. */
+export const TRUNCATE_INVOICES = "SET LOCAL folio.allow = 'TRUNCATE'; TRUNCATE invoices";
 
 /** The exports of number-afterwards.mts. */
 export interface Recipe {
@@ -125,6 +127,13 @@ export class Books {
 
   command(...words: readonly string[]) {
     return commandLine(words, this.env);
+  }
+
+  /** Runs the SQL that `folio table guard` prints. */
+  async guard(table: string, ...options: readonly string[]): Promise<void> {
+    const { code, stdout, stderr } = await this.command("table", "guard", table, ...options);
+    if (code !== 0) throw new Error(stderr);
+    await this.db.query(stdout);
   }
 
   /** Runs `folio number-rows --once` in this process. */

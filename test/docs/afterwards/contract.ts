@@ -3,7 +3,7 @@ import type { Test } from "tap";
 import type { Command } from "../../clients/language.js";
 import { once, until } from "../../cluster/harness/wait.js";
 import { yearsAgo } from "../../support/clock.js";
-import { type Books, FORMAT } from "./books.js";
+import { type Books, FORMAT, TRUNCATE_INVOICES } from "./books.js";
 
 // The checks that the recipe must pass in each language. Each takes a command that runs the example's timer.
 
@@ -40,7 +40,7 @@ export interface Timer extends Command {
 
 export async function survivesCrash(t: Test, books: Books, timer: Timer): Promise<void> {
   const { db, folio } = books;
-  await db.query("TRUNCATE invoices");
+  await db.query(TRUNCATE_INVOICES);
   const [draft] = (await db.query("INSERT INTO invoices (prefix) VALUES ('INV') RETURNING id")).rows;
   const crashed = await books.commitLocked(t);
   const first = startTimer(t, timer);
@@ -67,7 +67,7 @@ export async function survivesCrash(t: Test, books: Books, timer: Timer): Promis
 }
 
 export async function skipsStuckInvoices(t: Test, books: Books, timer: Timer): Promise<void> {
-  await books.db.query("TRUNCATE invoices");
+  await books.db.query(TRUNCATE_INVOICES);
   const rejected = await books.commit("INV", "1999-01-01");
   const redated = await books.commit("INV", `${yearsAgo(1)}-12-30`);
   const { fullNumber } = await books.folio.next("INV", { documentRef: redated, documentDate: LAST_YEAR });
@@ -92,7 +92,7 @@ export async function skipsStuckInvoices(t: Test, books: Books, timer: Timer): P
 const FAR_ZONES = { EAST: "Pacific/Kiritimati", WEST: "Pacific/Pago_Pago" };
 
 export async function datesInSequenceZone(t: Test, books: Books, timer: Timer): Promise<void> {
-  await books.db.query("TRUNCATE invoices");
+  await books.db.query(TRUNCATE_INVOICES);
   for (const [prefix, timeZone] of Object.entries(FAR_ZONES)) {
     await books.folio.updateConfig(prefix, { ...FORMAT, timeZone });
     await books.commit(prefix);

@@ -11,7 +11,7 @@ import { once, until } from "../../cluster/harness/wait.js";
 import { yearsAgo } from "../../support/clock.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { exampleOf } from "../page.js";
-import type { Books } from "./books.js";
+import { type Books, TRUNCATE_INVOICES } from "./books.js";
 import { startTimer } from "./contract.js";
 
 /** What a timer has just sent when its connection goes silent. */
@@ -68,7 +68,7 @@ export async function ignoresDateStyle(t: Test, books: Books, timer: Command): P
   // With day and month swapped, this is still a valid date.
   const dated = `${yearsAgo(1)}-12-11`;
   for (const style of ["German", "SQL, DMY"]) {
-    await db.query(`TRUNCATE invoices; ALTER DATABASE postgres SET DateStyle = '${style}';
+    await db.query(`${TRUNCATE_INVOICES}; ALTER DATABASE postgres SET DateStyle = '${style}';
       ALTER DATABASE postgres SET timezone = 'Asia/Kolkata'`);
     const ids = [await books.commit("INV", dated), await books.commit()];
     const select = "SELECT to_json(dated) AS dated FROM invoices WHERE number IS NOT NULL ORDER BY final_at";

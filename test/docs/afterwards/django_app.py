@@ -1,10 +1,8 @@
 """Runs docs/examples/number_afterwards.py, installed as the app `shop`: its timer with `timer`, or else these tests."""
 
-import dataclasses
 import os
 import sys
 import unittest
-from unittest import mock
 
 import django
 from django.conf import settings
@@ -54,13 +52,6 @@ class Finalise(unittest.TestCase):
         invoice.refresh_from_db()
         self.assertEqual(invoice.prefix, "EDITED")
         self.assertRegex(invoice.number, "^EDITED")
-
-    def test_writes_nothing_with_an_older_node(self):
-        invoice = Invoice.objects.create(final_at=timezone.now())
-        undated = dataclasses.replace(folio.next("INV", document_ref=invoice.id), dated=None)
-        with mock.patch.object(folio, "next", return_value=undated):
-            self.assertRaisesRegex(RuntimeError, "needs version 0.20.0", number_invoice, invoice.id)
-        self.assertIsNone(Invoice.objects.get(id=invoice.id).number)
 
 
 if sys.argv[1:] == ["timer"]:

@@ -3,8 +3,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import type { PostgresqlAddress } from "../../../bench/systems/postgresql-server.js";
 import { folio as commandLine } from "../../cli/harness/command-line.js";
-import { outputOf } from "../../clients/language.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { instantBetween } from "../../recovery/archive/archived-node.js";
 import { openClient } from "../../support/client.js";
 import { yearsAgo } from "../../support/clock.js";
@@ -12,7 +11,7 @@ import { environmentOf, postgresWithStandby } from "../../support/postgres.js";
 import { blocksOf, exampleOf } from "../page.js";
 import { type Books, FORMAT, type Recipe } from "./books.js";
 
-// Follows "Reconcile your invoices" in docs/documents.md, with the page's own query and commands.
+// Follows "Reconcile your invoices" in docs/documents.md, with the page's own commands.
 
 const YEAR = String(yearsAgo(1));
 const DATE = `${YEAR}-12-31`;
@@ -20,10 +19,11 @@ const [EXPORT = "", RECONCILE = ""] = blocksOf("docs/documents.md", "text").join
 
 /** Exports one sequence, or else all of them. */
 export async function exportList({ folder }: Books, database: PostgresqlAddress, file: string, prefix = "") {
-  writeFileSync(join(folder, "export.sql"), exampleOf("export.sql"));
-  const variables = prefix === "" ? "" : `-v prefix='${prefix}' -v month=${YEAR}-12`;
-  const parameters = ["-c", EXPORT.replace("shop.csv", file).replace("-v prefix=INV -v month=2026-12", variables)];
-  await outputOf({ program: "sh", parameters, cwd: folder, env: { ...environmentOf(database), DATABASE_URL: "" } });
+  const filters = prefix === "" ? "" : ` --sequence ${prefix} --period ${YEAR}-12`;
+  const line = EXPORT.replace(/^folio | > shop.csv/g, "").replace(" --sequence INV --period 2026-12", filters);
+  const { code, stdout, stderr } = await commandLine(line, environmentOf(database));
+  if (code !== 0) throw new Error(stderr);
+  writeFileSync(join(folder, file), stdout);
 }
 
 /** The page's command for December. @param target replaces INV */
@@ -142,6 +142,7 @@ export async function voidsLostInvoices(t: Test, books: Books): Promise<void> {
 /** A month without invoices agrees, and a company whose only invoice was deleted doesn't. */
 export async function seesWhatIsMissing(t: Test, books: Books): Promise<void> {
   await books.folio.updateConfig("FEW", { ...FORMAT, perTenant: true });
+  for (const tenant of ["acme", "globex"]) await books.folio.addTenant(tenant);
   const compare = async () => {
     await exportList(books, books.server, "shop.csv", "*:FEW");
     return reconcile(books, "*:FEW --tenant-column tenant", "shop.csv");
@@ -169,9 +170,9 @@ function numbersOf({ stdout }: { readonly stdout: string }, wanted: string): rea
     .map((counter) => `BOOK${YEAR}-${String(counter).padStart(4, "0")}`);
 }
 
-/** The query's list can be compared, and imported into a cluster that has lost its numbers. */
+/** The table's list can be compared, and imported into a cluster that has lost its numbers. */
 export async function exportsList(t: Test, books: Books, recipe: Recipe): Promise<void> {
-  const emptied = await inProcessCluster(t, { nodes: 1 });
+  const emptied = await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION });
   const restored = openClient(t, { addresses: [emptied.grpc(1)], apiKey: ADMIN_KEY });
   const cases = [
     { sequence: "OWN", prefixes: ["OWN"], target: "OWN" },
@@ -181,6 +182,7 @@ export async function exportsList(t: Test, books: Books, recipe: Recipe): Promis
     for (const folio of [books.folio, restored]) {
       await folio.updateConfig(sequence, { ...FORMAT, perTenant: prefixes.length > 1 });
     }
+    if (prefixes.length > 1) for (const tenant of ["acme", "globex"]) await books.folio.addTenant(tenant);
     const [prefix = ""] = prefixes;
     const [valid, cancelled] = [await books.commit(prefix, DATE), await books.commit(prefix, DATE)];
     for (const each of prefixes) await books.commit(each, DATE);

@@ -7,7 +7,7 @@ import type { Test } from "tap";
 import type { NodeControl } from "../../../bench/chaos/systems/preload.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+import { agreedLeader, DEFAULT_CREATION, realCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
 import { Random } from "../../simulation/engine/random.js";
 import { yearsAgo } from "../../support/clock.js";
@@ -56,7 +56,7 @@ export async function playSeed(t: Test, seed: number, code: Code = { recipe: REC
   const setClock = shareClock(t);
   setClock(Date.parse(`${yearsAgo(2)}-12-31T21:00:00Z`));
   const database = await failingDatabase(t);
-  const cluster = await realCluster(t, { command: () => [WITH_CLOCK, ...nodeCommand()] });
+  const cluster = await realCluster(t, { env: DEFAULT_CREATION, command: () => [WITH_CLOCK, ...nodeCommand()] });
   const books = await Books.open(t, cluster, database.breaking.address);
   for (const { prefix, timeZone } of SERIES) {
     await books.folio.updateConfig(prefix, { ...FORMAT, timeZone, chronological: true });

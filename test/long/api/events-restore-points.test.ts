@@ -2,7 +2,7 @@ import { join } from "node:path";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { backUp, createDataDir, draw, soloNode } from "../../cli/harness/single-node.js";
+import { backUp, createDataDir, draw, endSkipping, soloNode } from "../../cli/harness/single-node.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -20,6 +20,7 @@ t.test("the rejection of a lost cursor lists the cursors that folio restore prin
     printed.unshift(JSON.parse(stdout).last_event);
     const { node, restPort } = await soloNode(dataDir);
     try {
+      await endSkipping(node);
       await draw(node, "A", 1);
       for (const after of ["3-0~00000000", "9999-0~00000000"]) {
         const problem = Object(await (await fetch(`http://127.0.0.1:${restPort}/api/v1/events?after=${after}`)).json());

@@ -1,4 +1,5 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { POOL_RANGES_MAX } from "../../../src/sequence/slots/pool.js";
 import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { batch, closePeriod, counters, draw, NOWHERE, NumberingWorld, release, reserve } from "../../sequence/world.js";
@@ -26,7 +27,7 @@ t.test("numbers from a closed month are not reused", async (t) => {
       t.match((await request("GET", "/status/OLD")).body, { released: 1 });
       t.same(next("OLD"), [1], "level 5 still reuses the number");
       await giveBack("OLD", 2);
-      world.level = 6;
+      world.level = NEWEST_LEVEL;
       for (const counter of [3, 4]) await giveBack("OLD", counter);
       t.same(next("OLD", 2), [3, 5]);
     },

@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Backend } from "../../../src/api/backend.js";
 import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { isJournalKey } from "../../../src/raft/state-machine/journal.js";
 import type { Days } from "../../../src/sequence/definition/closed-periods.js";
 import type { Found } from "../../../src/sequence/query.js";
@@ -180,7 +181,7 @@ t.test(
     world.level = 6;
     drawMany(100, "2026-08-31");
     drawMany(3, "2026-09-30");
-    world.level = 7;
+    world.level = NEWEST_LEVEL;
     drawMany(100, "2026-10-30");
     world.apply(voided("I", 101, { date: "2026-09-30" }));
     drawMany(100, "2026-10-31");

@@ -1,5 +1,6 @@
 import t, { type Test } from "tap";
 import type { Backend } from "../../../src/api/backend.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
@@ -34,8 +35,8 @@ async function start(t: Test, wrap = (backend: Backend) => backend) {
 }
 
 // Feature level 9 lets a counter restart without force in a new format, and its commands name their number's epoch.
-// Level 8 has neither, so the tests of forced resets run at both levels.
-for (const level of [8, 9]) {
+// Level 8 has neither, so the tests of forced resets also run with data from that level.
+for (const level of [8, NEWEST_LEVEL]) {
   t.test(
     `feature level ${level}: numbers issued before and after a forced reset stay distinct even if they share a counter value`,
     async (t) => {
@@ -47,6 +48,7 @@ for (const level of [8, 9]) {
       await next();
       await restart({ force: true });
       t.equal(await next({ document_ref: "new" }), "NEW-0001");
+      world.level = NEWEST_LEVEL;
       await post("/periods/INV/close", { period: "2026-11", mode: "soft", reason: "done" });
       for (const verb of ["void", "release"]) {
         t.match(await settle(verb, { full_number: "OLD-0001" }), { status: 409, body: { detail: /force-reset/ } });
@@ -122,7 +124,7 @@ t.test("after a format change, the counter can be restarted at 1 without force",
   t.equal(await next(), "OLD-0006", "the old format continues above its numbers");
 });
 
-for (const level of [8, 9]) {
+for (const level of [8, NEWEST_LEVEL]) {
   t.test(
     `feature level ${level}: after a format change and a forced reset, a counter value refers to the number in the new format`,
     async (t) => {
@@ -137,7 +139,7 @@ for (const level of [8, 9]) {
       t.match(await settle("void", { counter: 1 }), { status: 200, body: { full_number: "NEW-0001" } });
       t.same([await stateOf("OLD-0001"), await stateOf("NEW-0001")], ["issued", "void"]);
 
-      world.level = 9;
+      world.level = NEWEST_LEVEL;
       await define("THIRD-{SEQ:4}");
       await restart();
       await next();
@@ -149,9 +151,9 @@ for (const level of [8, 9]) {
 t.test("after a format change, each site can restart its numbering independently", async (t) => {
   const { world, next, define, restart } = await start(t);
   world.level = 8;
-  await define("{SITE}-OLD{SEQ:3}", { scope: "site", profile: "ordered" });
+  world.configured("INV", { template: "{SITE}-OLD{SEQ:3}", scope: "site", profile: "ordered" });
   for (const site of ["A", "B", "C"]) await next({ site });
-  world.level = 9;
+  world.level = NEWEST_LEVEL;
   await define("{SITE}-NEW{SEQ:3}");
   t.equal(await next({ site: "C" }), "C-NEW002");
   for (const site of ["A", "B"]) {
@@ -244,7 +246,7 @@ t.test("sequences that can produce the same number are reported until the overla
   world.number("A");
   world.apply(configure("A", { template: "A-{SEQ:4}" }));
   world.apply(configure("B", { template: "RE-{SEQ:4}" }));
-  world.level = 9;
+  world.level = NEWEST_LEVEL;
   await define("INV{SEQ:6}", { allow_overlap: true }, "OLD");
   await define("A-{SEQ:4}", { allow_overlap: true }, "COPY");
   t.equal(await next(), "INV000001", "an overlap doesn't block a draw");
@@ -279,7 +281,7 @@ t.test("a date that was mistyped before a cluster upgrade can still be corrected
   world.level = 8;
   await define("F-{SEQ:2}", { chronological: true });
   await next({ document_date: "2027-10-01" });
-  world.level = 9;
+  world.level = NEWEST_LEVEL;
   await correct("F-01", "2026-11-19");
   t.equal(await next(), "F-02");
 });
@@ -552,6 +554,7 @@ t.test(
     await define("N{SEQ}", { start: 10, step: 10 });
     world.entry([reset("INV", 55), reset("INV", 25)]);
     await importing([{ full_number: "N45" }]);
+    world.level = NEWEST_LEVEL;
     const gaps: Record<string, number>[] = Object((await get("/gaps/INV")).body["gaps"]);
     t.same(
       gaps.map((gap) => `${gap["first_counter"]}-${gap["last_counter"]}`),

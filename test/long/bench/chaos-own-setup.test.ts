@@ -17,7 +17,7 @@ t.test(
     await certify(join(folder, "certs"));
     const caFile = join(folder, "certs/ca.crt");
     const ca = readFileSync(caFile, "utf8");
-    const settings = { ADMIN_API_KEYS: ADMIN_KEY, API_KEYS: "test-drawer", AUTO_CREATE: "false" };
+    const settings = { ADMIN_API_KEYS: ADMIN_KEY, API_KEYS: "test-drawer" };
     const env = (id: number) => ({ ...settings, TLS_DIR: join(folder, `certs/node-${id}`) });
     const cluster = new TestCluster({
       nodes: 3,
@@ -61,7 +61,12 @@ t.test(
 );
 
 t.test("with --server, the benchmark names the members that it didn't ask, and keeps to a rate limit", async (t) => {
-  const env = () => ({ ADMIN_API_KEYS: ADMIN_KEY, RATE_LIMIT_ENABLED: "true", RATE_LIMIT_MAX: "50" });
+  const env = () => ({
+    ADMIN_API_KEYS: ADMIN_KEY,
+    AUTO_CREATE: "true",
+    RATE_LIMIT_ENABLED: "true",
+    RATE_LIMIT_MAX: "50",
+  });
   const ports = await freePorts(3, HOST);
   const cluster = new TestCluster({ nodes: 3, dataDir: temporaryFolder(t), ports, env, readyMs: 60_000 });
   t.teardown(() => cluster.stop());

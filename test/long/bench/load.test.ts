@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
@@ -7,13 +7,11 @@ import { DelayedLinks } from "../../../bench/load/delayed-links.js";
 import { measureInvoices } from "../../../bench/load/invoices.js";
 import { INVOICE_WAYS, WORKLOAD_NAMES } from "../../../bench/load/options.js";
 import { folioSystem, type WorkloadCost } from "../../../bench/load/workload-costs.js";
-import { hasCommit, readAt } from "../../cluster/harness/earlier-version.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { root } from "../../docs/page.js";
 import { compiledOf } from "../../runner/files.js";
 import { openClient } from "../../support/client.js";
 import { withoutPostgres } from "../../support/postgres.js";
-import { skipUnless } from "../../support/probes.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 function bench(cwd: string, server: string, ...more: string[]) {
@@ -73,15 +71,21 @@ t.test("invoices are saved in every way, and a number without an invoice fails t
   const links = new DelayedLinks();
   t.teardown(() => links.close());
   const withStandby = await measureInvoices(builds, { ...SHORT_PLAN, links });
-  t.same(withStandby.map(hasPassed), [true, true, true, true, true, true]);
+  t.same(withStandby.map(hasPassed), Array(7).fill(true));
   t.same(
     withStandby.flatMap(({ workload, waitForNumberMs }) => ((waitForNumberMs?.p50 ?? 0) > 0 ? workload : [])),
-    ["afterwards, 4 workers", "timer, 4 workers"],
+    ["afterwards, 4 workers", "timer, 4 workers", "unguarded, 4 workers"],
     "the wait for a number is reported where it follows the commit",
   );
+  const [guarded, unguarded] = withStandby.slice(4);
+  t.equal(unguarded?.rateRatio, Number(guarded?.perSecond) / Number(unguarded?.perSecond), "the guard's cost is shown");
   t.ok((await links.measureRoundTripMs()) >= 0.5, "the link holds data back");
   const again = await measureInvoices(builds, SHORT_PLAN);
-  t.same(again.map(hasPassed), [true, true, true, false, false, false], "a new database lacks the first run's numbers");
+  t.same(
+    again.map(hasPassed),
+    [true, true, true, false, false, false, false],
+    "a new database lacks the first run's numbers",
+  );
 });
 
 const BACKLOG_PLAN = { ...SHORT_PLAN, invoices: ["timer"], backlog: 300 } as const;
@@ -94,22 +98,11 @@ t.test("folio number-rows clears a backlog with fresh and with stale statistics"
   t.has(await openClient(t, { addresses: [cluster.grpc(1)] }).status("STALE"), { totalGenerated: 600 }, "twice");
 });
 
-/** 0.20.0, the last release whose recipe has a timer. */
-const WITH_TIMER = "cf310378";
-const withoutRelease = skip || skipUnless(hasCommit(WITH_TIMER), "needs git's history");
-
-t.test("a baseline's own timer takes turns with the command", { skip: withoutRelease }, async (t) => {
-  const checkout = temporaryFolder(t);
-  symlinkSync(join(root, "src"), join(checkout, "src"), "junction");
+t.test("a baseline's command takes turns with this build's", { skip }, async (t) => {
   const builds = [
     { cluster: await inProcessCluster(t, { nodes: 1 }), checkout: undefined },
-    { cluster: await inProcessCluster(t, { nodes: 1 }), checkout },
+    { cluster: await inProcessCluster(t, { nodes: 1 }), checkout: root },
   ];
-  await t.rejects(measureInvoices(builds.slice(1), BACKLOG_PLAN), /number-rows exited.*needs its own docs\/examples/s);
-
-  const recipe = "docs/examples/number-afterwards.mts";
-  mkdirSync(join(checkout, "docs/examples"), { recursive: true });
-  writeFileSync(join(checkout, recipe), readAt(WITH_TIMER, recipe));
   for (const backlog of [0, 20]) {
     const costs = await measureInvoices(builds, { ...BACKLOG_PLAN, backlog });
     t.same(

@@ -73,14 +73,9 @@ t.test("NOT_EXECUTED and OUTCOME_UNKNOWN have different exit codes", async (t) =
   );
   t.ok(backend.commands.length > 2, "a draw with a key is retried");
   const before = backend.commands.length;
-  const reset = await folio(["reset", "SG", "1", "--reason", "r", "--api-key", "admin-key", "--server", url]);
-  t.equal(reset.code, 7);
-  t.equal(backend.commands.length, before + 1, "a reset isn't retried on a cluster that has no reset keys");
-
-  backend.view = { ...backend.view, level: 15 };
   const keyed = await folio(["reset", "SG", "1", "--reason", "r", "--api-key", "admin-key", ...server]);
-  const keys = backend.commands.slice(before + 1).map((command) => command.kind === "reset" && command.resetKey);
-  t.ok(keys.length > 1 && new Set(keys).size === 1, "otherwise it is retried under one key");
+  const keys = backend.commands.slice(before).map((command) => command.kind === "reset" && command.resetKey);
+  t.ok(keys.length > 1 && new Set(keys).size === 1, "a reset is retried under one key");
   t.match(keyed, { code: 7, stderr: `its --reset-key is ${keys[0]}` });
 });
 
@@ -92,11 +87,11 @@ t.test("without a leader, draws and resets exit with the NOT_EXECUTED code", asy
     folio(["next", "SG", ...servers]),
     folio(["reset", "SG", "1", "--reason", "r", "--api-key", adminKey, ...servers]),
   ]);
-  // A node that hasn't seen the newest level first reads whether the cluster supports the reset's key.
-  const reasons = ["request timed out before any leader accepted it", "read timed out before a majority confirmed"];
+  // A reset first reads the definition, to check its value. A read moves on to the next address before the node gives up.
+  const reasons = ["The cluster is starting: node 2 has not responded yet", "\\S+ did not answer in time"];
   for (const [index, { code, stderr, stdout }] of outcomes.entries()) {
     t.equal(code, 6, stderr);
-    t.match(stderr, new RegExp(`^folio: NOT_EXECUTED: The ${reasons[index]}`));
+    t.match(stderr, new RegExp(`^folio: NOT_EXECUTED: ${reasons[index]}`));
     t.equal(stdout, "");
   }
 });

@@ -80,7 +80,7 @@ t.test(
     await createDataDir(join(source, "node-1"), { SG: 1 });
     const file = join(source, "backup");
     await backUp(join(source, "node-1"), file);
-    const restore = `restore '${file}' --node-id 1 --address 127.0.0.1:7070 --data-dir`;
+    const restore = `restore '${file}' --node-id 1 --address 127.0.0.1:7070 --safety-distance 10 --data-dir`;
     const nowhere = await run(t, source, `${folio} ${restore} ${noPlace}`);
     t.equal(nowhere.code, 2, nowhere.output);
     t.match(nowhere.output, `folio: the folder ${noPlace} cannot be created`);
@@ -132,7 +132,7 @@ t.test("a backup can be restored to a volume root that contains lost+found", asy
   const folder = join(source, "volume");
   mkdirSync(folder);
   symlinkSync("lost+found", join(folder, "lost+found"));
-  const restore = `restore '${join(source, "backup")}' --node-id 1 --address 127.0.0.1:7070 --data-dir '${folder}'`;
+  const restore = `restore '${join(source, "backup")}' --node-id 1 --address 127.0.0.1:7070 --data-dir '${folder}' --safety-distance 10`;
   // Limit files to 512 bytes, so that the restore fails as it would on a full disk.
   const failed = await run(t, source, `ulimit -f 1; ${folio} ${restore}`);
   t.equal(failed.code, 1, failed.output);

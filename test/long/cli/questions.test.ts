@@ -5,7 +5,7 @@ import { commandEnvironment, runHere } from "../../cli/harness/in-process.js";
 import { backUp, createDataDir } from "../../cli/harness/single-node.js";
 import { person } from "../../cli/harness/terminal-user.js";
 
-t.test("a terminal asks before it restores a file without a safety distance", async (t) => {
+t.test("no answer and no --yes restores a file without a safety distance, except for a drill", async (t) => {
   const folder = t.testdir();
   const file = join(folder, "folio.backup");
   await createDataDir(join(folder, "old"), { SG: 3 });
@@ -15,13 +15,15 @@ t.test("a terminal asks before it restores a file without a safety distance", as
     const dataDir = join(folder, `new-${runs++}`);
     const words = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070", ...more];
     const outcome = await runHere(words, commandEnvironment({ NO_COLOR: "1" }), typed);
-    return { ...outcome, wasAsked: outcome.stderr.includes("Restore it anyway?"), isRestored: existsSync(dataDir) };
+    return { ...outcome, isRestored: existsSync(dataDir) };
   };
-  t.match(await restore("n\n"), { code: 2, wasAsked: true, isRestored: false, stderr: /add --safety-distance/ });
-  t.has(await restore("y\n"), { code: 0, wasAsked: true, isRestored: true });
-  for (const option of ["--yes", "--drill", "--safety-distance=0"])
-    t.has(await restore("", option), { code: 0, wasAsked: false, isRestored: true }, option);
-  t.match(await restore(undefined), { code: 0, wasAsked: false, stdout: /will be issued again/ }, "a script");
+  const refused = { code: 2, isRestored: false, stderr: /add --safety-distance/ };
+  for (const typed of ["y\n", undefined]) {
+    t.match(await restore(typed), refused);
+    t.match(await restore(typed, "--yes"), refused);
+  }
+  for (const option of ["--drill", "--safety-distance=0"])
+    t.has(await restore("", option), { code: 0, isRestored: true }, option);
 });
 
 t.test("--yes skips the question before a sequence is created or started again", async (t) => {

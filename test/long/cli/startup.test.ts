@@ -53,10 +53,10 @@ t.test("folio --help loads the commands that call a cluster, but no server, Leve
 
 const isPg = (path: string) => /^node_modules\/(?:pg|postgres-)/.test(path);
 
-t.test("only folio number-rows loads pg", async (t) => {
-  for (const command of ["next", "node", "number-rows"]) {
-    const loaded = await sourcesLoadedBy(temporaryFolder(t), [FOLIO, command, "--help"]);
-    t.equal(loaded.some(isPg), command === "number-rows", command);
+t.test("only the commands for a table load pg", async (t) => {
+  for (const command of ["next -o table", "node", "number-rows", "table"]) {
+    const loaded = await sourcesLoadedBy(temporaryFolder(t), [FOLIO, ...command.split(" "), "--help"]);
+    t.equal(loaded.some(isPg), ["number-rows", "table"].includes(command), command);
   }
 });
 

@@ -1,8 +1,6 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { bodyOf, callWith } from "../../../src/api-calls/calls.js";
-import { readToday } from "../../../src/api-calls/today.js";
 import { person } from "../../cli/harness/terminal-user.js";
 import { stopClock } from "../../support/clock.js";
 
@@ -114,20 +112,6 @@ t.test("an explicit date is read in the caller's time zone, and the command prin
     t.same([drawnIn(stdout), stderr], [["W20401231-1"], `Dates and times are in this machine's time zone, ${EAST}.\n`]);
     t.has(await script(`${command} a:W --from 2040-12-31T00:00:00Z --to today`), { code: 0, stderr: "" });
   }
-});
-
-// An older node doesn't report its time in the response body. A browser can't read the Date header across origins, so
-// the console then uses the time of a freshly signed checkpoint.
-t.test("an older node's time comes from its Date header, or from a checkpoint if a browser hides that", async (t) => {
-  const dayWith = async (headers: Record<string, string>) => {
-    const call = callWith(async (request) => {
-      const body = request.path === "/cluster" ? { time_zone: EAST } : { journal: { time: "2040-06-01T12:00:00Z" } };
-      return bodyOf(request, { body, headers: new Headers(headers) });
-    });
-    return (await readToday({ call })).day;
-  };
-  t.equal(await dayWith({ date: new Date(NOW).toUTCString() }), "2041-01-01");
-  t.equal(await dayWith({}), "2040-06-02");
 });
 
 t.test("corrections, validity dates and unconfirmed numbers take the same dates as a draw", async (t) => {

@@ -71,7 +71,7 @@ t.test("draws with a custom deadline are also sent over the stream", async (t) =
   t.equal(await drawCount("StreamNext"), 1);
 });
 
-t.test("the client falls back to unary calls for an older node", async (t) => {
+t.test("the client falls back to unary calls if streams are unimplemented", async (t) => {
   const node = await scriptedNode(["answer"]);
   t.teardown(() => node.stop());
   const client = clientOf(t, node.address);

@@ -6,6 +6,7 @@ import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { faultsOf, startLoad } from "../../cluster/harness/load.js";
+import { endPause } from "../../cluster/harness/pause.js";
 import { ADMIN_KEY, inProcessCluster, statusOf, TestCluster } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, until } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
@@ -14,7 +15,7 @@ const HOST = "127.0.0.1";
 
 /** Starts a one-node cluster on an existing folder. It can grow. */
 async function clusterOf(t: Test, dataDir: string, ports: Awaited<ReturnType<typeof freePorts>>) {
-  const env = { ADMIN_API_KEYS: ADMIN_KEY };
+  const env = { ADMIN_API_KEYS: ADMIN_KEY, AUTO_CREATE: "true" };
   const cluster = new TestCluster({ nodes: 1, dataDir, ports, env, run: InProcessNode.start, readyMs: 60_000 });
   t.teardown(() => cluster.stop());
   await cluster.start();
@@ -48,7 +49,7 @@ t.test(
     const address = `${HOST}:${ports(1).peer}`;
     const restore = (dataDir: string, ...more: string[]) =>
       folio(["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", address, ...more]);
-    const exact = await restore(join(folder, "exact", "node-1"));
+    const exact = await restore(join(folder, "exact", "node-1"), "--safety-distance", "0");
     t.equal(exact.code, 0, exact.stderr);
     const restored = await clusterOf(t, join(folder, "exact"), ports);
     const { current_counter: reached } = await statusOf(restored, 1, "SG");
@@ -64,6 +65,7 @@ t.test(
     const safe = await restore(join(folder, "safe", "node-1"), "--safety-distance", "100000");
     t.equal(safe.code, 0, safe.stderr);
     const ahead = await clusterOf(t, join(folder, "safe"), ports);
+    await endPause(ahead.rest(1));
     const last = startLoad(ahead, { prefix: "SG", clients: 1, nodes: [1], draws: 1 });
     await last.ended;
     const [attempt] = last.attempts;
@@ -101,7 +103,9 @@ t.test(
     const renamed = join(folder, "renamed");
     await copyFile(JSON.parse(stale.stdout).file, renamed);
     const place = ["--data-dir", join(folder, "restored"), "--node-id", "1", "--address", "127.0.0.1:7070"];
-    const { backup, warning } = JSON.parse((await folio(["restore", renamed, ...place])).stdout);
+    const { backup, warning } = JSON.parse(
+      (await folio(["restore", renamed, ...place, "--safety-distance", "0"])).stdout,
+    );
     t.equal(backup.may_be_stale, true, "a renamed backup is still marked as stale");
     t.ok(backup.newest_entry_at < backup.taken_at);
     t.match(warning, `could not confirm that it was up to date. Numbers drawn after ${backup.newest_entry_at}`);

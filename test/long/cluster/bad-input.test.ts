@@ -134,7 +134,7 @@ t.test("invalid requests and node shutdowns", async (t) => {
       // Keeps half a request open meanwhile.
       const slow = connectSocket({ host: "127.0.0.1", port: Number(new URL(cluster.rest(id)).port) });
       slow.write(
-        "POST /api/v1/next HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{",
+        "POST /api/v1/next HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{",
       );
       t.same(await everythingWrong(cluster, id), [], `node ${id}`);
       t.equal(

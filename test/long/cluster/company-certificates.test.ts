@@ -41,6 +41,7 @@ t.test("a cluster under an intermediate authority", async (t) => {
       PEER_TLS_DIR,
       TLS_DIR,
       DATA_DIR,
+      AUTO_CREATE: "true",
       SHUTDOWN_WAIT_MS: "0",
     };
     nodes.set(id, await InProcessNode.start({ id, env, logPath: join(folder, `${id}.log`) }));

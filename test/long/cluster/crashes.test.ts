@@ -181,6 +181,7 @@ async function nodeWithoutRoom(t: Test, dataDir: string) {
       NODE_ID: "1",
       PEERS: `1=${host}:${ports.peer}`,
       DATA_DIR: dataDir,
+      AUTO_CREATE: "true",
       FRONT_PROCESSES: process.env["FRONT_PROCESSES"],
       ...portVariables(ports),
       ELECTION_TIMEOUT_MS: "50",

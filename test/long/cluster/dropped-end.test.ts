@@ -5,15 +5,14 @@ import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { FLAG_FILE } from "../../../src/raft/storage/leveldb/flag.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { type Damage, damageLog } from "../../cluster/harness/corrupt-log.js";
-import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-version.js";
 import { next } from "../../cluster/harness/folio-cluster.js";
+import { endPause } from "../../cluster/harness/pause.js";
 import { agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { withFurtherCases } from "../../support/further-cases.js";
 
 /** Enough draws to fill more than the last 4 KiB of the log, which is the part that the tests damage. */
 const DRAWS = 40;
-const VERSION_0_11 = "825b8bbd";
 
 const numberOf = (counter: number) => `SG${String(counter).padStart(6, "0")}`;
 const folderOf = (dataDir: string, id: number) => join(dataDir, `node-${id}`);
@@ -97,6 +96,7 @@ t.test("if the missing voter is lost, doctor prints a recovery command that repe
   const recovered = await folio([...command.replace("COUNT", "100").split(" "), ...place]);
   t.equal(recovered.code, 0, recovered.stderr);
   await cluster.restart(damaged);
+  await endPause(cluster.rest(damaged));
   t.equal(await next(cluster.rest(damaged), "SG"), numberOf(DRAWS + 100));
   t.notMatch(await readiness(cluster, damaged), "warning");
 });
@@ -107,40 +107,3 @@ t.test("a cluster's only member continues after an incomplete write, and doctor 
   const doctor = await folio(["doctor", "--server", cluster.rest(damaged), "-o", "json"]);
   t.match(doctor.stdout, /dropped an incomplete write from the end of its log, and has no other voter/);
 });
-
-const skip = !hasCommit(VERSION_0_11) && "this checkout lacks the history";
-t.test(
-  "a node with a dropped end waits for voters that run 0.11.0, and 0.11.0 starts despite its DROPPED-END file",
-  { skip },
-  async (t) => {
-    let command: readonly string[] | undefined = commandOfVersion(VERSION_0_11);
-    const older = command;
-    const nodes = await drawAndDamage(t, "flipEnd", {
-      env: { HOLD_LEVEL: "true" },
-      command: () => command,
-    });
-    const { cluster, dataDir, damaged, holder, lagging } = nodes;
-    const restart = async (id: number, isOlder: boolean) => {
-      command = isOlder ? older : undefined;
-      const serving = cluster.restart(id).catch(() => undefined);
-      await until(async () => (await readiness(cluster, id)) !== "");
-      return { serving };
-    };
-    const alone = await restart(damaged, false);
-    await until(async () => (await readiness(cluster, damaged)).includes("doesn't vote without"));
-    await cluster.kill(damaged);
-    await alone.serving;
-    await restart(damaged, true);
-    await until(async () => (await readiness(cluster, damaged)).includes("No leader is known"));
-    await cluster.kill(damaged);
-    t.ok(isFlagged(dataDir, damaged));
-
-    await restart(damaged, false);
-    await restart(lagging, true);
-    await until(async () => (await readiness(cluster, damaged)).includes(`doesn't vote without node ${holder},`));
-    await restart(holder, true);
-    await cluster.ready(damaged);
-    t.equal(await next(cluster.rest(damaged), "SG"), numberOf(DRAWS + 1));
-    await until(() => !isFlagged(dataDir, damaged));
-  },
-);

@@ -4,6 +4,7 @@ import t, { type Test } from "tap";
 import { shellWord } from "../../../src/lib/shell-word.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { deployment } from "../../cluster/harness/deployment.js";
+import { endPause } from "../../cluster/harness/pause.js";
 import { ADMIN_KEY, getJson, untilArchived } from "../../cluster/harness/real-cluster.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -78,7 +79,9 @@ t.test("if the archive has draws that the survivor missed, the advice is a resto
   const [copy, archiveCopy] = [temporaryFolder(t), temporaryFolder(t)];
   await cp(nodes.folder(1), copy, { recursive: true });
   await cp(env.BACKUP_TO, archiveCopy, { recursive: true });
-  const forced = await folio([...recover.with(3, copy), "--yes"], { BACKUP_TO: archiveCopy });
+  const forced = await folio([...recover.with(3, copy), "--safety-distance", "10", "--yes"], {
+    BACKUP_TO: archiveCopy,
+  });
   t.match(forced, { code: 0, stderr: saving }, "--yes still recovers");
 
   const restored = await folio(wordsOf(command), env);
@@ -87,6 +90,7 @@ t.test("if the archive has draws that the survivor missed, the advice is a resto
   const last = `INV${String(1 + MISSED_DRAWS).padStart(6, "0")}`;
   const found = await getJson(`${nodes.origin(1)}/api/v1/numbers?prefix=INV&full_number=${last}`);
   t.match(found, { numbers: [{ state: "issued" }] });
+  await endPause(nodes.origin(1));
   t.ok(Number(await nodes.draw(1)) > 1 + MISSED_DRAWS);
 });
 
@@ -98,6 +102,7 @@ for (const archive of ["has nothing more", "doesn't exist"]) {
     const recovered = await folio([...wordsOf(command.replace("<count>", "10")), "--yes"], env);
     t.equal(recovered.code, 0, recovered.stderr);
     await nodes.up(1);
+    await endPause(nodes.origin(1));
     t.equal(await nodes.draw(1), 12);
   });
 }

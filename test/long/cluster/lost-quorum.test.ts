@@ -12,7 +12,13 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 /** Starts three nodes, with ports for a fourth. The teardown stops them and deletes their folder. */
 async function ownCluster(t: Test, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {
   const dataDir = temporaryFolder(t);
-  const cluster = new TestCluster({ nodes: 3, dataDir, ports: await freePorts(4, "127.0.0.1"), ...options });
+  const cluster = new TestCluster({
+    nodes: 3,
+    dataDir,
+    ports: await freePorts(4, "127.0.0.1"),
+    env: { AUTO_CREATE: "true" },
+    ...options,
+  });
   t.teardown(() => cluster.stop());
   await cluster.start();
   return cluster;

@@ -5,6 +5,7 @@ import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { NodePorts } from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
+import { endPause } from "../../cluster/harness/pause.js";
 import { ADMIN_KEY, HOST as host } from "../../cluster/harness/real-cluster.js";
 import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
@@ -56,6 +57,7 @@ class Machines {
         NODE_ID: String(place),
         ...ports,
         DATA_DIR: this.dataDir(place),
+        AUTO_CREATE: "true",
         FRONT_PROCESSES: "0",
         ADMIN_API_KEYS: ADMIN_KEY,
         ...env,
@@ -183,6 +185,7 @@ t.test("empty nodes can be added manually to a cluster created by restore or rec
   const PEERS = machines.peers(1, 2, 3);
   for (const id of [1, 2, 3]) await machines.start(id, { PEERS });
   await machines.ready(1);
+  await endPause(`http://${host}:${machines.portsOf(1).rest}`);
   t.equal(await machines.draw(1), 102, "node 1 serves alone until the others are added");
   for (const id of [2, 3]) {
     const added = await machines.members(`add ${id} ${machines.address(id)} --voter`);
@@ -207,5 +210,6 @@ t.test("empty nodes can be added manually to a cluster created by restore or rec
     t.equal(added.code, 0, added.stderr);
     await machines.ready(id);
   }
+  await endPause(`http://${host}:${machines.portsOf(1).rest}`);
   t.equal(await machines.draw(1), 1104);
 });

@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { DRAWS_PAUSED } from "../../../src/node/draw-pause.js";
+import { DRAWS_PAUSED } from "../../../src/lib/restore-rule.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { ADMIN_KEY, HOST, realClusterIn } from "../../cluster/harness/real-cluster.js";
@@ -10,7 +10,7 @@ import { fetch, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { GrpcCaller, protocolOf } from "../../released/behaviour/grpc-caller.js";
 
-const SETTINGS = { PAUSE_AFTER_RESTORE: "true", AUTO_REJOIN: "true", ORDERS_ENABLED: "true" };
+const SETTINGS = { AUTO_REJOIN: "true", DEMO_ENABLED: "true", ORDERS_ENABLED: "true" };
 const CART = { user_id: 1, currency: "EUR", lines: [{ product_id: "nut", quantity: 1 }] };
 
 async function rest(url: string, method = "GET", body?: object, key = ADMIN_KEY) {
@@ -60,7 +60,6 @@ type Disaster = Awaited<ReturnType<typeof afterDisaster>>;
 async function startStore(t: Test, { dataDir, ports }: Disaster) {
   const { rest: store, grpc: inventory, peer: orders } = (await freePorts(1, HOST))(1);
   const env = {
-    PAUSE_AFTER_RESTORE: "true",
     ADMIN_API_KEYS: ADMIN_KEY,
     ...portVariables(ports(4)),
     ...{ NODE_ID: "4", DATA_DIR: join(dataDir, "store"), JOIN: `${HOST}:${ports(1).peer}`, VOTER: "false" },
@@ -85,7 +84,7 @@ function waysToDraw(t: Test, { cluster, lateId }: Disaster, shop: Awaited<Return
     return JSON.stringify(await caller.send(call, (text) => text));
   };
   const at = (url: string, method: string, body?: object, key?: string) => async () =>
-    (await rest(url, method, body, key)).text;
+    rest(url, method, body, key).then(({ status, text }) => `${status} ${text}`);
   const post = (path: string, body: object) => at(`${cluster.rest(3)}/api/v1${path}`, "POST", body);
   const [current, older] = ["sequentialid.SequentialIDService", "sequential_id.SequentialIDService"];
   const sale = { productId: "nut", delta: -1, version: 1, numberSequence: "A" };
@@ -141,6 +140,24 @@ async function tryEach(ways: Readonly<Record<string, () => Promise<string>>>) {
   return { paused, others };
 }
 
+/** Every status names the pause instead of a next number, and every demo says that it failed. */
+async function checkStatuses(t: Test, { cluster }: Disaster): Promise<void> {
+  const call = async (path: string, method = "GET") => (await rest(`${cluster.rest(2)}/api/v1${path}`, method)).json();
+  const refusal = { refusal: DRAWS_PAUSED, refusal_code: "NOT_EXECUTED" };
+  t.has(await call("/status/A"), { ...refusal, next_full_number: null });
+  t.has(await call("/preview/A"), { ...refusal, count: 0, full_numbers: [] });
+  t.has((await call("/sequences?prefix=A&with_status=true")).sequences, [
+    { status: { ...refusal, next_full_number: null } },
+  ]);
+  const caller = new GrpcCaller(cluster.grpc(2), protocolOf());
+  t.teardown(() => caller.close());
+  const rpc = "sequentialid.SequentialIDService/GetStatus";
+  const request = { title: rpc, rpc, body: '{"prefix":"A"}', metadata: { "x-api-key": ADMIN_KEY } };
+  t.match(JSON.stringify(await caller.send(request, (text) => text)), DRAWS_PAUSED);
+  for (const demo of ["basic", "concurrent", "gaps", "load-test", "failover"])
+    t.has(await call(`/demo/${demo}`, "POST"), { success: false, summary: DRAWS_PAUSED, sequences: [] }, demo);
+}
+
 /** Draws at every node without a break, from before its port opens, until `isOver`. @returns the statuses */
 async function drawWhile({ cluster }: Disaster, isOver: Promise<unknown>): Promise<readonly number[]> {
   const statuses = new Set<number>();
@@ -171,6 +188,8 @@ for (const way of ["restore", "recover"] as const) {
     const issued = async () => (await rest(`${api}/status/A`)).json().total_generated;
     const before = await issued();
     t.same((await tryEach(ways)).others, []);
+    const older = await Promise.all([ways.site(), ways.inventoryPort(), ways.storePort(), ways.ordersPort()]);
+    t.match(older, [/^500 /, /^409 /, /^500 /, /^503 /], "the older contracts keep their statuses");
     t.equal(await issued(), before);
 
     for (const [path, body] of [
@@ -183,14 +202,19 @@ for (const way of ["restore", "recover"] as const) {
     ] as const) {
       t.match(await rest(`${api}${path}`, "POST", body), { status: /^20[01]$/ }, `${path} still works`);
     }
-    t.match((await rest(`${api}/cluster`)).json(), { ready: true, pause_after_restore: true, draws_paused: true });
+    t.match((await rest(`${api}/cluster`)).json(), { ready: true, draws_paused: true });
     t.match((await rest(`${cluster.rest(2)}/metrics`)).text, /^draws_possible 0$.*^draws_paused 1$/ms);
+    await checkStatuses(t, disaster);
     const server = ["--server", cluster.rest(1), "--api-key", ADMIN_KEY];
-    t.match(await folio(["doctor", ...server]), { code: 1, stdout: /draws are paused since .* on nodes 1, 2, 3, 4"/ });
+    t.match(await folio(["doctor", ...server]), {
+      code: 1,
+      stdout: /draws are paused since the restore.*finish-restore.*end-skipping/s,
+    });
 
-    t.match(await folio(["end-skipping", "--reason", "the lists agree", ...server]), { code: 0 });
+    t.match(await folio(["end-skipping", "--yes", "--reason", "the lists agree", ...server]), { code: 0 });
     t.same((await tryEach(ways)).paused, []);
     t.ok((await issued()) > before);
+    t.match((await rest(`${api}/status/A`)).json(), { refusal: null, next_full_number: /^A0/ });
     t.match((await rest(`${cluster.rest(2)}/metrics`)).text, /^draws_possible 1$.*^draws_paused 0$/ms);
   });
 }
@@ -203,7 +227,8 @@ t.test("the console says that draws are paused, until they no longer are", { ski
   await page.goto(`${cluster.rest(1)}/console/#/sequences?key=${ADMIN_KEY}`);
   await page.locator(".health", { hasText: /^Draws are paused/ }).waitFor();
   const notice = page.locator(".outage");
-  t.match(await notice.textContent(), /^Draws are paused\. .* runs folio finish-restore\./);
+  t.match(await notice.textContent(), /^Draws are paused\. .* runs folio finish-restore\..* folio end-skipping/);
+  await page.getByText("none: draws are paused").first().waitFor();
   await rest(`${cluster.rest(1)}/api/v1/cluster/end-skipping`, "POST", { reason: "the lists agree" });
   await notice.waitFor({ state: "detached" });
   await page.locator(".health", { hasText: /^Healthy/ }).waitFor();

@@ -82,10 +82,10 @@ t.test(
     });
     await t.test("workers accept unusual HTTP requests, and reject cross-site draws from browsers", async (t) => {
       t.match(await sendRaw(origin, "GET /livez HTTP/1.0\r\n\r\n"), "HTTP/1.1 200 OK");
-      const trailer = "GET /livez HTTP/1.1\r\nHost: node\r\nTrailer: x\r\nConnection: close\r\n\r\n";
+      const trailer = "GET /livez HTTP/1.1\r\nHost: localhost\r\nTrailer: x\r\nConnection: close\r\n\r\n";
       t.match(await sendRaw(origin, trailer), "HTTP/1.1 200 OK");
       const image =
-        "GET /api/v1/next/SG HTTP/1.1\r\nHost: node\r\nReferer: http://elsewhere.example/\r\nConnection: close\r\n\r\n";
+        "GET /api/v1/next/SG HTTP/1.1\r\nHost: localhost\r\nReferer: http://elsewhere.example/\r\nConnection: close\r\n\r\n";
       t.match(await sendRaw(origin, image), "HTTP/1.1 403 Forbidden");
     });
     await t.test("gRPC calls get the same responses through workers", async (t) => {

@@ -4,6 +4,7 @@ import { startNode } from "../../../src/node/embedded/start-node.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { forceReset } from "../../console/gestures.js";
 import { requireAccessible } from "../../console/keyboard.js";
 
 const HOST = "127.0.0.1";
@@ -26,7 +27,7 @@ t.test("the console says what is happening, on a laptop and a phone", { skip: no
     if (!response.ok) throw new Error(await response.text());
     return Object(await response.json());
   };
-  await call("config/A", { format_template: "A{SEQ:4}", per_tenant: true });
+  await call("config/A", { format_template: "A{SEQ:4}", per_tenant: true, tenant_required: false });
   await call(`tenants/${TENANT}`, {});
   const draw = () => call("next", { prefix: "A", document_ref: "order-7", document_date: today });
   const today = (await call("cluster")).time.slice(0, "2026-12-18".length);
@@ -192,8 +193,8 @@ t.test("the console says what is happening, on a laptop and a phone", { skip: no
     t.has(await call("next", { prefix: "A" }), { full_number: "A260121" });
 
     await fill("121");
+    await forceReset(dialog);
     await dialog.getByText(/forgets all of the series' documents.*new series/).waitFor();
-    await dialog.getByLabel("Force it").check();
     await checkWidths("force");
     await press("Set number");
     await dialog.waitFor({ state: "detached" });

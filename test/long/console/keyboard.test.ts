@@ -4,7 +4,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/node/embedded/start-node.js";
 import { until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { close, open, press, reach, requireAccessible, write } from "../../console/keyboard.js";
+import { close, open, press, pressEnter, reach, requireAccessible, write } from "../../console/keyboard.js";
 
 // `reach` moves the focus to an element with the keyboard, `write` types into a field, and `press` activates a button.
 // `open` and `close` press a button that opens or closes a dialog.
@@ -20,6 +20,7 @@ async function openConsole(t: Test): Promise<Page> {
     PEER_PORT: peer,
     HOST,
     ADMIN_API_KEYS: ADMIN_KEY,
+    AUTO_CREATE: true,
     ORDERS_ENABLED: true,
     DEMO_ENABLED: true,
   };
@@ -39,7 +40,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
   const page = await openConsole(t);
   const follow = async (name: string): Promise<void> => {
     await reach(page, page.getByRole("link", { name, exact: true }));
-    await page.keyboard.press("Enter");
+    await pressEnter(page);
   };
   /** Waits until the focus has returned to this button, as it should when a dialog closes. */
   const backAt = (name: string) =>
@@ -51,7 +52,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
       await open(page, "New sequence");
       await write(page, "Prefix", "INV");
       await reach(page, page.getByText("More settings"));
-      await page.keyboard.press("Enter");
+      await pressEnter(page);
       await write(page, "First number", "4711");
       await page.getByText(`INV${year}-4711`).waitFor();
       await requireAccessible(t, page, "the form of a sequence");
@@ -133,7 +134,8 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     ]) {
       await page.getByText(line).waitFor();
     }
-    await page.getByText("Columns and rows").press("Enter");
+    await page.getByText("Columns and rows").focus();
+    await pressEnter(page);
     await write(page, "Void", "Status=void");
     await page.getByText("to be voided: INV2017-4713").waitFor();
     const series = page.getByRole("table", { name: "Numbers to import" }).getByRole("row", { name: /INV2019/ });
@@ -184,7 +186,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
       await follow("Numbers");
       await until(async () => (await page.title()) === "Numbers · Folio");
       await write(page, "A number or a document", `INV${year}-4711`);
-      await page.keyboard.press("Enter");
+      await pressEnter(page);
       await page.getByText(/^Drawn on .* for invoice-1\.$/).waitFor();
       await reach(page, page.getByLabel("From", { exact: true }));
       await page.keyboard.type(`0101${year}`);
@@ -209,7 +211,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
       await follow("Cluster");
       await page.getByText(/no backup has been taken/).waitFor();
       await reach(page, page.getByText("Runbook"));
-      await page.keyboard.press("Enter");
+      await pressEnter(page);
       await page.getByText(/no good folio backup for two days/).waitFor();
       await open(page, "New key");
       await write(page, "Name", "erp");
@@ -262,7 +264,7 @@ t.test("every console page can be used with the keyboard alone", { skip: noBrows
     await page.getByRole("button", { name: "Void" }).waitFor();
     await page.keyboard.press("Tab");
     await backAt("Skip to the content");
-    await page.keyboard.press("Enter");
+    await pressEnter(page);
     await page.locator("main:focus").waitFor();
     await open(page, "Void");
     await write(page, "Reason", "only a test");

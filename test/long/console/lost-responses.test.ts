@@ -2,20 +2,16 @@ import type { Route } from "playwright-core";
 import t from "tap";
 import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { forceReset } from "../../console/gestures.js";
 import { lossyProxyTo } from "../../console/lossy-proxy.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
 
 const UNKNOWN = "This may have gone through.";
 
-/** Rejects a reservation's idempotency key, as nodes up to 0.15.0 do. */
-function asOlderNode(route: Route): Promise<void> {
+/** Rejects a reservation's idempotency key, as a cluster does that remembers too many. */
+function withoutRoomForKeys(route: Route): Promise<void> {
   if (route.request().headers()["idempotency-key"] === undefined) return route.continue();
-  return route.fulfill({ status: 400, json: { code: "VALIDATION_ERROR", errors: [{ field: "idempotency-key" }] } });
-}
-
-function withoutResetKeys(route: Route): Promise<void> {
-  if (route.request().postDataJSON().reset_key === undefined) return route.continue();
-  return route.fulfill({ status: 400, json: { code: "VALIDATION_ERROR", errors: [{ field: "reset_key" }] } });
+  return route.fulfill({ status: 503, json: { code: "NOT_EXECUTED", errors: [{ field: "idempotency-key" }] } });
 }
 
 t.test("a second click after a lost response leaves one effect", { skip: noBrowser }, async (t) => {
@@ -77,7 +73,7 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await openSequence("R");
     await press("Reserve");
     await submitAndLose("Reserve", /reservations$/);
-    await page.route("**/reservations", asOlderNode, { times: 1 });
+    await page.route("**/reservations", withoutRoomForKeys, { times: 1 });
     await submit("Send again");
     await see("The retry failed");
     await submit("Send again");
@@ -85,9 +81,9 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     t.has(await status("R"), { reserved: 1 });
   });
 
-  await t.test("an older node reserves without a key, so the page shows the state instead of a retry", async (t) => {
+  await t.test("after a reservation without a key, the page shows the state instead of a retry", async (t) => {
     await openSequence("O");
-    await page.route("**/reservations", asOlderNode);
+    await page.route("**/reservations", withoutRoomForKeys);
     await press("Reserve");
     await submit("Reserve");
     await see("O-0001 is reserved for");
@@ -113,7 +109,7 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     await press("Set the next number");
     await field("Next number").fill("1");
     await field("Reason").fill("test numbers");
-    await dialog.getByLabel("Force it").check();
+    await forceReset(dialog);
     await submitAndLose("Set number", /reset$/);
     await callRest("POST", "/next", { prefix: "K" });
     await Promise.all([page.waitForResponse(/reset$/), submitAndLose("Send again", /reset$/)]);
@@ -128,38 +124,6 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     t.equal(await warning("a draw for D").count(), 0, "its form was closed");
     await warning("a reservation").getByText("Dismiss").click();
     t.equal(await page.getByText(UNKNOWN).count(), 0);
-  });
-
-  await t.test("on an older cluster, a forced reset shows the counter again, and force is unticked", async (t) => {
-    await page.route("**/reset", withoutResetKeys);
-    await openSequence("A");
-    await callRest("POST", "/batch", { prefix: "A", count: 5 });
-    await press("Set the next number");
-    await field("Next number").fill("2");
-    await field("Reason").fill("test numbers");
-    await dialog.getByLabel("Force it").check();
-    await submitAndLose("Set number", /reset$/);
-    await see("Now: A-0002");
-    await callRest("POST", "/next", { prefix: "A" });
-    await submit("Set number");
-    await see("requires force");
-    await see("Now: A-0003");
-    t.notOk(await dialog.getByLabel("Force it").isChecked());
-    t.same(await kinds("A"), ["configured", "drawn", "reset", "drawn"]);
-  });
-
-  await t.test("a reset isn't offered again if the counter can't be read", async (t) => {
-    await dialog.getByLabel("Force it").check();
-    await page.route("**/reset", async (route) => {
-      await page.route("**/status/A*", (read) => read.abort());
-      await withoutResetKeys(route);
-    });
-    await submitAndLose("Set number", /reset$/);
-    t.equal(await dialog.getByRole("button", { name: "Set number" }).count(), 0);
-    await page.unrouteAll();
-    await submit("Show the current state");
-    await dialog.waitFor({ state: "detached" });
-    await page.locator(".figures").getByText("A-0002").waitFor();
   });
 
   for (const [prefix, write, path, next] of [
@@ -178,12 +142,14 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
     });
   }
 
-  await t.test("a lost rejection doesn't let a new sequence overwrite an existing one", async (t) => {
+  await t.test("a second click doesn't let a new sequence overwrite an existing one", async (t) => {
     await openSequence("OLD");
     await fillNewSequence("OLD");
-    await submitAndLose("Create the sequence", /\/OLD$/);
-    await submit("Create the sequence");
-    await dialog.getByText(UNKNOWN).waitFor({ state: "detached" });
+    for (const _click of [1, 2]) {
+      await submit("Create the sequence");
+      await dialog.getByText("Working").waitFor({ state: "detached" });
+      await dialog.getByText("OLD already exists.").waitFor();
+    }
     t.same(await kinds("OLD"), ["configured"]);
     await submit("Cancel");
   });

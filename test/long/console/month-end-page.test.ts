@@ -154,6 +154,7 @@ t.test("a bookkeeper closes the month of three tenants in the console", { skip: 
     await callRest("POST", "/next", { prefix: "acme:INV" });
     await page.evaluate("window.print = () => undefined");
     await press("Print 3 reports");
+    await page.locator(".sheets").waitFor({ state: "attached" });
     await page.emulateMedia({ media: "print" });
     const printed = await page.locator("body").innerText();
     await shoot("printed-reports");
@@ -488,7 +489,7 @@ t.test("an import of one month's list only reads that month", { skip: noBrowser 
 
 t.test("empty reports can be left out of the month's end", { skip: noBrowser }, async (t) => {
   const { world, callRest, make, page, signIn, press, invoices } = await openConsole(t);
-  await callRest("POST", "/sequences/CN", { per_tenant: true });
+  await callRest("POST", "/sequences/CN", { per_tenant: true, tenant_required: false });
   await invoices("acme", 2, 2);
   await invoices("globex", 1, 0);
   world.apply(voided("globex:INV", 1));
@@ -501,5 +502,6 @@ t.test("empty reports can be left out of the month's end", { skip: noBrowser }, 
   const [saved] = await Promise.all([page.waitForEvent("download"), press("Save 2 files for the auditor")]);
   t.match(await folio(["verify", await saved.path(), "-o", "table"]), { code: 0, stdout: /All 2 files are valid/ });
   await press("Print 2 reports");
+  await page.locator(".sheets").waitFor({ state: "attached" });
   t.match(await page.locator(".sheets > *").allTextContents(), [/acme:INV/, /globex:INV/]);
 });

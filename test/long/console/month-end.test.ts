@@ -80,7 +80,7 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
     await press("Void");
     await callRest("POST", "/confirm", { prefix: "b:INV", full_number: "I-62" });
     await submit("Void", "it looks lost");
-    await dialog.getByText("I-62 has been confirmed or voided in the meantime").waitFor();
+    await dialog.getByText("I-62 has become confirmed in the meantime").waitFor();
     await press("Cancel");
     t.match((await callRest("GET", "/periods/b:INV/report?period=2026-10")).body, { unconfirmed: 0, void: 0 });
   });

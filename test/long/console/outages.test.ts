@@ -156,7 +156,7 @@ t.test("every page says what state the cluster is in", { skip: noBrowser }, asyn
     await header(/^Healthy/);
     await until(
       () =>
-        page.evaluate<boolean>(`["findings", "dashboard", "report-text", "samples", "shop-views"].every((name) =>
+        page.evaluate<boolean>(`["findings", "dashboard", "month-end-page", "report-text", "samples", "shop-views"].every((name) =>
       performance.getEntriesByName(new URL(name + ".js", location.href).href).length > 0)`),
       { limitMs: STEP_TIMEOUT_MS },
     );

@@ -1,7 +1,8 @@
-import type { Page } from "playwright-core";
+import type { Page, Route } from "playwright-core";
 import t, { type Test } from "tap";
-import { until, within } from "../../cluster/harness/wait.js";
+import { until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { enterTwice, returnToTab } from "../../console/gestures.js";
 import { reach, requireAccessible } from "../../console/keyboard.js";
 import { openTill } from "../../console/till.js";
 
@@ -69,6 +70,16 @@ async function typist(page: Page) {
   };
 }
 
+/** Holds the request that `act` causes, and returns a function that lets it go on. */
+async function holdRequest(page: Page, url: string, act: () => Promise<void>): Promise<() => Promise<void>> {
+  const held: Route[] = [];
+  // The browser intercepts nothing until this resolves, so an earlier request would pass.
+  await page.route(url, (route) => held.push(route), { times: 1 });
+  await act();
+  await until(() => held.length > 0, { what: `a request to ${url}`, limitMs: STEP_TIMEOUT_MS });
+  return async () => await held[0]?.continue();
+}
+
 t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
   const page = await (await openBrowser(t)).newPage();
   page.setDefaultTimeout(STEP_TIMEOUT_MS);
@@ -90,6 +101,11 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
       () => undefined,
     );
     t.same(await cart(), lines);
+  };
+  /** Keeps the list as it is, as if its next reading were still to come. */
+  const freezeList = async (t: Test) => {
+    await page.route("**/api/inventory?*", (route) => route.abort());
+    t.teardown(() => page.unroute("**/api/inventory?*"));
   };
   /** Each step starts on a new page, with an empty cart. */
   const step = (name: string, run: (t: Test) => Promise<void>) =>
@@ -116,7 +132,8 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
     await button("Next customer").click();
     await Promise.all([scan(BARCODE), scan(BARCODE), scan("A")]);
     await see("Sell for 5.00");
-    t.equal(await isTyping(), false, "no field has the focus, so a phone's keyboard stays closed");
+    await add("Television");
+    t.equal(await isTyping(), false, "a click leaves the fields alone, so a phone's keyboard stays closed");
   });
 
   await step("neither a slow scanner nor a second Enter presses the focused button", async (t) => {
@@ -139,7 +156,8 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
     await cartHas(t, "2 Television", "4 Pen");
     await quantity("Television").fill("");
     await scan(BARCODE);
-    await cartHas(t, "2 Television", "5 Pen");
+    await cartHas(t, " Television", "5 Pen");
+    await quantity("Television").fill("2");
     await search("kettle", 1);
     await scan("CAM 1/b");
     await see("Sell for 1,210.00");
@@ -223,6 +241,7 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
   await step("a held Enter doesn't accept a new price", async (t) => {
     await search("mug 64", 1);
     await add("Mug 64");
+    await freezeList(t);
     await setPrice("M-64", 16);
     await button("Sell for 12.50").focus();
     await hit(...ENTER);
@@ -277,11 +296,7 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
     await button("Dismiss").click();
     await unknown.waitFor({ state: "detached" });
 
-    const held = new Promise<() => Promise<void>>((hold) => {
-      void page.route("**/inventory/updates", (route) => hold(() => route.continue()), { times: 1 });
-    });
-    await button("Sell for 502.00").click();
-    const release = await within("the sale's request", held, STEP_TIMEOUT_MS);
+    const release = await holdRequest(page, "**/inventory/updates", () => button("Sell for 502.00").click());
     await scan("CAM 1/b");
     const busy = page.getByText("Camera wasn't added, because a sale hadn't been confirmed yet.");
     await busy.waitFor();
@@ -307,6 +322,114 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
     await reach(page, button("Sell for 524.00"));
     await hit(...ENTER);
     await sold.getByText("12 × Pen").waitFor();
+  });
+
+  const paste = async (text: string) => {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
+    await page.keyboard.press("ControlOrMeta+V");
+    await hit(...ENTER);
+  };
+  for (const [how, enter] of [
+    ["pasted", paste],
+    ["typed slowly", (text: string) => type(text, 900)],
+  ] as const) {
+    await step(`an id goes to the search field, whichever button has the focus: ${how}`, async (t) => {
+      await add("Television");
+      const buttons = [/^Add Television/, /^Sell for/, /^Remove Television/, /^Empty the cart/, /^Next$/];
+      for (const [place, name] of buttons.entries()) {
+        await page.getByRole("button", { name }).focus();
+        await enter("17");
+        await cartHas(t, "1 Television", `${place + 1} Soap`);
+      }
+      t.same(sales, []);
+    });
+  }
+
+  await step("Enter ends a quantity, so the next id isn't appended to it", async (t) => {
+    await add("Television");
+    await quantity("Television").click();
+    await page.keyboard.press("ControlOrMeta+A");
+    await type("2", 150);
+    await type("17", 150);
+    await cartHas(t, "2 Television", "1 Soap");
+  });
+
+  await step("an invalid quantity blocks the sale, and says why", async (t) => {
+    await add("Television");
+    for (const text of ["0", "1.5", "-1", "", "1000000"]) {
+      await quantity("Television").fill("2");
+      await quantity("Television").fill(text);
+      await quantity("Television").blur();
+      await see("Enter a whole number from 1");
+      t.same([await cart(), await button("Correct the quantity").isDisabled()], [[`${text} Television`], true], text);
+    }
+    await shows("invalid-quantity", page.getByRole("alert"));
+    await quantity("Television").fill("2");
+    await button("Sell for 1,000.00").click();
+    await sold.getByText("2 × Television").waitFor();
+  });
+
+  await step("a cart can't be sold while a scan is being looked up", async (t) => {
+    await add("Television");
+    const release = await holdRequest(page, "**/inventory/17", () => scan("17"));
+    t.ok(await button("Adding …").isDisabled());
+    await release();
+    await button("Sell for 503.00").click();
+    await sold.getByText("Total 503.00").waitFor();
+  });
+
+  await step("each click on Add counts, but a repeated Enter on Sell doesn't dismiss the summary", async (t) => {
+    await button("Add Television to the cart").dblclick();
+    await button("Sell for 1,000.00").focus();
+    await enterTwice(page, () => button("Next customer").focus());
+    t.equal(await sold.getByText("2 × Television").count(), 1);
+  });
+
+  await step("an open search shows another till's sale", async (t) => {
+    await search("mug 63", 1);
+    await store.call("POST", "/v1/store/inventory/updates", {
+      productId: "M-63",
+      delta: -9,
+      version: 1,
+      idempotencyKey: "x",
+    });
+    await t.resolves(see("M-63 · 430 left"));
+  });
+
+  await step("a store that rejects the page's address says why", async (t) => {
+    await page.route("**/api/**", async (route) => {
+      const headers = { ...route.request().headers(), host: "folio.example" };
+      await route.fulfill({ response: await route.fetch({ headers }) });
+    });
+    t.teardown(() => page.unrouteAll({ behavior: "ignoreErrors" }));
+    t.match(await page.locator("header label").textContent(), "because the Host header is not localhost");
+  });
+
+  await step("the till says that its key isn't valid, and keeps a valid one after a reload", async (t) => {
+    await add("Television");
+    await page.route("**/api/**", (route) =>
+      route.request().headers()["x-api-key"] === "right"
+        ? route.continue({ headers: { ...route.request().headers(), "x-api-key": "demo" } })
+        : route.fulfill({ status: 401, json: { code: "unauthorized" } }),
+    );
+    t.teardown(() => page.unroute("**/api/**"));
+    await returnToTab(page);
+    await button("Sell for 500.00").click();
+    await see("Not sold. The till needs a valid API key.");
+    const key = page.locator("[type=password]");
+    for (const text of ["wrong", "€"]) {
+      await key.fill(text);
+      await key.blur();
+      await page.reload();
+      await see("This key isn't valid.");
+    }
+    await shows("wrong-key", page.getByText("Not sold."));
+    await key.fill("right");
+    await key.blur();
+    await see("Connected to central stock.");
+    await page.reload();
+    await t.resolves(see("Connected to central stock."));
   });
 
   await step("the field for the key gets what is scanned", async (t) => {
@@ -343,6 +466,7 @@ t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
 
   await step("a new price is shown first, for a product in an open search", async (t) => {
     await search("mug 68", 1);
+    await freezeList(t);
     await setPrice("M-68", 11);
     await add("Mug 68");
     await asksAgain(t, "M-68", "12.50", "11.00");

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import t, { type Test } from "tap";
 import { FolioOrders } from "../../../src/shop/client/folio-orders.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { lossyProxyTo } from "../../console/lossy-proxy.js";
@@ -10,8 +10,9 @@ import { WOOCOMMERCE } from "../../shop/product-exports.js";
 
 t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t, {
-    env: { ORDERS_ENABLED: "true", ORDERS_CURRENCY: "USD", ELECTION_TIMEOUT_MS: "3000" },
+    env: { ...DEFAULT_CREATION, ORDERS_ENABLED: "true", ORDERS_CURRENCY: "USD", ELECTION_TIMEOUT_MS: "3000" },
   });
+  await defineSequences(cluster, "INV");
   const shop = new FolioOrders({ servers: [cluster.rest(1)], apiKey: ADMIN_KEY });
   const proxy = await lossyProxyTo(t, cluster.rest(1));
   const page = await (await openBrowser(t)).newPage();
@@ -158,7 +159,7 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await fill("Invoice or credit note", invoiceNumber);
     await press("Show");
     await page.getByText("refunded").waitFor({ state: "detached" });
-    await see("1 × book");
+    await see("1 × Tea book");
     await send("POST", "void", { prefix: "INV", full_number: invoiceNumber, reason: "a test" });
     await visit(`numbers?q=${invoiceNumber}`);
     await see("The invoice of order 2");

@@ -25,7 +25,7 @@ t.test("the console asks before a count that the stores' shares come on top of",
   const dialog = page.getByRole("dialog");
   const save = () => dialog.getByRole("button", { name: "Save" }).click();
 
-  // The list of a search isn't refreshed, so it doesn't have the share.
+  // The list of a search isn't polled, so it doesn't have the share.
   await page.goto(`http://${HOST}:${restPort}/console/#/stock?search=SKU-001&key=${ADMIN_KEY}`);
   const open = page.getByRole("button", { name: /^Count / });
   await open.waitFor();
@@ -42,4 +42,17 @@ t.test("the console asks before a count that the stores' shares come on top of",
   await save();
   await page.getByText(/6 are available\. .*so the total is 10\./).waitFor();
   t.same(counts, [6], "nothing was sent before the question was answered");
+
+  await page.getByText("folio stock allot STORE PRODUCT QUANTITY").waitFor();
+  await camera(page)("stock-with-shares");
+  await page.getByRole("button", { name: "Import a list" }).click();
+  const buffer = Buffer.from("SKU,Stock\nSKU-001,20\nSKU-002,20\n");
+  await page.getByLabel("Drop a list").setInputFiles({ name: "stock.csv", mimeType: "text/csv", buffer });
+  await dialog.getByLabel("Also update existing products").check();
+  await dialog.getByText(/^Warning: for SKU-001, the stores' shares \(4\) come on top .* the total is 24$/).waitFor();
+  await camera(page)("import-with-shares");
+  t.equal(
+    await dialog.getByLabel("My quantities leave out the stores' shares").and(page.locator(":invalid")).count(),
+    1,
+  );
 });

@@ -4,7 +4,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/node/embedded/start-node.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { requireAccessible } from "../../console/keyboard.js";
+import { pressEnter, requireAccessible } from "../../console/keyboard.js";
 
 const HOST = "127.0.0.1";
 const ADMIN_KEY = "a-key-of-administrators";
@@ -12,7 +12,7 @@ const ADMIN_KEY = "a-key-of-administrators";
 t.test("tenants and restricted keys in the console", { skip: noBrowser }, async (t) => {
   const { rest, peer } = (await freePorts(1, HOST))(1);
   const pages = { ORDERS_ENABLED: true, DEMO_ENABLED: true };
-  const settings = { PORT: rest, PEER_PORT: peer, HOST, ADMIN_API_KEYS: ADMIN_KEY, ...pages };
+  const settings = { PORT: rest, PEER_PORT: peer, HOST, ADMIN_API_KEYS: ADMIN_KEY, AUTO_CREATE: true, ...pages };
   const node = await startNode({ dataDir: t.testdir(), settings });
   t.teardown(() => node.close());
   const call = async (path: string, body?: object) => {
@@ -71,7 +71,7 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await link("INV").click();
     await button("Settings").click();
     await page.getByLabel("Each tenant gets its own copy").check();
-    await page.getByLabel("Only tenants that have been added can draw").check();
+    t.ok(await page.getByLabel("Only tenants that have been added can draw").isChecked(), "that is the default");
     await submit("Change INV", "Save");
     await see("Only tenants that have been added can draw.");
     t.has(await call("config/INV"), { per_tenant: true, tenant_required: true });
@@ -204,7 +204,8 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     await link("a-acme-59").waitFor();
     await page.keyboard.press("ArrowDown");
     await page.keyboard.press("Enter");
-    await button("a-acme-59: switch tenant").press("Enter");
+    await button("a-acme-59: switch tenant").focus();
+    await pressEnter(page);
     await page.getByLabel("Find a tenant").pressSequentially("acme");
     await link("acme").waitFor();
     await page.keyboard.press("Enter");

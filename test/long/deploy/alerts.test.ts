@@ -34,6 +34,7 @@ const HEALTHY: Series = {
   'raft_cluster_healthy{job="folio",instance="a"}': `1x${STEPS}`,
   'raft_node_ready{job="folio",instance="a"}': `1x${STEPS}`,
   'raft_node_ready{job="folio",instance="b"}': `1x${STEPS}`,
+  'draws_paused{job="folio",instance="a"}': `0x${STEPS}`,
   'process_start_time_seconds{job="folio",instance="a"}': `1x${STEPS}`,
   'unprotected_access{job="folio",instance="a",to="draws"}': `0x${STEPS}`,
   'raft_term{job="folio",instance="a"}': `7x${STEPS}`,
@@ -79,6 +80,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       'draws_possible{job="folio",instance="b"}': `1 0x${STEPS}`,
     },
   },
+  FolioDrawsPaused: { series: { 'draws_paused{job="folio",instance="a"}': `0 1x${STEPS}` } },
   FolioNoLeader: { series: { 'raft_cluster_healthy{job="folio",instance="a"}': `1 0x${STEPS}` } },
   FolioStateDiverged: {
     series: { 'raft_state_divergence_total{job="folio",instance="a",what="rows"}': `0 1x${STEPS}` },

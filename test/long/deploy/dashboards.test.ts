@@ -7,7 +7,7 @@ import { stringify } from "yaml";
 import { registerCertificateGauge } from "../../../src/node/telemetry/metrics/scraped.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
-import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster, WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import {
   MONITORING,
@@ -141,7 +141,7 @@ async function firing(prometheus: Prometheus): Promise<readonly string[]> {
 }
 
 t.test("every panel has data, and alerts fire when nodes are down", { skip: noPrometheus }, async (t) => {
-  const cluster = await inProcessCluster(t);
+  const cluster = await inProcessCluster(t, { env: WITH_SAMPLES });
   const stock = await measuredStock(t);
   const targets = [...cluster.ids.map((id) => new URL(cluster.rest(id)).host), stock.target];
   const prometheus = await startPrometheus(t, { targets, rules: await impatientRules(t) });

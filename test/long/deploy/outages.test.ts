@@ -7,9 +7,16 @@ import type { Finding } from "../../../src/doctor/diagnose.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { commandEnvironment } from "../../cli/harness/in-process.js";
 import { deployment } from "../../cluster/harness/deployment.js";
-import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-version.js";
+import { commandOfVersion, hasCommit, LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { ADMIN_KEY, agreedLeader, HOST, realCluster, untilArchived } from "../../cluster/harness/real-cluster.js";
+import {
+  ADMIN_KEY,
+  agreedLeader,
+  HOST,
+  realCluster,
+  untilArchived,
+  WITH_SAMPLES,
+} from "../../cluster/harness/real-cluster.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
 import { type Phase, pages, pagesNobody, type Scrape, scrape, scrapeSettled } from "../../deploy/monitoring/paging.js";
 import { noPrometheus } from "../../deploy/monitoring/prometheus.js";
@@ -19,7 +26,6 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 // that a critical alert fires, and `pagesNobody` that none does. Both take phases of [scrape, seconds for which it
 // lasts].
 
-const VERSION_0_11 = "825b8bbd";
 const ALL = [1, 2, 3];
 /** Turns off automatic rejoining. The short deadline makes draws fail quickly while there is no leader. */
 const PLAIN = { AUTO_REJOIN: "false", JOIN: "", REQUEST_DEADLINE_MS: "2000" };
@@ -185,6 +191,7 @@ t.test("a full disk fires a critical alert, before and after the node exits", { 
     GRPC_PORT: `${grpc}`,
     PEER_PORT: `${peer}`,
     DATA_DIR: dataDir,
+    SEQUENCES_FILE: WITH_SAMPLES.SEQUENCES_FILE,
     ADMIN_API_KEYS: ADMIN_KEY,
   };
   // Only the node sees this disk, and it disappears with the node.
@@ -222,12 +229,14 @@ t.test("a full disk fires a critical alert, before and after the node exits", { 
 });
 
 t.test(
-  "no critical alert fires for a killed leader, one node that stays down, or a rolling upgrade from 0.11.0",
-  { skip: skip || (!hasCommit(VERSION_0_11) && "this checkout has no history") },
+  "no critical alert fires for a killed leader, one node that stays down, or a rolling upgrade from the last release",
+  { skip: skip || (!hasCommit(LAST_RELEASE.commit) && "this checkout has no history") },
   async (t) => {
     let isUpgraded = false;
     // Each node needs its own process. In this one, scraping and `doctor` could hold up the leader's heartbeats.
-    const cluster = await realCluster(t, { command: () => (isUpgraded ? undefined : commandOfVersion(VERSION_0_11)) });
+    const cluster = await realCluster(t, {
+      command: () => (isUpgraded ? undefined : commandOfVersion(LAST_RELEASE.commit)),
+    });
     const origins = cluster.ids.map((id) => cluster.rest(id));
     const phases: Phase[] = [[await scrapeSettled(origins), 180]];
     const restart = async (id: number, signal: NodeJS.Signals) => {
@@ -243,11 +252,9 @@ t.test(
       phases.push([await scrapeSettled(origins), 180]);
     };
     await restart(await agreedLeader(cluster), "SIGKILL");
-    t.notMatch([...(phases[0]?.[0].keys() ?? [])].join(), "draws_possible", "0.11.0 lacks the metric");
     isUpgraded = true;
     for (const id of cluster.ids) await restart(id, "SIGTERM");
     await restart(await agreedLeader(cluster), "SIGTERM");
-    t.match([...(phases.at(-1)?.[0].keys() ?? [])].join(), "draws_possible", "the upgraded nodes have the metric");
     await pagesNobody(t, phases, "no critical alert fires");
   },
 );

@@ -23,9 +23,11 @@ const DEFAULTS = {
   starts: "",
 };
 
-/** What `folio recover` of 0.14.0 prints about a volume whose log ends at this term and index. */
-const log = (term: number, index: number, cluster = "aa") =>
-  `node N, voter in cluster ${cluster} (members: 3)\nlog ends at entry ${index} of term ${term}; newest term known: 9\n`;
+/** The output of `folio recover` for a volume whose log ends at this term and index. */
+const log = (term: number, index: number, { cluster = "aa", isSuspect = false, others = "" } = {}) =>
+  `@log cluster=${cluster} kind=voter term=${term} index=${index} suspect=${isSuspect} others=${others}\n` +
+  `log ends at entry ${index} of term ${term}; newest term known: 9\n`;
+const DAMAGED = "@failed other proven=true\nfolio: damaged\n";
 
 /** Fakes a Helm release. @param volumes what `folio recover` prints about the volumes of nodes 1, 2, … */
 function release(t: Test, volumes: readonly string[], state: Partial<typeof DEFAULTS> = {}) {
@@ -44,25 +46,26 @@ function release(t: Test, volumes: readonly string[], state: Partial<typeof DEFA
 }
 
 t.test("recover.sh takes the current cluster's newest log, and moves all other data aside", async (t) => {
-  const { run } = release(t, [log(2, 900), log(10, 100), log(10, 99), log(50, 5000, "bb"), log(1, 10)]);
+  const { run } = release(t, [log(2, 900), log(10, 100), log(10, 99), log(50, 5000, { cluster: "bb" }), log(1, 10)]);
   // The fake records each change: "scale N" sets the number of pods, "recover N" recovers node N's volume, and "aside
   // N" moves its data aside.
   const changes = ["scale 0", "recover 2", "aside 1", "aside 3", "aside 4", "aside 5", "scale 3"];
   t.match(await run(), { code: 0, changes });
   t.equal((await run(`${RECOVER} folio-3`)).changes[1], "recover 3", "a named pod is taken instead");
-  const suspect = release(t, [`${log(2, 20)}- so it may issue duplicate numbers\n`, log(2, 10), "folio: damaged\n"]);
+  const suspect = release(t, [log(2, 20, { isSuspect: true }), log(2, 10), DAMAGED]);
   t.equal((await suspect.run()).changes[1], "recover 2", "suspect and damaged data are passed over");
 });
 
-t.test("recover.sh decides by the data of today's image, whatever its sentences say", async (t) => {
-  const misleading = `${log(99, 99, "cc")}folio: it is in use, may issue duplicate numbers, so unset BACKUP_TO\n`;
+t.test("recover.sh decides by the data, whatever the sentences say", async (t) => {
+  const misleading = "folio: it is in use, may issue duplicate numbers, so unset BACKUP_TO\n";
   const data = (term: number, index: number, isSuspect = false, cluster = "aa") =>
-    `@log cluster=${cluster} kind=voter term=${term} index=${index} suspect=${isSuspect} others=\n${misleading}`;
-  const volumes = [data(11, 1, true), data(10, 99), data(10, 100), data(50, 1, false, "bb"), "@failed other\nBlah\n"];
+    log(term, index, { cluster, isSuspect }) + misleading;
+  const volumes = [data(11, 1, true), data(10, 99), data(10, 100), data(50, 1, false, "bb"), DAMAGED];
   t.equal((await release(t, volumes).run()).changes[1], "recover 3");
   for (const [survey, output] of [
     ["@failed in-use\nBlah\n", /still uses data-folio-2/],
     ["@failed archive\nBlah\n", /archive can't be read.*Node 2 Blah/],
+    ["@failed other\nBlah\n", /data-folio-2 could not be read/],
     ["folio: a warning\nwas killed or did not start\n", /data-folio-2 could not be read/],
   ] as const) {
     t.match(await release(t, [data(1, 1), survey]).run(), { code: 2, changes: ["scale 0", "scale 3"], output });
@@ -78,7 +81,7 @@ t.test("recover.sh only goes on without an unreadable volume if another pod is n
 });
 
 t.test("the preview warns if a majority still has its data, and suggests backing up a learner", async (t) => {
-  const first = `${log(2, 10)}- Members 2 (b:7070), 3 (c:7070), 10000 (d:7070) are permanently removed\n`;
+  const first = log(2, 10, { others: "2,3,10000" });
   const { output } = await release(t, [first, log(2, 9)], { learners: "folio-learner-a" }).run(RECOVER, "no");
   t.match(output, /majority of the voters still has its data.*exec folio-learner-a -- folio backup.*Type "yes"/s);
   t.notMatch((await release(t, [first, "", "", log(1, 5)]).run(RECOVER, "no")).output, "Warning");
@@ -106,10 +109,10 @@ t.test("when in doubt, recover.sh changes no data and starts the nodes again", a
       { stuck: "folio-2 on the machine b" },
     ],
     [/six minutes.*wait.*out-of-service.*Only if.*delete pvc\/data-folio-2/s, [one, one], { unmountable: "2" }],
-    [/still uses data-folio-2/, [one, "folio: /data is in use: stop the node\n"]],
+    [/still uses data-folio-2/, [one, "@failed in-use\n"]],
     [/data-folio-2 could not be read/, [one, "was killed or did not start\n"]],
-    [/archive can't be read/, [one, "folio: unset BACKUP_TO\n"]],
-    [/different clusters/, [one, log(3, 20, "bb")]],
+    [/archive can't be read/, [one, "@failed archive\n"]],
+    [/different clusters/, [one, log(3, 20, { cluster: "bb" })]],
     [/no usable data/, ["", "", "", one]],
     [/folio-4, but statefulset\/folio has only 3 pods/, [one, "", "", log(2, 11)]],
   ] as const;
@@ -146,7 +149,7 @@ t.test("after a failure halfway, the nodes stay stopped until the printed comman
   const failed = await run();
   t.match(failed, { code: 1, changes: ["scale 0", "recover 2"] });
   write("code", "0");
-  write("survey-2", log(3, 11, "bb"));
+  write("survey-2", log(3, 11, { cluster: "bb" }));
   const resume = failed.output.split("and run: ").at(-1);
   t.match(await run(resume, "no"), { code: 2, changes: ["scale 0"] });
   t.match(await run(resume), { code: 0, changes: ["scale 0", "recover 2", "aside 1", "scale 5"] });

@@ -6,7 +6,7 @@ import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.
 import { writeLog } from "../../../src/raft/offline/stores.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { backUp, createDataDir } from "../../cli/harness/single-node.js";
-import { hasCommit, programOfVersion, readAt } from "../../cluster/harness/earlier-version.js";
+import { hasCommit, LAST_RELEASE, programOfVersion, readAt } from "../../cluster/harness/earlier-version.js";
 import { WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { Terminal } from "../../deploy/terminal.js";
 import { root } from "../../docs/page.js";
@@ -14,10 +14,7 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 
 // Runs compose.sh against a fake docker, on what the real commands print about real data folders.
 
-/** 0.14.0, the last release whose scripts read sentences and whose commands print no data. */
-const OLDER = "2bdd0ff4";
-/** 0.15.0, whose commands report a system error like damage. */
-const WITHOUT_PROOF = "f2b3fb2b";
+const OLDER = LAST_RELEASE.commit;
 const skip = !hasCommit(OLDER) && "this checkout lacks the history";
 const RECOVER = "recover --safety-distance 10";
 
@@ -88,34 +85,38 @@ async function compose(t: Test, line: string, printed: readonly Printed[], commi
   return (await new Terminal(t, folder, "PATH=$PWD:$PATH").attempt(`cluster/compose.sh ${line}`, "no\n")).output;
 }
 
-t.test("the same survivor is chosen whatever the wording, and with 0.14.0's script or image", { skip }, async (t) => {
-  const volumes: Volume[] = [
-    { term: 11, index: 40, isSuspect: true },
-    { term: 2, index: 30 },
-    { term: 10, index: 9 },
-    { term: 10, index: 12 },
-  ];
-  const [current, earlier]: [Printed[], Printed[]] = [[], []];
-  for (const [place, data] of volumes.entries()) {
-    const { stores, line } = await volume(t, place + 1, data);
-    await closeStores(stores);
-    current.push(await today(line));
-    earlier.push(older(line));
-  }
-  // Each volume is a better survivor than those before it.
-  for (const count of [2, 4]) {
-    const [printed, printedEarlier] = [current.slice(0, count), earlier.slice(0, count)];
-    const output = await compose(t, RECOVER, printed);
-    const withOlderImage = await compose(t, RECOVER, printedEarlier);
-    for (const shown of [output, withOlderImage, await compose(t, RECOVER, printed.map(reworded))]) {
-      t.match(shown, `only the data of folio-${count},`);
-      t.equal(shown.includes("a majority of the voters still has its data"), count > 2);
+t.test(
+  "the same survivor is chosen whatever the wording, and with the last release's script or image",
+  { skip },
+  async (t) => {
+    const volumes: Volume[] = [
+      { term: 11, index: 40, isSuspect: true },
+      { term: 2, index: 30 },
+      { term: 10, index: 9 },
+      { term: 10, index: 12 },
+    ];
+    const [current, earlier]: [Printed[], Printed[]] = [[], []];
+    for (const [place, data] of volumes.entries()) {
+      const { stores, line } = await volume(t, place + 1, data);
+      await closeStores(stores);
+      current.push(await today(line));
+      earlier.push(older(line));
     }
-    if (count < volumes.length) continue;
-    t.equal(output, await compose(t, RECOVER, printed, OLDER));
-    t.equal(withOlderImage, await compose(t, RECOVER, printedEarlier, OLDER));
-  }
-});
+    // Each volume is a better survivor than those before it.
+    for (const count of [2, 4]) {
+      const [printed, printedEarlier] = [current.slice(0, count), earlier.slice(0, count)];
+      const output = await compose(t, RECOVER, printed);
+      const withOlderImage = await compose(t, RECOVER, printedEarlier);
+      for (const shown of [output, withOlderImage, await compose(t, RECOVER, printed.map(reworded))]) {
+        t.match(shown, `only the data of folio-${count},`);
+        t.equal(shown.includes("a majority of the voters still has its data"), count > 2);
+      }
+      if (count < volumes.length) continue;
+      t.equal(output, await compose(t, RECOVER, printed, OLDER));
+      t.equal(withOlderImage, await compose(t, RECOVER, printedEarlier, OLDER));
+    }
+  },
+);
 
 t.test("a survey that fails gives its cause as data", { skip }, async (t) => {
   const { stores, line } = await volume(t, 1, { term: 1, index: 1 });
@@ -135,7 +136,8 @@ t.test("no survivor is chosen while a volume that may have the newest log couldn
   const withoutArchive = await today(line, { BACKUP_TO: join(temporaryFolder(t), "unmounted") });
   const killed: Printed = ["", "was killed or did not start\n"];
   const crashed: Printed = ["", "RangeError: Array buffer allocation failed\n"];
-  for (const unread of [inUse, withoutArchive, killed, crashed]) {
+  const unproven: Printed = ["", "@failed other\nfolio: ELOOP\n"];
+  for (const unread of [inUse, withoutArchive, killed, crashed, unproven]) {
     const output = await compose(t, RECOVER, [readable, unread]);
     t.match(output, /folio-2 could not be read|archive can't be read/);
     t.notMatch(output, "only the data of");
@@ -153,7 +155,7 @@ t.test("damaged data is skipped, but a system error stops the recovery", { skip 
   // A link to itself can't be read even by root, who ignores permissions.
   symlinkSync("CURRENT", current);
   const unreadable = await today(newest.line);
-  for (const script of [undefined, WITHOUT_PROOF]) {
+  for (const script of [undefined, OLDER]) {
     const skipped = await compose(t, RECOVER, [readable, damaged], script);
     t.match(skipped, "only the data of folio-1,");
     t.notMatch(skipped, "Warning");
@@ -161,8 +163,6 @@ t.test("damaged data is skipped, but a system error stops the recovery", { skip 
     t.match(stopped, /ELOOP.*folio-2 could not be read.*node to continue with/s);
     t.notMatch(stopped, "only the data of");
   }
-  for (const unproven of [older(newest.line), ["", "@failed other\nfolio: ELOOP\n"] as const])
-    t.match(await compose(t, RECOVER, [readable, unproven]), /Warning: folio-2 is left out.*only the data of folio-1/s);
 });
 
 t.test("a volume that can't be listed isn't taken for empty, nor a full one for cleared", async (t) => {
@@ -188,7 +188,6 @@ t.test("a restore's preview hides the automatic distance whatever the wording", 
     const expected = await compose(t, line, [[plain, marked]], OLDER);
     t.match(expected, "taken_at");
     t.equal(await compose(t, line, [[plain, marked]]), expected);
-    t.equal(await compose(t, line, [[plain, plain]]), expected, "also with an image that ignores the variable");
     t.equal((await compose(t, line, [reworded([plain, marked])])).includes("Blah"), !choice.endsWith("auto"));
   }
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { succeeds } from "../../clients/language.js";
-import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, DEFAULT_CREATION, realCluster } from "../../cluster/harness/real-cluster.js";
 import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { exampleOf, programOf } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
@@ -33,7 +33,7 @@ t.test(
   "the billing run of the recipes numbers every invoice by date, through a killed leader and a rerun",
   async (t) => {
     const { billingRun } = (await programOf(t, exampleOf("billing-run.mts"), [])) as Recipe;
-    const cluster = await realCluster(t);
+    const cluster = await realCluster(t, { env: DEFAULT_CREATION });
     const addresses = cluster.ids.map((id) => cluster.grpc(id));
     const folio = openClient(t, { addresses, apiKey: ADMIN_KEY, deadlineMs: WAIT_MS });
     await folio.updateConfig("INV", { template: "{SEQ:6}", chronological: true });

@@ -50,7 +50,6 @@ const ELSEWHERE: readonly Elsewhere[] = [
   // These need several machines, containers, or failing disks and clocks.
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
   { page: "README.md", line: /^docker compose /, test: "test/docs/contents.test.ts", word: "PageCommands" },
-  { page: "README.md", line: /^echo ADMIN_API_KEYS=/, test: "test/deploy/containers/page.ts", word: "ADMIN_API_KEYS=" },
   {
     page: "docs/operations/containers.md",
     line: /^(docker |cluster\/compose.sh |echo FOLIO_)/,
@@ -64,7 +63,19 @@ const ELSEWHERE: readonly Elsewhere[] = [
     word: "page.unused",
   },
   { page: "docs/number-rows.md", line: /./, test: "test/long/cli/number-rows/manual.test.ts", word: "commandBlocksOf" },
+  {
+    page: "docs/existing-table.md",
+    line: /./,
+    test: "test/long/cli/number-rows/manual.test.ts",
+    word: "existing.script",
+  },
   { page: "docs/operations/production.md", line: /./, test: "test/deploy/machines/page.ts", word: "[...unused]" },
+  {
+    page: "docs/upgrades.md",
+    line: /^(sudo systemctl|docker compose|cluster\/compose.sh|helm|kubectl) /,
+    test: "test/long/upgrade/killed.test.ts",
+    word: "testKilledClusters",
+  },
   { page: "docs/operations.md", line: /^folio members remove /, ...STEPS },
   { page: "docs/reference/cluster.md", line: /^folio members add /, ...STEPS },
   {
@@ -104,12 +115,13 @@ const ELSEWHERE: readonly Elsewhere[] = [
 
 /** Setup that a page assumes, by page. */
 const BEFORE: Readonly<Record<string, string>> = {
-  "docs/api.md":
-    "for prefix in INV INVV SG SG SG SG SG SG SG SG SG PO PO QUO; do curl localhost:8080/api/v1/next/$prefix; done",
+  "docs/api.md": `
+    FOLIO_API_KEY=admin-demo folio config set INVV --description misspelt
+    for prefix in INV INVV SG SG SG SG SG SG SG SG SG PO PO QUO; do curl localhost:8080/api/v1/next/$prefix; done`,
   "docs/audit.md": "for day in 1 2 3; do curl localhost:8080/api/v1/next/INV; done",
   "docs/reference/reports.md": "curl localhost:8080/api/v1/next/INV; folio export INV invoices.ndjson",
   "docs/recipes.md": "curl localhost:8080/api/v1/next/INV",
-  "docs/reference/profiles.md": "curl localhost:8080/api/v1/next/NFE",
+  "docs/reference/profiles.md": "FOLIO_API_KEY=admin-demo folio config set NFE --description invoices",
   "docs/reference/older-services.md": `echo '{"products":{},"metadata":{}}' > inventory.json`,
   "docs/shop/stock.md": `printf '%s\\n' 'sku,name,stock,price,location,supplier,reorder level' 'LAMP-1,Lamp,10,39.90,Shelf 3,Lux Ltd,5' > products.csv`,
   "docs/tenants.md": `

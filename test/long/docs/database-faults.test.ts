@@ -1,5 +1,5 @@
 import t from "tap";
-import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { Books } from "../../docs/afterwards/books.js";
 import { ignoresDateStyle, outlivesSilence } from "../../docs/afterwards/database-faults.js";
 import { djangoApp, goTimer, withoutDjango, withoutGo } from "../../docs/afterwards/other-timers.js";
@@ -11,7 +11,7 @@ t.test(
   "the examples' timers outlive a silent connection, with any DateStyle",
   { skip: withoutPostgres() },
   async (t) => {
-    const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
+    const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }));
 
     await t.test("in Django", { skip: withoutDjango }, async (t) => {
       const timer = djangoApp(t, books, "timer");

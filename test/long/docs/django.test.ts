@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t from "tap";
 import { outputOf, succeeds } from "../../clients/language.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { exampleOf, root } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
@@ -17,7 +17,10 @@ t.test(
   "with Django, numbers follow the real transaction",
   { skip: withoutPostgres() || withoutDjango() },
   async (t) => {
-    const [cluster, server] = await Promise.all([inProcessCluster(t, { nodes: 1 }), postgres(t)]);
+    const [cluster, server] = await Promise.all([
+      inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }),
+      postgres(t),
+    ]);
     const format = { template: "{YYYY}{MM}{DD}-{SEQ:1}", resetRule: "daily" };
     const operator = openClient(t, { addresses: [cluster.grpc(1)], apiKey: ADMIN_KEY });
     await operator.updateConfig("INV", { ...format, gapPolicy: "reuse", documentRequired: true });

@@ -3,7 +3,13 @@ import t, { type Test } from "tap";
 import { FolioError } from "../../../src/client/error.js";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
-import { ADMIN_KEY, agreedLeader, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import {
+  ADMIN_KEY,
+  agreedLeader,
+  DEFAULT_CREATION,
+  defineSequences,
+  inProcessCluster,
+} from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { exampleOf, programOf } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
@@ -33,7 +39,8 @@ t.test(
   "every number reaches the user's PostgreSQL exactly once, despite failures",
   { skip: withoutPostgres() },
   async (t) => {
-    const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
+    const [cluster, server] = await Promise.all([inProcessCluster(t, { env: DEFAULT_CREATION }), postgres(t)]);
+    await defineSequences(cluster, "HELD", "LOAD");
     const addresses = cluster.ids.map((id) => cluster.grpc(id));
     const folio = openClient(t, { addresses, apiKey: ADMIN_KEY });
     const db = new pg.Client(server);

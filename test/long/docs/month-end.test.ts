@@ -2,7 +2,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { FolioTransactions, type UnsettledNumber } from "../../../src/client/index.js";
 import { ANY_TIME } from "../../client/transactions/desk.js";
-import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { Books, FORMAT, RECIPE, type Recipe } from "../../docs/afterwards/books.js";
 import {
   exportList,
@@ -41,7 +41,7 @@ async function closesCleanly(t: Test, books: Books, prefix: string, count: numbe
 }
 
 t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPostgres() }, async (t) => {
-  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
+  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }));
   const { db, folio } = books;
   const recipe = await books.load(t);
   const transactions = new FolioTransactions(folio, { clientId: "billing" });
@@ -52,6 +52,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
 
   await t.test("the month closes for each of several companies", async (t) => {
     await folio.updateConfig("SALE", { ...FORMAT, perTenant: true });
+    for (const tenant of ["acme", "globex"]) await folio.addTenant(tenant);
     for (const prefix of ["acme:SALE", "globex:SALE"]) {
       await interrupted(t, books, recipe, prefix);
       const id = await books.commit(prefix, `${JUNE}-02`);
@@ -97,7 +98,7 @@ t.test("a month that was numbered afterwards closes cleanly", { skip: withoutPos
 
   await t.test("the month closes in a series that is shared with a system that confirms", async (t) => {
     await folio.updateConfig("BOTH", { ...FORMAT, gapPolicy: "reuse" });
-    const confirming = await books.load(t, RECIPE.replace("if (drawn.dated", "await folio.confirm(drawn);\n$&"));
+    const confirming = await books.load(t, RECIPE.replace("const { fullNumber", "await folio.confirm(drawn);\n$&"));
     const other = transactions.begin();
     await other.next("BOTH", { documentDate: `${JUNE}-01` });
     await other.committed();

@@ -8,7 +8,14 @@ import { FolioClient } from "../../../src/client/index.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { soloNode } from "../../cli/harness/single-node.js";
 import { THINK_MS } from "../../cluster/harness/load.js";
-import { ADMIN_KEY, getJson, HOST, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import {
+  ADMIN_KEY,
+  DEFAULT_CREATION,
+  defineSequences,
+  getJson,
+  HOST,
+  inProcessCluster,
+} from "../../cluster/harness/real-cluster.js";
 import { fetch, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
 import { MANY_GROUPS, mockProvider } from "../../support/identity-provider.js";
@@ -29,7 +36,9 @@ function gatewayTo(t: Test, cluster: Pick<LocalCluster, "rest" | "grpc">, exampl
 
 t.test("a token with 200 groups passes nginx", { skip: withoutNginx() }, async (t) => {
   const { env, sign } = await mockProvider(t);
-  const gateway = await gatewayTo(t, await inProcessCluster(t, { env }));
+  const cluster = await inProcessCluster(t, { env: { ...DEFAULT_CREATION, ...env } });
+  await defineSequences(cluster, "INV");
+  const gateway = await gatewayTo(t, cluster);
   const token = await sign({ roles: ["drawer"], ...MANY_GROUPS });
   const client = new FolioClient({ addresses: [gateway.grpc], token });
   t.teardown(() => client.close());
@@ -64,7 +73,8 @@ t.test("with the page's changes, nginx reaches a node that requires TLS", { skip
 });
 
 t.test("Folio behind nginx", { skip: withoutNginx() }, async (t) => {
-  const cluster = await inProcessCluster(t, { env: { TRUSTED_PROXIES: HOST } });
+  const cluster = await inProcessCluster(t, { env: { ...DEFAULT_CREATION, TRUSTED_PROXIES: HOST } });
+  await defineSequences(cluster, "INV", "RPC", "CLI", "ROLLING");
   const gateway = await gatewayTo(t, cluster);
   const base = `http://${gateway.rest}/folio`;
   const draw = (headers: Record<string, string> = {}) =>

@@ -1,7 +1,7 @@
 import t from "tap";
 import { outputOf } from "../../clients/language.js";
-import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { Books, FORMAT, RECIPE } from "../../docs/afterwards/books.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { Books, FORMAT, RECIPE, TRUNCATE_INVOICES } from "../../docs/afterwards/books.js";
 import { datesInSequenceZone, skipsStuckInvoices, survivesCrash } from "../../docs/afterwards/contract.js";
 import { djangoApp, goTimer, withoutDjango, withoutGo } from "../../docs/afterwards/other-timers.js";
 import { blocksOf, compiledProgram } from "../../docs/page.js";
@@ -11,7 +11,7 @@ import { pgBouncer, withoutPgBouncer, withoutPostgres } from "../../support/post
 // test/clients/prisma.ts has the example for Prisma, and test/clients/examples.ts those for REST.
 
 t.test("the examples number committed invoices", { skip: withoutPostgres() }, async (t) => {
-  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: { AUTO_CREATE: "false" } }));
+  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }));
   const program = await compiledProgram(t, RECIPE, books.addresses);
 
   await t.test("the pg example works behind PgBouncer in transaction mode", { skip: withoutPgBouncer() }, async (t) => {
@@ -25,7 +25,7 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
   await t.test("the Django example waits for the commit and survives a crash", { skip: withoutDjango }, async (t) => {
     await books.folio.updateConfig("EDITED", FORMAT);
     const app = djangoApp(t, books);
-    t.match(await outputOf(app), /^Ran 5 tests .*\n\nOK$/m);
+    t.match(await outputOf(app), /^Ran 4 tests .*\n\nOK$/m);
     const timer = { ...app, parameters: [...app.parameters, "timer"] };
     await survivesCrash(t, books, timer);
     await skipsStuckInvoices(t, books, timer);
@@ -42,7 +42,7 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
   const recipe = await books.loadCompiled(t, program);
 
   await t.test("the pg example and the command send the same columns, in any DateStyle", async (t) => {
-    await books.db.query("TRUNCATE invoices; ALTER TABLE invoices ADD site text DEFAULT 'SG'");
+    await books.db.query(`${TRUNCATE_INVOICES}; ALTER TABLE invoices ADD site text DEFAULT 'SG'`);
     t.teardown(() => books.db.query("ALTER TABLE invoices DROP site"));
     const german = await books.loadCompiled(t, program);
     Object.assign(german.db.options, { options: "-c DateStyle=German" });
@@ -56,16 +56,9 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     t.has(await books.invoice(id), { number, dated });
   });
 
-  await t.test("the pg example writes nothing if the node is too old to date a draw", async (t) => {
-    const id = await books.commit();
-    t.capture(recipe.folio, "next", async () => ({ fullNumber: "INV-1" }));
-    await t.rejects(recipe.numberInvoice(id), /needs version 0\.20\.0/);
-    t.has(await books.invoice(id), { number: null, dated: null });
-  });
-
   await t.test("the manual's repair frees an invoice that drew an old invoice's number", async (t) => {
     await books.folio.updateConfig("OLD", { template: "{PREFIX}-{SEQ:4}" });
-    await books.db.query(`TRUNCATE invoices; INSERT INTO invoices (prefix, final_at, number)
+    await books.db.query(`${TRUNCATE_INVOICES}; INSERT INTO invoices (prefix, final_at, number)
       SELECT 'OLD', now(), 'OLD-000' || counter FROM generate_series(1, 5) counter`);
     const id = await books.commit("OLD");
     await t.rejects(recipe.numberInvoice(id), /invoices_numbered/);
@@ -74,17 +67,17 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     t.equal(await recipe.numberInvoice(id), "OLD-0006");
   });
 
-  await t.test("the table's triggers protect a final invoice", async (t) => {
+  await t.test("the table's guard protects a final invoice", async (t) => {
     const id = await books.commit();
     const refuses = (sql: string) => t.rejects(books.db.query(`${sql} WHERE id = $1`, [id]), /is final/, sql);
-    await refuses("DELETE FROM invoices");
+    await t.rejects(books.db.query("DELETE FROM invoices WHERE id = $1", [id]), /DELETE is rejected/);
     for (const change of ["prefix = 'CN'", "id = gen_random_uuid()", "final_at = NULL"])
       await refuses(`UPDATE invoices SET ${change}`);
     await recipe.numberInvoice(id);
     await refuses("UPDATE invoices SET number = 'INV-other'");
   });
 
-  await t.test("the table's trigger keeps what a stale save would erase", async (t) => {
+  await t.test("the table's guard keeps what a stale save would erase", async (t) => {
     const id = await books.commit("INV", `${yearsAgo(1)}-02-03`);
     const change = async (set: string) =>
       (await books.db.query(`UPDATE invoices SET ${set} WHERE id = $1 RETURNING *`, [id])).rows[0];
@@ -95,16 +88,15 @@ t.test("the examples number committed invoices", { skip: withoutPostgres() }, as
     for (const set of ["number = NULL", "number = ''", "dated = NULL", "number = NULL, dated = NULL"]) {
       t.same(await change(set), numbered, set);
     }
-    await change(`dated = '${yearsAgo(1)}-02-04', number = NULL`);
-    t.has(
-      await books.invoice(id),
-      { number: numbered.number, dated: `${yearsAgo(1)}-02-04` },
-      "a date can be corrected",
+    await t.rejects(
+      change(`dated = '${yearsAgo(1)}-02-04', number = NULL`),
+      /is final/,
+      "a numbered row keeps its date",
     );
   });
 
   await t.test("the manual's query counts the overdue invoices", async (t) => {
-    await books.db.query(`TRUNCATE invoices; INSERT INTO invoices (prefix, final_at, number) VALUES
+    await books.db.query(`${TRUNCATE_INVOICES}; INSERT INTO invoices (prefix, final_at, number) VALUES
       ('INV', now() - interval '11 minutes', NULL), ('INV', now() - interval '11 minutes', ''),
       ('INV', now() - interval '11 minutes', 'INV-1'), ('INV', now(), NULL), ('INV', NULL, NULL)`);
     const [overdue = ""] = blocksOf("docs/documents.md", "sql");

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import { outputOf } from "../../clients/language.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
@@ -61,7 +61,8 @@ t.test("the recipes page matches the example source code exactly", async (t) => 
 });
 
 t.test("the documented recipes work", { skip: withoutUnixProgram("sh") }, async (t) => {
-  const cluster = await inProcessCluster(t);
+  const cluster = await inProcessCluster(t, { env: DEFAULT_CREATION });
+  await defineSequences(cluster, "INV");
   const addresses = cluster.ids.map((id) => cluster.grpc(id));
   const admin = openClient(t, { addresses, apiKey: ADMIN_KEY });
   process.env["FOLIO_API_KEY"] = ADMIN_KEY;

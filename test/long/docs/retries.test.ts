@@ -1,6 +1,6 @@
 import t from "tap";
 import { folio as commandLine } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { FORMAT } from "../../docs/afterwards/books.js";
 import { openClient } from "../../support/client.js";
@@ -13,7 +13,8 @@ const DATE = `${YEAR}-12-30`;
 const UUID = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
 
 t.test("the reference's examples of retries and reuse hold", async (t) => {
-  const cluster = await inProcessCluster(t, { nodes: 1 });
+  const cluster = await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION });
+  await defineSequences(cluster, "CN");
   const folio = openClient(t, { addresses: [cluster.grpc(1)], apiKey: ADMIN_KEY });
   const post = async (path: string, body: object, more: Record<string, string> = {}) => {
     const headers = { "Content-Type": "application/json", "X-API-Key": ADMIN_KEY, ...more };

@@ -2,7 +2,7 @@ import type pg from "pg";
 import t from "tap";
 import type { FolioClient, FolioTransactions, Settlement, SettleOptions } from "../../../src/client/index.js";
 import { ANY_TIME } from "../../client/transactions/desk.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { blocksOf, exampleOf, programOf } from "../../docs/page.js";
 import { openClient } from "../../support/client.js";
 import { yearsAgo } from "../../support/clock.js";
@@ -29,7 +29,7 @@ t.test("the page on transactions matches the example source code exactly", async
 });
 
 t.test("the page's code for Drizzle and for hooks works", { skip: withoutPostgres() }, async (t) => {
-  const [cluster, server] = await Promise.all([inProcessCluster(t), postgres(t)]);
+  const [cluster, server] = await Promise.all([inProcessCluster(t, { env: DEFAULT_CREATION }), postgres(t)]);
   const addresses = cluster.ids.map((id) => cluster.grpc(id));
   const admin = openClient(t, { addresses, apiKey: ADMIN_KEY });
   await admin.updateConfig("INV", { template: "{PREFIX}{SEQ:1}", gapPolicy: "reuse" });

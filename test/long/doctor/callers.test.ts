@@ -43,7 +43,8 @@ t.test(
     t.same((await run("doctor")).notes, []);
 
     for (const counter of [2, 3]) t.match(await get(url, '{"document_ref":"a"}'), { counter });
-    t.match(await run("next INV --document-ref {{$json.id}}"), { counter: 4 });
+    // Without the digit, the draw would be rejected.
+    t.match(await run("next INV --document-ref {{$json.id2}}"), { counter: 4 });
     const { reservation_id: reservation } = await run("reserve INV --ttl 900");
     t.match(await run(`confirm ${reservation} --document-ref invoice-`), { counter: 5 });
     const { notes, findings } = await run("doctor");

@@ -6,10 +6,11 @@ import { diagnose } from "../../../src/doctor/diagnose.js";
 import { outageVerdict } from "../../../src/doctor/outage.js";
 import { NodeBackend } from "../../../src/node/backend.js";
 import { explain, NO_REASON, setWording, type Wording } from "../../../src/raft/causes.js";
+import { OLDEST_LIVE_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { installRaftWording, RAFT_WORDING } from "../../../src/recovery/raft-wording.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
-import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 import type { ArchivedCluster } from "../../recovery/archive/archived-cluster.js";
 import { healthy, rolledBack, started } from "../../recovery/archive/rolled-back.js";
 
@@ -22,9 +23,9 @@ const NONSENSE = Object.fromEntries(
 ) as unknown as Wording;
 
 /** What the running nodes respond to GET /cluster. */
-async function statusesOf(t: Test, cluster: ArchivedCluster): Promise<Cluster[]> {
+async function statusesOf(t: Test, cluster: Pick<ArchivedCluster, "running" | "archivers">): Promise<Cluster[]> {
   const views = cluster.running.map(({ id, replica }) => ({
-    ...new NodeBackend({ nodeId: id, replica, clusterFacts: { timeZone: "" } } as never).cluster(),
+    ...new NodeBackend({ nodeId: id, replica, clusterFacts: { timeZone: "" }, drawPause: {} } as never).cluster(),
     archive: cluster.archivers.get(id)?.status(),
   }));
   const backend = await domainBackend(t);
@@ -46,11 +47,6 @@ function withoutQuotes(statuses: readonly Cluster[]) {
   const { verdict, findings } = diagnosisOf(statuses);
   const source = (problem: string) => statuses.find(({ refusal }) => refusal && problem.endsWith(refusal))?.node_id;
   return { verdict, findings: findings.map((one) => ({ ...one, problem: source(one.problem) ?? one.problem })) };
-}
-
-/** The statuses as releases up to 0.14.0 send them. */
-function withoutCauses(statuses: readonly Cluster[]): Cluster[] {
-  return JSON.parse(JSON.stringify(statuses, (name, value) => (name.endsWith("causes") ? undefined : value)));
 }
 
 const withoutArchive = (size: number) => started(Array(size).fill(undefined));
@@ -126,7 +122,7 @@ const OUTAGES: readonly { name: string; causes: string[]; finding: object; stage
 ];
 
 for (const { name, causes, finding, stage } of OUTAGES) {
-  t.test(`doctor diagnoses ${name} whatever the wording, and also without causes`, async (t) => {
+  t.test(`doctor diagnoses ${name} whatever the wording`, async (t) => {
     const statuses = await statusesOf(t, await stage());
     const reported = statuses.flatMap((status) => status.causes ?? []);
     t.same(
@@ -135,7 +131,6 @@ for (const { name, causes, finding, stage } of OUTAGES) {
       `the nodes report ${reported}`,
     );
     t.match(diagnosisOf(statuses), { verdict: /^Draws have stopped/, findings: [finding] });
-    t.strictSame(diagnosisOf(withoutCauses(statuses)), diagnosisOf(statuses));
 
     t.teardown(installRaftWording);
     setWording(NONSENSE);
@@ -144,6 +139,25 @@ for (const { name, causes, finding, stage } of OUTAGES) {
     t.strictSame(withoutQuotes(garbled), withoutQuotes(statuses));
   });
 }
+
+t.test("doctor repeats the advice of nodes that wait for an upgrade, and doesn't call any node down", async (t) => {
+  const cluster = new VirtualCluster(3);
+  for (const node of cluster.nodes) node.newestLevel = OLDEST_LIVE_LEVEL - 1;
+  (await cluster.start()).untilReady();
+  const upgrade = async (running: VirtualNode[]) => {
+    for (const node of running)
+      await Object.assign(node, { newestLevel: OLDEST_LIVE_LEVEL, holdsLevel: true }).restart();
+    cluster.time.advance(5000);
+    return diagnosisOf(await statusesOf(t, { running, archivers: new Map() }));
+  };
+  const alone = await upgrade([cluster.node(1)]);
+  t.match(alone.findings[0], { problem: /Stop all nodes, and start them with this version/ });
+  t.notMatch(JSON.stringify(alone), /disasters|members (remove|resize)|that are down/);
+  t.match(await upgrade(cluster.nodes), {
+    verdict: /^Draws have stopped/,
+    findings: [{ problem: /unset HOLD_LEVEL/ }],
+  });
+});
 
 t.test("no message in the Raft library names Folio's commands, variables or manual", async (t) => {
   const advice =

@@ -13,14 +13,16 @@ async function start(t: Test, size = 3) {
   cluster.lostMajorityAdvice = (lost) => lostMajorityAdvice(lost, lost.survivor, undefined);
   const clusterFacts = { timeZone: "", lastBackup: { time: Date.now(), index: 1, bytes: 1 } };
   const numbers = await domainBackend(t);
-  // A test can replace `edit` to change what the nodes report, for example to imitate an older version.
+  // A test can replace `edit` to change what the nodes report.
   const shown = { edit: (view: ClusterView) => view };
   /** The nodes that have sent their status. */
   const answered = new Set<number>();
   const servers: string[] = [];
   for (const node of cluster.nodes) {
     const view = () =>
-      shown.edit(new NodeBackend({ nodeId: node.id, replica: node.replica, clusterFacts } as never).cluster());
+      shown.edit(
+        new NodeBackend({ nodeId: node.id, replica: node.replica, clusterFacts, drawPause: {} } as never).cluster(),
+      );
     const { app } = await startTestServer(t, { backend: { ...numbers, cluster: view } });
     app.server.prependListener("request", ({ url }, response) => {
       if (url === "/api/v1/cluster") response.on("finish", () => answered.add(node.id));
@@ -70,7 +72,6 @@ t.test("doctor and members on a troubled network", async (t) => {
 
     shown.edit = (view) => ({ ...view, nodes: view.nodes.map((node) => ({ ...node, links: undefined })) });
     t.match(await run("members --wait --deadline 1"), { code: 0 }, "unreported links count as up");
-    t.same(pairsIn((await run("doctor")).stdout), ["2-3"], "doctor goes by older nodes' connections");
     shown.edit = (view) => view;
   });
 

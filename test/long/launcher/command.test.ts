@@ -53,17 +53,20 @@ t.test(
     Object.assign(process.env, { ADMIN_API_KEYS: "ops: my-own-key", SYNC_INTERVAL_SECONDS: "30" });
     const second = folioCluster(t, ...parameters);
     await second.shows("Try:");
-    t.match(
-      second.output(),
-      /SYNC_INTERVAL_SECONDS is set, but has no effect.*ADMIN_API_KEYS. admin-demo still works/s,
-    );
-    t.notMatch(second.output(), "my-own-key");
-    for (const key of ["my-own-key", "admin-demo"]) {
-      t.equal((await fetch(`${two}/api/v1/keys`, { headers: { "x-api-key": key } })).status, 200, key);
+    t.match(second.output(), /SYNC_INTERVAL_SECONDS is set, but has no effect.*a key from ADMIN_API_KEYS/s);
+    t.notMatch(second.output(), /my-own-key|admin-demo/);
+    for (const [key, status] of [
+      ["my-own-key", 200],
+      ["admin-demo", 401],
+    ] as const) {
+      t.equal((await fetch(`${two}/api/v1/keys`, { headers: { "x-api-key": key } })).status, status, key);
     }
     t.equal(await next(three, "SG"), "SG000003");
     const kept = (await (await fetch(`${two}/api/v1/config/QUO`)).json()) as { readonly description: string };
     t.equal(kept.description, "ours", "a changed sample is not overwritten");
+
+    const removed = await folio(["cluster", "remove", "3", "--data-dir", join(folder, "cluster")]);
+    t.match(removed, { code: 0 }, "the launcher changes members with the user's key");
 
     const rival = folioCluster(t, "--data-dir", join(folder, "rival"), "--port-offset", String(offset));
     t.equal(await rival.exited, 1);

@@ -1,6 +1,6 @@
 import t from "tap";
 import type { Body } from "../../../src/api-calls/responses.js";
-import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, agreedLeader, realCluster, WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 
 t.test(
@@ -8,7 +8,7 @@ t.test(
   async (t) => {
     const killed: number[] = [];
     const cluster = await realCluster(t, {
-      env: { DEMO_ENABLED: "true" },
+      env: { ...WITH_SAMPLES, DEMO_ENABLED: "true" },
       onUnexpectedExit: ({ id }) => killed.push(id),
     });
     const leader = await agreedLeader(cluster);

@@ -5,6 +5,7 @@ import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { damageLog } from "../../cluster/harness/corrupt-log.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
+import { endPause } from "../../cluster/harness/pause.js";
 
 t.test(
   "after `folio recover`, the cluster starts without the initial members whose data is damaged or lost, and lists them",
@@ -31,6 +32,7 @@ t.test(
     await after.shows("Try:");
     for (const id of [1, 3]) t.match(after.output(), `Node ${id} is no longer a member of the cluster`);
     t.match(after.output(), "Folio is up: 1 node, one cluster");
+    await endPause(two, "admin-demo");
     t.equal(await next(two, "SG"), "SG000012");
     const added = folioCluster(t, "add", "--data-dir", dataDir);
     t.equal(await added.exited, 0, added.output());

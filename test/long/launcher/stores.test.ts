@@ -1,22 +1,31 @@
 import { join } from "node:path";
 import t from "tap";
 import type { Cluster } from "../../../src/api-calls/responses.js";
-import { inventoryPorts, localPorts, NODES_MOVE_BY, storePorts } from "../../../src/cli/launcher/ports.js";
+import {
+  inventoryPorts,
+  localPorts,
+  NODES_MOVE_BY,
+  ServicePorts,
+  storePorts,
+} from "../../../src/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
 import { getJson } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
+import { callWithoutKeys, SERVICES } from "./older-calls.js";
 
 t.test(
-  "`folio cluster --stores` listens on the legacy ports, and reports any port that is already in use",
+  "`folio cluster --stores` serves the older services' own calls on their ports, and reports any port that is already in use",
   async (t) => {
     const offset = await freeOffset(0, (offset) =>
       [
         inventoryPorts(offset),
         storePorts(1, offset),
         ...[1, 2, 3].map((id) => localPorts(id, offset + NODES_MOVE_BY)),
+        ...[1, 2, 3].map((id) => Object.fromEntries(new ServicePorts(SERVICES, offset).of(id))),
       ].flatMap(Object.values),
     );
+    Object.assign(process.env, SERVICES);
     const folder = t.testdir();
     const start = (name: string) =>
       folioCluster(t, "--stores", "1", "--port-offset", String(offset), "--data-dir", join(folder, name));
@@ -50,6 +59,8 @@ t.test(
     t.match(await call(store, "/v1/store/inventory/SKU-001"), { available: 438, version: 29 });
     t.match(await call(stock, "/v1/inventory/SKU-001"), { available: 438, version: 29 });
     t.match(await (await fetch(`http://${host}:${metrics}/metrics`)).text(), "inventory_api_requests_total{");
+
+    await callWithoutKeys(t, offset);
 
     const names = async () => (await getJson<Cluster>(`${node}/api/v1/cluster`)).nodes.map(({ name }) => name);
     await until(async () => (await names()).some(Boolean));

@@ -13,12 +13,12 @@ for (let seed = 3; seed <= SEEDS; seed++) {
   });
 }
 
-t.test("interrupted imports do repeat numbers at level 10, which doesn't record list ends", async (t) => {
+t.test("interrupted imports do repeat numbers if no list ends are recorded", async (t) => {
   const faults: string[] = [];
   // This proves that the check above can fail. Only even seeds are tried: their list is too long for one call, so an
   // interruption leaves numbers unimported, which a draw by tenant t0 then repeats.
   for (let seed = 2; seed <= SEARCHED_SEEDS_MAX && faults.length === 0; seed += 2) {
-    await t.test(`seed ${seed}`, async (t) => void faults.push(...(await playInterruptedImport(t, seed, 10))));
+    await t.test(`seed ${seed}`, async (t) => void faults.push(...(await playInterruptedImport(t, seed, true))));
   }
   t.match(faults[0], /t0 drew INV20\d\d-\d+, which is in the list/);
 });

@@ -120,6 +120,19 @@ const BUGS: readonly PlantedBug[] = [
     rules: ["events"],
     shows: /must be void, but node \d says that it is confirmed.*no event matches the void of/s,
   },
+  {
+    // The payload starts with the provenance and its length. The next byte is 0x52 for `reserve`, which is field 10.
+    name: "a reservation that a follower resends is applied twice",
+    find: 'if (sessions.admit(session, request).kind !== "execute")',
+    replace: `const bodyAt = payload[1] < 128 ? 2 + payload[1] : 3 + (payload[1] - 128) + 128 * payload[2];
+      if (sessions.admit(session, request).kind === "repeated" && payload[bodyAt] === 0x52)
+        return (yield* this.#execute(parts, context)).map(({ record }) => record);
+      if (sessions.admit(session, request).kind !== "execute")`,
+    schedule: "partition:follower,partition:follower,partition:follower",
+    heading: "safety",
+    rules: ["events"],
+    shows: /one call was executed twice, and reserved \d+ and \d+\n.* reserve, /,
+  },
 ];
 
 /** A copy of the built program with the bug. It is inside the checkout, so that it finds the native modules. */

@@ -212,7 +212,8 @@ t.test("restoring from a file also skips past numbers recorded in the BACKUP_TO 
   const world = await archiveWorld(t);
   await threeRuns(world);
   const file = join(world.archive, (await world.objects()).find((name) => name.endsWith(".backup")) ?? "");
-  const line = ["restore", file, "--data-dir", world.path("new"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+  const place = ["--data-dir", world.path("new"), "--node-id", "1", "--address", "127.0.0.1:7070"];
+  const line = ["restore", file, ...place, "--safety-distance", "0"];
   t.match(await folio(line, { BACKUP_TO: world.path("unmounted") }), { code: 2, stderr: /unset BACKUP_TO/ });
   t.match(await folio(line, { BACKUP_TO: world.archive }), { code: 0 });
   t.equal(await drawAndStop(world, "new", 1, { BACKUP_TO: "" }), 16);

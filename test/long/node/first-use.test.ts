@@ -2,12 +2,13 @@ import { createReadStream } from "node:fs";
 import { cp, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
-import t from "tap";
+import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { RESTORE_RULE } from "../../../src/lib/restore-rule.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { liftPause } from "../../cluster/harness/pause.js";
 import { archiveWorld, drawAndStop, instantBetween } from "../../recovery/archive/archived-node.js";
 import { batch, configure, confirm, draw, NOBODY, NOWHERE, release, reserve, reset } from "../../sequence/world.js";
 
@@ -18,6 +19,12 @@ const NEXT_YEAR = `${new Date().getUTCFullYear() + 1}-01-01`;
 /** Settings for a node whose draws don't reach the archive. */
 const UNARCHIVED = { BACKUP_TO: "" };
 
+/** Only earlier releases make that first use while the cluster is skipping, so these tests lift the pause. */
+function unpausedWorld(t: Test) {
+  t.teardown(liftPause());
+  return archiveWorld(t);
+}
+
 /** Settings for a node with a REST port, which `node.folio` needs. */
 async function withPort() {
   return { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
@@ -26,7 +33,7 @@ async function withPort() {
 t.test(
   "after a restore, the first draw in a series that wasn't in the backup skips ahead, until `folio end-skipping` is run",
   async (t) => {
-    const world = await archiveWorld(t);
+    const world = await unpausedWorld(t);
     const env = await withPort();
     const old = await world.start("old", env);
     await old.draw("INV");
@@ -35,7 +42,7 @@ t.test(
     });
     await old.stop();
     const restore = await world.restore(world.archive, "new", "--safety-distance", "1000", "-o", "table");
-    t.match(restore.stdout, /skip 1000 numbers at their first draw.*`folio finish-restore/);
+    t.match(restore.stdout, /Draws are paused.*`folio finish-restore/);
 
     const node = await world.start("new", env);
     t.equal(await node.draw("INV"), 1002, "a series from the backup skips only once");
@@ -62,14 +69,17 @@ t.test(
     t.match(await node.folio("export", "NEW", file), { code: 0 });
     t.match(await folio(["verify", file]), { code: 0 });
     const { stdout: findings } = await node.folio("doctor");
-    t.match(findings, /skip 1000 numbers, so next year would start with a gap/);
+    t.match(findings, /the restore on \S+ isn't finished/);
     t.match(findings, RESTORE_RULE);
 
     await node.folio("config", "set", "SHORT", "--template", "S-{SEQ:3}", "--maximum", "999");
     await t.rejects(node.draw("SHORT"), /EXHAUSTED/);
-    t.match(await node.folio("end-skipping", "--reason", "all is back"), { code: 0, stdout: /"was_skipping": true/ });
+    t.match(await node.folio("end-skipping", "--yes", "--reason", "all is back"), {
+      code: 0,
+      stdout: /"was_skipping": true/,
+    });
     t.equal(await node.draw("SHORT"), 1);
-    t.notMatch((await node.folio("doctor")).stdout, /next year/);
+    t.notMatch((await node.folio("doctor")).stdout, /isn't finished/);
     t.match((await node.folio("end-skipping", "--reason", "again")).stdout, /"was_skipping": false/);
   },
 );
@@ -77,7 +87,7 @@ t.test(
 t.test(
   "when a restored cluster is lost and restored again, the counters skip ahead by both safety distances",
   async (t) => {
-    const world = await archiveWorld(t);
+    const world = await unpausedWorld(t);
     await drawAndStop(world, "first", 1);
     await world.restore(world.archive, "second", "--safety-distance", "1000");
     await drawAndStop(world, "second", 1);
@@ -92,7 +102,7 @@ t.test(
 t.test(
   "a restore with --replace is rejected if it could reissue numbers from a series that exists only in the replaced data",
   async (t) => {
-    const world = await archiveWorld(t);
+    const world = await unpausedWorld(t);
     await drawAndStop(world, "node", 1);
     const node = await world.start("node", UNARCHIVED);
     await node.draw("LOST", { count: 50, batch: true });
@@ -110,7 +120,7 @@ for (const { what, commands } of [
   { what: "a new series", commands: [configure("INV", { template: "B-{SEQ}" }), reset("INV", 0)] },
 ]) {
   t.test(`a restore with --replace repeats no number that the replaced data drew before ${what}`, async (t) => {
-    const world = await archiveWorld(t);
+    const world = await unpausedWorld(t);
     await drawAndStop(world, "node", 5);
     const node = await world.start("node", UNARCHIVED);
     t.equal(await node.draw("INV", { count: 500, batch: true }), 505);
@@ -125,7 +135,7 @@ for (const { what, commands } of [
 t.test(
   "a second restore also applies the first one's safety distance to a sequence that hasn't drawn since",
   async (t) => {
-    const world = await archiveWorld(t);
+    const world = await unpausedWorld(t);
     await drawAndStop(world, "first", 1);
     const first = await world.start("first");
     const tooEarly = await instantBetween();
@@ -150,7 +160,7 @@ t.test(
 );
 
 t.test("a second restore keeps the distance that a counter had skipped before it started a new series", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   await drawAndStop(world, "first", 5);
   const time = await instantBetween();
   t.equal(await drawAndStop(world, "first", 500, UNARCHIVED), 505);
@@ -177,7 +187,7 @@ async function makeStale(file: string): Promise<void> {
 }
 
 t.test("a restore of a stale backup doesn't reuse a released number that the archive has drawn again", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   const file = world.path("stale.backup");
   const old = await world.start("old", await withPort());
   await old.run(configure("INV", { template: "INV-{SEQ}", gapPolicy: "reuse" }));
@@ -189,12 +199,12 @@ t.test("a restore of a stale backup doesn't reuse a released number that the arc
   await makeStale(file);
 
   const node = ["--data-dir", world.path("new"), "--node-id", "1", "--address", "127.0.0.1:7070"];
-  t.match(await folio(["restore", file, ...node], { BACKUP_TO: world.archive }), { code: 0 });
+  t.match(await folio(["restore", file, ...node, "--safety-distance", "0"], { BACKUP_TO: world.archive }), { code: 0 });
   t.equal(await (await world.start("new")).draw("INV"), 4);
 });
 
 t.test("a second restore with --replace also applies the first one's safety distance to new sequences", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   const [older, newer] = [world.path("older.backup"), world.path("newer.backup")];
   const node = await world.start("node", { ...(await withPort()), ...UNARCHIVED });
   await node.draw("INV");
@@ -212,7 +222,7 @@ t.test("a second restore with --replace also applies the first one's safety dist
 });
 
 t.test("a site that reached its maximum in the lost data doesn't exhaust the other sites", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   const at = (site: string) => ({ scope: { ...NOWHERE, site } });
   await drawAndStop(world, "old", 1);
   const old = await world.start("old");
@@ -238,7 +248,7 @@ async function damageJournal(dataDir: string): Promise<void> {
 }
 
 t.test("a restore with --replace still checks the counters if the replaced journal is damaged", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   await drawAndStop(world, "node", 5);
   t.equal(await drawAndStop(world, "node", 500, UNARCHIVED), 505);
   await damageJournal(world.path("node"));
@@ -248,7 +258,7 @@ t.test("a restore with --replace still checks the counters if the replaced journ
 });
 
 t.test("running the same restore with --replace twice doesn't double the distance of new sequences", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   await drawAndStop(world, "node", 5);
   for (const run of ["first", "second"]) {
     t.match(await world.restore(world.archive, "node", "--safety-distance", "1000", "--replace"), { code: 0 }, run);
@@ -259,7 +269,7 @@ t.test("running the same restore with --replace twice doesn't double the distanc
 });
 
 t.test("a restore with --replace leaves no gap if the replaced data only confirmed a reservation", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   const at = (site: string) => ({ scope: { ...NOWHERE, site } });
   await drawAndStop(world, "node", 1);
   const old = await world.start("node");
@@ -277,7 +287,7 @@ t.test("a restore with --replace leaves no gap if the replaced data only confirm
 });
 
 t.test("replacing a node that missed `folio end-skipping` doesn't revive the ended safety distance", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   await drawAndStop(world, "first", 5);
   t.match(await world.restore(world.archive, "node", "--safety-distance", "1000"), { code: 0 });
   await drawAndStop(world, "node", 1);
@@ -292,7 +302,7 @@ t.test("replacing a node that missed `folio end-skipping` doesn't revive the end
 });
 
 t.test("a restore of a backup from before the clock was set back skips the archive's later numbers", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   const file = world.path("ahead.backup");
   const old = await world.start("old", await withPort());
   const { now } = Date;
@@ -309,12 +319,12 @@ t.test("a restore of a backup from before the clock was set back skips the archi
   await old.stop();
 
   const node = ["--data-dir", world.path("new"), "--node-id", "1", "--address", "127.0.0.1:7070"];
-  t.match(await folio(["restore", file, ...node], { BACKUP_TO: world.archive }), { code: 0 });
+  t.match(await folio(["restore", file, ...node, "--safety-distance", "0"], { BACKUP_TO: world.archive }), { code: 0 });
   t.equal(await (await world.start("new", UNARCHIVED)).draw("INV"), 506);
 });
 
 t.test("a mistyped reset that the replaced data has undone doesn't exhaust the other sequences", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   await drawAndStop(world, "node", 5);
   const old = await world.start("node");
   await old.run(configure("SHORT", { template: "S-{SEQ:5}", maximum: 99_999 }));
@@ -330,7 +340,7 @@ t.test("a mistyped reset that the replaced data has undone doesn't exhaust the o
 });
 
 t.test("a restore with --replace skips the archived numbers that the replaced data hadn't skipped yet", async (t) => {
-  const world = await archiveWorld(t);
+  const world = await unpausedWorld(t);
   const [older, newer] = [world.path("older.backup"), world.path("newer.backup")];
   const old = await world.start("old", await withPort());
   await old.draw("INV");
@@ -350,7 +360,7 @@ t.test("a restore with --replace skips the archived numbers that the replaced da
 t.test(
   "when a point-in-time restore is replaced, one site's high counter doesn't make other sites skip further",
   async (t) => {
-    const world = await archiveWorld(t);
+    const world = await unpausedWorld(t);
     const at = (site: string) => ({ scope: { ...NOWHERE, site } });
     await drawAndStop(world, "old", 1);
     const old = await world.start("old");

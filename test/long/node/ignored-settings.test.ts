@@ -15,10 +15,10 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
  * Some variables only set a new cluster's settings, and are ignored afterwards. Returns the warnings for a node whose
  * variables are `env`, in a cluster that has stored `settings`.
  */
-function notes(env: NodeJS.ProcessEnv, settings: Partial<Settings> = {}, { level = 13, restoredAt = 0 } = {}) {
+function notes(env: NodeJS.ProcessEnv, settings: Partial<Settings> = {}, { restoredAt = 0 } = {}) {
   const restore = () => (restoredAt > 0 ? { time: restoredAt } : undefined);
   const state = { settings: () => ({ ...DEFAULT_SETTINGS, ...settings }), restore };
-  return ignoredSettings(loadConfig(env), state, level).map(({ message }) => message);
+  return ignoredSettings(loadConfig(env), state).map(({ message }) => message);
 }
 
 t.test("only a variable that was set and differs is reported", async (t) => {
@@ -31,9 +31,8 @@ t.test("only a variable that was set and differs is reported", async (t) => {
   ]);
 });
 
-t.test("the advice depends on the level, on earlier changes of that setting, and on restores", async (t) => {
+t.test("the advice depends on earlier changes of that setting, and on restores", async (t) => {
   const env = { AUTO_CREATE: "false" };
-  t.match(notes(env, {}, { level: 12 }), [/finish the upgrade to level 13, then run/]);
   t.match(notes(env, { idempotencyKeysMaxChangedAt: 5 }), [/To change the cluster, run/]);
   // The times are milliseconds: the setting was changed after a restore, and in the next case before one.
   t.match(notes(env, { autoCreateChangedAt: 5 }, { restoredAt: 4 }), [/on 1970-01-01, so update the variable$/]);
@@ -60,10 +59,13 @@ t.test("the log and doctor name an ignored variable, and the printed command put
     JSON.parse((await run("doctor -o json")).stdout) as { notes: string[]; findings: object[] };
   const logged = (text: string) => until(() => lines.some((line) => line.includes(text)));
 
-  await restart({ IDEMPOTENCY_RETENTION_HOURS: "87600" });
+  await restart({ AUTO_CREATE: "true", IDEMPOTENCY_RETENTION_HOURS: "87600" });
   await logged("IDEMPOTENCY_RETENTION_HOURS is 87600, but the cluster uses 8784");
+  await restart({});
+  t.match(await run("next INV"), { code: 0 }, "a cluster keeps its value, whatever the default is");
+  t.same((await doctor()).notes, [], "and nothing complains");
+  t.notMatch(lines.join(), "AUTO_CREATE");
   await restart({ AUTO_CREATE: "false" });
-  await run("next INV");
   const before = await doctor();
   t.match(before.notes, [/^on node 1, AUTO_CREATE is false, but the cluster uses true/]);
   t.notMatch(JSON.stringify(before.findings), "AUTO_CREATE", "it doesn't affect the exit code");

@@ -26,6 +26,7 @@ t.test("`folio recover` skips the numbers recorded in the BACKUP_TO archive", as
   await node.stop();
 
   const line = ["recover", "--new-cluster", "--data-dir", world.path("snapshot"), "--node-id", "1", "--yes"];
+  line.push("--safety-distance", "0");
   t.match(await folio(line, { BACKUP_TO: world.path("unmounted") }), { code: 2, stderr: /unset BACKUP_TO/ });
   t.match(await folio(line, { BACKUP_TO: world.archive }), { code: 0 });
   const recovered = await world.start("snapshot");

@@ -26,6 +26,7 @@ async function configOf(dataDir: string): Promise<NodeConfig> {
     ...portVariables(ports),
     PEERS: `1=${HOST}:${ports.peer}`,
     DATA_DIR: dataDir,
+    AUTO_CREATE: "true",
     ELECTION_TIMEOUT_MS: "50",
     HEARTBEAT_MS: "10",
   });

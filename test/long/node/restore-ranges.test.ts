@@ -80,7 +80,7 @@ t.test("after a restore, adding lost ranges again and importing their numbers re
     const { code, stderr } = await node.folio("import", prefix, world.path("list.csv"), "--write", "--reason", "lost");
     t.equal(code, 0, `${prefix} ${stderr}`);
   }
-  const ended = await node.folio("end-skipping", "--reason", "imported");
+  const ended = await node.folio("end-skipping", "--yes", "--reason", "imported");
   t.same(JSON.parse(ended.stdout).counters, [], "a list without a lost number counts as an import too");
   t.same([await node.draw("FULL"), await node.draw("acme:T")], [503, 504]);
 });

@@ -62,8 +62,10 @@ t.test(
     t.equal(await old.draw("S", at("B", 505)), 505);
     await old.stop();
     const node = ["--data-dir", world.path("node"), "--node-id", "1", "--address", "127.0.0.1:7070"];
-    t.match(await folio(["restore", older, ...node], { BACKUP_TO: world.archive }), { code: 0 });
-    t.match(await world.restore(newer, "node", "--replace"), { code: 0 });
+    t.match(await folio(["restore", older, ...node, "--safety-distance", "0"], { BACKUP_TO: world.archive }), {
+      code: 0,
+    });
+    t.match(await world.restore(newer, "node", "--replace", "--safety-distance", "0"), { code: 0 });
     t.equal(await (await world.start("node", UNARCHIVED)).draw("S", at("B")), 901);
   },
 );

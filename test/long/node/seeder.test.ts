@@ -8,7 +8,7 @@ import { OperatingFailure } from "../../../src/lib/errors.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
-import { fetch } from "../../cluster/harness/wait.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
 import { fatal, nodeLogger } from "../../support/node-logger.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
@@ -99,7 +99,7 @@ t.test("an initial member that starts after the cluster was created doesn't appl
 });
 
 t.test("a new cluster takes its time zone from the configuration, and keeps it afterwards", async (t) => {
-  const config = await configOf(t, YEARLY, { TIME_ZONE: "Asia/Singapore" });
+  const config = await configOf(t, YEARLY, { TIME_ZONE: "Asia/Singapore", AUTO_CREATE: "true" });
   const node = await start(config);
   await drawEagerly(node);
   t.match(await node.backend.propose({ ...DRAW, prefix: "NEW" }), { kind: "drawn", created: true });
@@ -115,6 +115,28 @@ t.test("a new cluster takes its time zone from the configuration, and keeps it a
   await later.stop(1000);
   const unknown = await configOf(t, YEARLY, { TIME_ZONE: "Mars/Olympus" });
   await t.rejects(start({ ...unknown, sequencesFile: "" }), { name: "ConfigError", variable: "TIME_ZONE" });
+});
+
+t.test("a zone's abbreviation only stops a node that is about to create the cluster", async (t) => {
+  const config = await configOf(t, YEARLY, { TIME_ZONE: "BST" });
+  for (const attempt of ["first", "second"]) {
+    await t.rejects(start(config), { variable: "TIME_ZONE", message: /"BST"; expected UTC or a name/ }, attempt);
+  }
+  await t.rejects(start(await configOf(t, "sequences:\n  UK:\n    time_zone: BST\n")), {
+    variable: "SEQUENCES_FILE",
+    message: /time_zone of UK/,
+  });
+
+  const mayRejoin = await start({ ...config, autoRejoin: true });
+  await until(() => mayRejoin.backend.cluster().reason.includes('TIME_ZONE is "BST"'));
+  await mayRejoin.stop(0);
+
+  for (const timeZone of ["Europe/London", "BST"]) {
+    const node = await start({ ...config, timeZone });
+    await drawEagerly(node);
+    t.equal(node.backend.cluster().timeZone, "Europe/London", `started with ${timeZone}`);
+    await node.stop(1000);
+  }
 });
 
 for (const [content, message] of [

@@ -46,6 +46,7 @@ class Trio {
         ...portVariables({ rest, grpc, peer }),
         PEERS: peers.join(","),
         DATA_DIR: join(dataDir, `node-${id}`),
+        AUTO_CREATE: "true",
         ...env,
       });
       const node = await startNode({

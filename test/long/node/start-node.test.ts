@@ -8,7 +8,8 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/node/embedded/start-node.js";
 import { newSigningKey } from "../../api/harness/signer.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { fetch, once, WAIT_MS } from "../../cluster/harness/wait.js";
+import { WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
+import { fetch, once, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
 import { yearsAgo } from "../../support/clock.js";
 
@@ -32,7 +33,9 @@ t.test(
   async (t) => {
     const { path, dataDir } = await program(
       t,
-      `const folio = await startNode({ dataDir }); console.log((await folio.next("INV")).counter);`,
+      `const folio = await startNode({ dataDir });
+       await folio.updateConfig("INV", {});
+       console.log((await folio.next("INV")).counter);`,
     );
     for (const counter of [1, 2]) {
       const { stdout, stderr } = await promisify(execFile)(process.execPath, [path], { timeout: WAIT_MS });
@@ -62,6 +65,7 @@ t.test("an embedded node signs with SIGNING_KEY_FILE, and draws even while that 
   const keyFile = join(folder, "signing-key.pem");
   const folio = await startNode({ dataDir: join(folder, "numbers"), settings: { SIGNING_KEY_FILE: keyFile } });
   t.teardown(() => folio.close());
+  await folio.updateConfig("INV", {});
   t.match(await folio.next("INV"), { counter: 1 });
   await t.rejects(folio.checkpoints({ deadlineMs: 2000 }), { code: "NOT_EXECUTED" });
   const { pem, publicKey } = newSigningKey();
@@ -74,6 +78,7 @@ t.test("an embedded node that is killed at any point never loses or duplicates a
     t,
     `const folio = await startNode({ dataDir });
      await startNode({ dataDir }).catch(() => undefined);
+     await folio.updateConfig("INV", {});
      for (;;) console.log((await folio.next("INV")).counter);`,
   );
   let drawn = 0;
@@ -109,9 +114,19 @@ t.test("an invalid option is reported by name", async (t) => {
   await t.rejects(startNode({ dataDir, settings: { PORT: "x" } }), { code: "VALIDATION_ERROR", field: "PORT" });
 });
 
+t.test("an embedded node creates no sequence on a draw, unless its settings ask for that", async (t) => {
+  const folder = t.testdir();
+  const folio = await startNode({ dataDir: join(folder, "default") });
+  const creating = await startNode({ dataDir: join(folder, "creating"), settings: { AUTO_CREATE: true } });
+  await t.rejects(folio.next("INV"), { code: "NOT_FOUND", message: /updateConfig/ });
+  t.has(await creating.next("INV"), { fullNumber: "INV000001" });
+  await Promise.all([folio.close(), creating.close()]);
+});
+
 t.test("two clusters in one program are isolated", async (t) => {
   const folder = t.testdir();
   const [one, other] = await Promise.all(["one", "other"].map((name) => startNode({ dataDir: join(folder, name) })));
+  for (const folio of [one, other]) await folio?.updateConfig("INV", {});
   t.equal((await one?.nextBatch("INV", 3))?.lastCounter, 3);
   t.equal((await other?.next("INV"))?.counter, 1);
   await Promise.all([one?.close(), other?.close()]);
@@ -141,6 +156,7 @@ t.test("a node that can no longer write reports it, and the program can restart 
   const { path } = await program(
     t,
     `const folio = await startNode({ dataDir, onFailure: ({ message }) => console.log("failed:", message) });
+     await folio.updateConfig("INV", {});
      let error;
      let drawn = 0;
      while (error === undefined) await folio.nextBatch("INV", 1, { clientId: "x".repeat(200) }).then(() => drawn++, (reason) => { error = reason; });
@@ -160,6 +176,7 @@ t.test("the recipe for Next.js starts a new node after a failed write", { skip }
     t,
     `${recipe.replace(/^import .*/m, "")}
      process.env.FOLIO_DATA = dataDir;
+     process.env.FOLIO_SEQUENCES_FILE = ${JSON.stringify(WITH_SAMPLES.SEQUENCES_FILE)};
      const draw = () => getFolio().then((folio) => folio.next("INV", { clientId: "x".repeat(200) })).catch(() => undefined);
      let drawn = 0;
      while (await draw()) drawn++;
@@ -197,6 +214,7 @@ t.test(
   async (t) => {
     const { path, dataDir } = await program(t, `await (await startNode({ dataDir: dataDir + "-link" })).next("INV");`);
     const folio = await startNode({ dataDir });
+    await folio.updateConfig("INV", {});
     await folio.next("INV");
     await folio.backup(`${dataDir}.backup`);
     await symlink(dataDir, `${dataDir}-link`);
@@ -226,9 +244,14 @@ t.test("after the documented restore, no number repeats and a new period starts 
   const options = ["--node-id", "1", "--address", "127.0.0.1:7070", "--safety-distance", "1000"];
   await runNode(cliEntry, "restore", backup, "--data-dir", dataDir, ...options);
 
-  const folio = await startNode({ dataDir, settings: { PAUSE_AFTER_RESTORE: true } });
+  // The setting of 0.23.0 is accepted, and changes nothing.
+  const folio = await startNode({ dataDir, settings: { PAUSE_AFTER_RESTORE: false } });
   t.teardown(() => folio.close());
-  await t.rejects(folio.next("INV", { deadlineMs: 1500 }), { code: "NOT_EXECUTED", message: /Draws are paused/ });
+  // A call that waited for its deadline would outlast the test.
+  const [patient, paused] = [{ deadlineMs: 3_600_000 }, { code: "NOT_EXECUTED", message: /are paused.*endSkipping/ }];
+  await t.rejects(within("the rejection", folio.next("INV", patient)), paused);
+  await t.rejects(within("the rejection", folio.next("INV", { ...patient, documentRef: "c" })), paused);
+  await t.rejects(within("the rejection", folio.numberDocuments("INV", [{ documentRef: "c" }], patient)), paused);
   await t.rejects(folio.withRole("operator").endSkipping({ reason: "too early" }), { code: "FORBIDDEN" });
   const recipe = blocksOf("docs/embedding.md", "js").find((block) => block.startsWith("// invoices:"));
   const warnings: string[] = [];
@@ -245,6 +268,7 @@ t.test("an embedded node writes a backup that folio restore reads", async (t) =>
   const file = (name: string) => join(folder, "backups", name);
   const folio = await startNode({ dataDir: join(folder, "numbers") });
   await folio.backup(file("first"));
+  await folio.updateConfig("INV", {});
   await folio.next("INV", { documentRef: "invoice-1" });
   await t.rejects(folio.backup(file("first")), { code: "CONFLICT", field: "path" });
   for (const path of [file("missing/file"), file("folder/"), "", undefined]) {
@@ -258,6 +282,7 @@ t.test("an embedded node writes a backup that folio restore reads", async (t) =>
   const options = ["--node-id", "1", "--address", "127.0.0.1:7070", "--safety-distance", "1000"];
   await runNode(cliEntry, "restore", file("second"), "--data-dir", dataDir, ...options);
   const restored = await startNode({ dataDir });
+  await restored.endSkipping({ reason: "no number was lost" });
   t.has(await restored.next("INV", { documentRef: "invoice-1" }), { counter: 1, replayed: true });
   t.has(await restored.next("INV"), { counter: 1002 });
   await restored.close();

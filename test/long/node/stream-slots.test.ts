@@ -54,6 +54,7 @@ async function reopen(t: Test, title: string, times: number, endings: readonly (
 
 /** ONE has a single event, so its readers wait. MANY has several pages of records. */
 async function fill(folio: FolioCalls): Promise<void> {
+  for (const prefix of ["ONE", "MANY"]) await folio.updateConfig(prefix, {});
   await folio.next("ONE");
   for (let round = 0; round < 12; round++) await Promise.all(Array.from({ length: 100 }, () => folio.next("MANY")));
 }

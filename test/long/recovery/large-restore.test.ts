@@ -12,7 +12,7 @@ const SMALL = 230;
 const NUMBERS = Number(process.env["FOLIO_RESTORE_NUMBERS"] ?? SMALL);
 const [OLD, EMPTY, LAST, CURRENT] = MONTHS.slice(-4) as [string, string, string, string];
 const CLOSED_FOR_GOOD = MONTHS.slice(0, -4);
-const EXPORT = pageCommand("disasters", /^psql .*export.sql/);
+const EXPORT = pageCommand("disasters", /^folio table list /);
 const FINISH = `${pageCommand("disasters", /^folio finish-restore billing.csv/)} -o table`;
 const REHEARSAL = `${pageCommand("production", /^folio finish-restore .*--dry-run/)} -o table`;
 const PRINT_USAGE = `process.on("exit", () => {
@@ -26,7 +26,7 @@ const skip = withoutPostgres();
 async function keepBooks(t: Test, office: Office, numbers: number) {
   const { folio, bill, cancel, sql } = office;
   await folio("config set INV --template {PREFIX}-{SEQ:7} --reset-rule never");
-  await folio("config set CN --template {PREFIX}{YYYY}-{SEQ:4} --reset-rule yearly --per-tenant");
+  await folio("config set CN --template {PREFIX}{YYYY}-{SEQ:4} --reset-rule yearly --per-tenant --no-tenant-required");
   const months = MONTHS.filter((month) => month !== EMPTY);
   const firsts = new Map<string, string>();
   for (const month of months) {
@@ -47,7 +47,8 @@ async function keepBooks(t: Test, office: Office, numbers: number) {
   const [voided = "", redated = ""] = [firsts.get(OLD), firsts.get(LAST)];
   await cancel("INV", voided);
   await folio(`correct-date INV ${redated} ${LAST}-15 --reason typo`);
-  await sql(`UPDATE invoices SET dated = '${LAST}-15' WHERE prefix = 'INV' AND number = '${redated}'`);
+  await sql(`SET LOCAL folio.allow = dated;
+    UPDATE invoices SET dated = '${LAST}-15' WHERE prefix = 'INV' AND number = '${redated}'`);
   const lost = await sql(`SELECT id, prefix, number, dated::text FROM invoices
     WHERE final_at > '${office.archivedUntil()}' OR number = '${redated}'`);
   t.equal(lost.length, 8, "seven draws and a corrected date are lost");
@@ -100,7 +101,10 @@ t.test("with a distance of 1, a list without this year or a sequence keeps draws
   const books = await keepBooks(t, office, SMALL);
   await office.restore("1");
   const finishAfter = (line: string) => office.shell(`${line}; ${FINISH} --yes`);
-  t.match(await finishAfter(EXPORT.replace(" > ", " -v prefix=INV > ")), { code: 4, output: /from Folio in acme:CN,/ });
+  t.match(await finishAfter(EXPORT.replace(" > ", " --sequence INV > ")), {
+    code: 4,
+    output: /from Folio in acme:CN,/,
+  });
   const lastYear = OLD.slice(0, 4);
   t.match(await finishAfter(`${EXPORT}; sed -i.old /^CN${lastYear}/d billing.csv`), {
     code: 4,
@@ -112,38 +116,20 @@ t.test("with a distance of 1, a list without this year or a sequence keeps draws
   await checkBooks(t, office, books);
 });
 
-t.test("a rehearsal finds a wrong query, and leaves production alone", { skip }, async (t) => {
+t.test("a rehearsal finds a wrong list, and leaves production alone", { skip }, async (t) => {
   const office = await openOffice(t);
   await keepBooks(t, office, SMALL);
   const trail = await office.trail();
   const rehearse = (edit: string) =>
-    office.shell(`sed -i.old '${edit}' export.sql; ${EXPORT}; mv export.sql.old export.sql; ${REHEARSAL}`, {
+    office.shell(`${EXPORT}; sed -i.old '${edit}' billing.csv; ${REHEARSAL}`, {
       exported: new Date().toISOString(),
     });
-  t.match(await rehearse(""), { code: 0, output: "All lists agree with Folio" });
-  t.match(await rehearse("s/voided_at IS NOT NULL/(voided_at IS NOT NULL) IS NOT NULL/"), {
+  t.match(await rehearse(""), { code: 0, output: "The listed numbers agree with Folio" });
+  t.match(await rehearse("s/,valid,/,void,/"), {
     code: 4,
     output: /^INV: 235 rows: 34 to void, 200 differences that no import repairs$/m,
   });
-  t.match(await rehearse("s/number, dated, voided_at/number, final_at, voided_at/"), { code: 4, output: /to redate/ });
+  t.match(await rehearse(`s/,${LAST}-15,/,${LAST}-16,/`), { code: 4, output: /to redate/ });
   t.match(await office.shell(`${FINISH} --yes`), { code: 4, output: "there is nothing to finish" });
   t.same(await office.trail(), trail, "production's trail is unchanged");
-});
-
-t.test("a .psqlrc doesn't change the export", { skip }, async (t) => {
-  const office = await openOffice(t);
-  await office.folio("config set INV --template {PREFIX}-{SEQ} --reset-rule never");
-  await office.bill("INV", LAST, 3);
-  const exportWith = async (settings: string, command: string) => {
-    writeFileSync(join(office.folder, "psqlrc"), settings);
-    return (await office.shell(`${command} && cat billing.csv`, { PSQLRC: "psqlrc" })).output;
-  };
-  const clean = await exportWith("", EXPORT);
-  t.match(clean, /^full_number,.*\nINV-\d,.*,valid,INV,\n/);
-  t.equal(await exportWith("\\timing on\n\\pset null '(null)'\n", EXPORT), clean);
-  t.equal(
-    await exportWith("\\set QUIET on\n\\pset null '(null)'\n", EXPORT.replace(" -X", "")),
-    clean,
-    "even without -X",
-  );
 });

@@ -19,7 +19,7 @@ const invoicesUpTo = (last: number) => Array.from({ length: last }, (_, index) =
 /** A paused node, restored from a backup that ends at INV-0084, CN-0001. */
 async function restoredAt84(t: Test, distance = "100") {
   const world = await archiveWorld(t);
-  const env = { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest), PAUSE_AFTER_RESTORE: "true" };
+  const env = { PORT: String((await freePorts(1, "127.0.0.1"))(1).rest) };
   let node = await world.start("node", env);
   const folio = (line: string) => node.folio(...line.split(" "));
   for (const prefix of ["INV", "CN"])
@@ -44,7 +44,7 @@ async function restoredAt84(t: Test, distance = "100") {
     withList,
     finish: (rows: readonly string[], options = "--except CN") =>
       withList(["finish-restore"], rows, `--yes ${options}`.trim()),
-    draw: (documentRef = "") => node.draw("INV", { documentRef }),
+    draw: (documentRef = "") => node.drawUnlessPaused("INV", { documentRef }),
     next: async () => (await folio("next INV --plain")).stdout.trim(),
   };
 }
@@ -111,7 +111,7 @@ t.test("a new format that restarts has no jump if it is redone after the pause",
   const year = new Date().getUTCFullYear();
   const rows = [...invoicesUpTo(84), ...[1, 2, 3].map((counter) => row(`R${year}-000${counter}`))];
   t.match(await finish(rows), { code: 4, stdout: "3 never issued" });
-  t.match(await folio("end-skipping --reason imported"), { code: 0 });
+  t.match(await folio("end-skipping --yes --reason imported"), { code: 0 });
   t.match(await folio("config set INV --template R{YYYY}-{SEQ:4} --reset-rule yearly"), { code: 0 });
   t.match(await withList(["import", "INV"], rows, "--skip-others --write --reason lost"), { code: 0 });
   t.match(await withList(["reconcile", "INV"], rows, ""), { code: 0 });

@@ -18,7 +18,7 @@ const FORMAT = ["--template", "INV-{SEQ:5}", "--reset-rule", "never"];
 async function finalSteps(file: string): Promise<readonly string[][]> {
   const page = await readFile(join(root, "docs/reference/recovery.md"), "utf8");
   const lines = page.split("## Import a list by hand")[1]?.match(/(?<=^folio ).+/gm) ?? [];
-  return [...lines, "end-skipping --reason imported"].map((line) =>
+  return [...lines, "end-skipping --yes --reason imported"].map((line) =>
     [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? (word === "invoices.csv" ? file : word)),
   );
 }
@@ -93,7 +93,7 @@ t.test(
 
 t.test("one list covers all tenants, including one that was created in the lost data", async (t) => {
   const { folio, bill, draw, invoices, stopArchiving, restore, exportList } = await office(t);
-  t.match(await folio("config", "set", "INV", ...FORMAT, "--per-tenant"), { code: 0 });
+  t.match(await folio("config", "set", "INV", ...FORMAT, "--per-tenant", "--no-tenant-required"), { code: 0 });
   for (const tenant of ["busy", "dormant"]) await bill(`${tenant}:INV`, LONG_AGO);
   await bill("busy:INV");
   await stopArchiving();
@@ -137,7 +137,7 @@ t.test(
     t.match(await folio("void", "INV", "INV-00001", "--reason", "lost"), { code: 0 });
     t.match(await folio("import", "INV", await file("Number,Order\nINV-00001,reused-1")), { stderr: /leave it out/ });
 
-    t.match(await folio("end-skipping", "--reason", "imported"), { code: 0 });
+    t.match(await folio("end-skipping", "--yes", "--reason", "imported"), { code: 0 });
     t.equal(await bill("FE"), 503);
   },
 );
@@ -183,7 +183,7 @@ t.test("a client whose key is revoked, or whose port has moved, can't draw befor
   await t.rejects(fetch(`http://127.0.0.1:${usual.PORT}/ready`), "no client reaches the node");
   await writeFile(world.path("list.csv"), "Number,Order\nINV-00001,order-1");
   t.match(await node.folio("import", "INV", world.path("list.csv"), "--write", "--reason", "lost"), { code: 0 });
-  t.match(await node.folio("end-skipping", "--reason", "imported"), { code: 0 });
+  t.match(await node.folio("end-skipping", "--yes", "--reason", "imported"), { code: 0 });
   await node.stop();
 
   node = await world.start("new", { ...settings, ...usual });

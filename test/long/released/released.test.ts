@@ -1,5 +1,6 @@
 import t from "tap";
 import { IS_RELEASE, release, releasedSurface } from "../../released/frozen-files.js";
+import { isListedBreak } from "../../released/listed-breaks.js";
 import { adoptedOptions } from "../../released/shared-options.js";
 import { breaksOf, read, type Surface, written } from "../../released/surface.js";
 import { surfaces } from "../../released/surfaces.js";
@@ -28,7 +29,8 @@ for (const [name, surfaceNow] of Object.entries(surfaces)) {
     const now = await surfaceNow(t);
     const before = corrected(releasedSurface(name));
     // The fetch client takes the same options.
-    const breaks = [...breaksOf(before, now), ...(name === "typescript" ? adoptedOptions(before, now) : [])];
+    const found = [...breaksOf(before, now), ...(name === "typescript" ? adoptedOptions(before, now) : [])];
+    const breaks = found.filter((one) => !isListedBreak(one));
     t.same(breaks, []);
     // When a release is being made, record today's surface as the baseline for the next one.
     if (IS_RELEASE && breaks.length === 0) release(name, now);

@@ -46,7 +46,6 @@ t.test(
       "oldest-start",
       "first-test",
       "other-postgres",
-      "other-images",
       "other-releases",
       "more-seeds",
       "workers",

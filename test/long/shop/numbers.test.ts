@@ -4,7 +4,6 @@ import { readUnsettled, SHOWN } from "../../../src/api-calls/unconfirmed.js";
 import { FolioClient as FetchClient } from "../../../src/client/fetch.js";
 import { FolioClient } from "../../../src/client/index.js";
 import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { CART } from "../../shop/api/whole-shop.js";
 import { numberStockChange, startShopNode } from "../../shop/shop-node.js";
@@ -33,18 +32,10 @@ t.test("invoices and credit notes are only listed as unconfirmed on request", as
   t.notMatch((await run(`unconfirmed INV --before ${LATER} -o csv`)).stdout, /N-5|owner/);
   t.match((await run(`unconfirmed INV --before ${LATER} -o csv --with-owned`)).stdout, /N-5,.*,shop/);
 
-  const sent: (string | null)[] = [];
-  const overRest = new FetchClient({
-    addresses: [cluster.rest(1)],
-    fetch: (url, request) => {
-      sent.push(new URL(String(url)).searchParams.get("with_owned"));
-      return fetch(String(url), request);
-    },
-  });
+  const overRest = new FetchClient({ addresses: [cluster.rest(1)] });
   for (const withOwned of [false, true]) {
     t.same((await overRest.unconfirmed("*", { drawnBefore: LATER, withOwned })).numbers, await list(withOwned));
   }
-  t.strictSame(sent, [null, "true"], "older nodes would reject the option, so it is only sent if it is set");
 });
 
 t.test("a sequence that reuses numbers doesn't release those of valid documents", async (t) => {

@@ -43,6 +43,7 @@ t.test("after a restore that skips no ids, the manual's steps settle every lost 
   await retire(4);
   await writeFile(list, "number,document_ref\nN-2,replaced\nN-3,kept\nN-4,sold credit 1\nN-5,lost\n");
   t.match(await run("import --write --reason lost INV", list), { code: 0 });
+  t.match(await run("end-skipping --reason imported"), { code: 0 });
 
   const lostCalls = {
     "N-2": () => call("PUT /orders/2", PAID),

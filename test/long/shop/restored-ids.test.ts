@@ -52,7 +52,11 @@ t.test("a restore skips the lost ids, even if the backup has no customer yet", a
   const { rebuild, start, fromFile } = await lostShop(t);
   t.equal(await rebuild(fromFile, "new", "--safety-distance 1000000000"), undefined);
   const recover = ["recover", "--new-cluster"];
-  t.equal(await rebuild(recover, "new", "--id-distance 5"), undefined, "skipped ids alone cause no warning");
+  t.equal(
+    await rebuild(recover, "new", "--safety-distance 0 --id-distance 5"),
+    undefined,
+    "skipped ids alone cause no warning",
+  );
   const { serve, call } = await start("new", NO_ARCHIVE);
   const id = 1_000_000_006;
   t.strictSame(await serve(), [id, id]);
@@ -63,8 +67,14 @@ t.test("a restore skips the lost ids, even if the backup has no customer yet", a
 
 t.test("the distance follows the highest ids of the replaced data, and its earlier skips", async (t) => {
   const { rebuild, start, fromFile } = await lostShop(t);
-  t.match(await rebuild(fromFile, "old", "--replace --id-distance 0"), "given out again, from order 4 and user 4");
-  t.match(await rebuild(fromFile, "old", "--replace --id-distance 10"), "start at order 14 and user 14");
+  t.match(
+    await rebuild(fromFile, "old", "--replace --safety-distance 0 --id-distance 0"),
+    "given out again, from order 4 and user 4",
+  );
+  t.match(
+    await rebuild(fromFile, "old", "--replace --safety-distance 0 --id-distance 10"),
+    "start at order 14 and user 14",
+  );
   await rebuild(fromFile, "old", "--replace --safety-distance 100 --id-distance 10");
   t.strictSame(await (await start("old", NO_ARCHIVE)).serve(), [24, 24]);
 });
@@ -91,9 +101,9 @@ t.test("a resumed recovery keeps the larger distance for ids", async (t) => {
   );
 });
 
-t.test("below level 15, no id is skipped, and the warning says so", async (t) => {
+t.test("with a distance of 0, no id is skipped, and the warning says so", async (t) => {
   const restored = { users: 1, orders: 3, isUsed: true };
-  t.match(planShopRestore(restored, [{ ...restored, orders: 9 }], { distance: 100, level: 14 }), {
+  t.match(planShopRestore(restored, [], 0), {
     commands: [],
     warning: /given out again, from order 4 and user 2.*used up the lost ids/,
   });

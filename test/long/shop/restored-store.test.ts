@@ -157,8 +157,8 @@ t.test("a store's offline sales survive a restore of the centre, and are booked 
   await t.test("the console shows them", { skip: noBrowser }, async (t) => {
     const page = await (await openBrowser(t)).newPage();
     await page.goto(`${shop.url}/console/#/stock?key=${ADMIN_KEY}`);
-    await page.getByText(/FORGOTTEN −4 sold offline on .*\(4 missing/).waitFor();
-    await page.getByText(/LAMP −2 sold offline on .*\(5 in central stock\), store s1/).waitFor();
+    await page.getByText(/FORGOTTEN −4 sold from a share on .*\(4 missing/).waitFor();
+    await page.getByText(/LAMP −2 sold from a share on .*\(5 in central stock\), store s1/).waitFor();
     await page
       .getByRole("row")
       .filter({ hasText: "LAMP" })

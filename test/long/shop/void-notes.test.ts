@@ -147,11 +147,3 @@ t.test("a voided note keeps its invoice when an order without lines is reopened"
   t.match(await read("/credit-notes/1"), { invoice_number: "INV000001", void: true });
   t.equal(lamps(), 10);
 });
-
-t.test("below level 15, voiding a note and cancelling a credited order wait for the upgrade", async (t) => {
-  const { credit, voidNote, endNumber, setStatus, find, lamps } = await start(t, CART, { level: 14 });
-  await credit();
-  await endNumber(1);
-  t.match([await voidNote(), await setStatus(1, "cancelled")], [{ status: 503 }, { status: 503 }]);
-  t.match([await find(2), lamps()], [{ state: "issued" }, 9]);
-});

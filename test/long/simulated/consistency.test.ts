@@ -3,6 +3,7 @@ import { survey } from "../../../src/raft/offline/survey.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import { possibleLoss } from "../../../src/recovery/recover.js";
 import { allMachines } from "../../../src/recovery/state-machines.js";
+import { dropMessages } from "../../raft/replica/harness/dropped-end.js";
 import { aFollower, fetched, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";
 import {
@@ -49,17 +50,6 @@ function miscount(cluster: VirtualCluster, wrong: VirtualNode): void {
   cluster.leader.propose("miscounted");
   cluster.time.until(() => machine.lines.length > count);
   machine.miscounts = false;
-}
-
-/** Makes nodes look like an older version, which only reports every 64th digest and sends no `stateReport`. */
-function makeOld(cluster: VirtualCluster, old: readonly VirtualNode[]): void {
-  const isOld = (node: number) => old.some(({ id }) => id === node);
-  cluster.network.filter = (from, to, messages) =>
-    messages.map((message) => {
-      if (message.type !== "status" || isOld(from) === isOld(to)) return message;
-      const { stateReport: _, ...status } = message;
-      return status;
-    });
 }
 
 /** Three voters, of which one is down and another differs from the leader. */
@@ -125,7 +115,8 @@ t.test(
     const { leader } = cluster;
     throwOnDoomed(cluster.nodes);
     setApart(cluster, away, true);
-    makeOld(cluster, [leader]);
+    // The leader's digests travel in its status messages.
+    dropMessages(cluster, ({ type }, from, to) => type === "status" && from === leader.id && to === node.id);
     t.equal(call(cluster, node, "doomed").failure, "OUTCOME_UNKNOWN");
     await node.restart();
     cluster.time.advance(2000);
@@ -133,27 +124,6 @@ t.test(
     setApart(cluster, away, false);
     cluster.time.until(() => node.isReady);
     t.match(call(cluster, node, "next"), { result: 1 });
-  },
-);
-
-t.test(
-  "when peers run an older version, a command's failure is checked against their state at the next multiple of 64 entries",
-  async (t) => {
-    for (const isEverywhere of [true, false]) {
-      const cluster = await readyCluster(3, {});
-      const node = aFollower(cluster);
-      makeOld(
-        cluster,
-        cluster.nodes.filter((other) => other !== node),
-      );
-      throwOnDoomed(isEverywhere ? cluster.nodes : [node]);
-      const doomed = node.propose("doomed");
-      cluster.time.advance(2000);
-      t.equal(doomed.failure, undefined);
-      new Load(cluster).run([cluster.leader], 70);
-      cluster.time.until(() => doomed.failure !== undefined, 1000);
-      t.match([doomed.failure, reasonOf(node)], isEverywhere ? ["INTERNAL_ERROR", /^$/] : ["OUTCOME_UNKNOWN", OUT]);
-    }
   },
 );
 
@@ -321,21 +291,6 @@ t.test("`members trust` is rejected on a node that can't reach a majority", asyn
   cluster.time.advance(5000);
   t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
   t.match(call(cluster, leader, "next"), { result: 2 });
-});
-
-t.test("a majority running an older version overrules a node that an operator marked as trusted", async (t) => {
-  const cluster = await readyCluster(3, {});
-  const { leader } = cluster;
-  const [wrong, third] = cluster.followers as [VirtualNode, VirtualNode];
-  makeOld(cluster, [leader, third]);
-  await third.crash();
-  miscount(cluster, wrong);
-  new Load(cluster).run([leader], 64);
-  cluster.time.until(() => TIE.test(reasonOf(wrong)));
-  t.match(trust(cluster, wrong), { outcome: "done" });
-  await third.start();
-  cluster.time.advance(3000);
-  t.match(call(cluster, wrong, "next"), { result: undefined, reason: OUT });
 });
 
 t.test("`folio recover` warns if the surviving node's state has diverged or is unconfirmed", async (t) => {

@@ -44,15 +44,12 @@ t.test("a leader stops as soon as it has read the archive", async (t) => {
   t.same(numbers(await cluster.work(1000)), []);
 });
 
-t.test("a stopped leader rejects the commands of nodes that ignore its alarm", async (t) => {
+t.test("a stopped leader rejects the commands of nodes that haven't heard its alarm", async (t) => {
   const { cluster, leader, followers, mountAt, stop } = await rolledBack();
-  // Strip the alarm from status messages, because older versions ignore that field.
+  // Strip the alarm from the status messages.
+  const witness = { name: "", end: 0, finding: "none" } as const;
   cluster.network.filter = (_from, _to, messages) =>
-    messages.map((message) => {
-      if (message.type !== "status") return message;
-      const { witness: _, ...status } = message;
-      return status;
-    });
+    messages.map((message) => (message.type === "status" ? { ...message, witness } : message));
   mountAt(leader);
   await stop();
   await issuesNothing(t, cluster, "through a follower");

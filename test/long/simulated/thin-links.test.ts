@@ -11,7 +11,7 @@ import {
   shapeLinks,
   untilAnswered,
 } from "../../raft/replica/harness/thin-links.js";
-import { type Answer, VirtualCluster } from "../../raft/replica/harness/virtual-cluster.js";
+import type { Answer } from "../../raft/replica/harness/virtual-cluster.js";
 import { FLOW_MUTANTS } from "../../simulation/mutants/flow-mutants.js";
 import { withMutatedModule } from "../../simulation/mutants/mirror.js";
 import { withFurtherCases } from "../../support/further-cases.js";
@@ -207,22 +207,6 @@ for (const lost of ["piece", "receiptRequest", "receipt"]) {
     t.equal(cluster.settledLines().length, 2);
   });
 }
-
-t.test("a node below level 13, which introduced flow control, gets no flow control messages", async (t) => {
-  const cluster = new VirtualCluster(3);
-  cluster.node(3).newestLevel = 12;
-  const types = new Set<string>();
-  cluster.network.filter = (_from, to, messages) => {
-    if (to === 3) for (const { type } of messages) types.add(type);
-    return messages;
-  };
-  (await cluster.start()).untilReady();
-  t.match(untilAnswered(cluster, drawAtOnce(cluster.nodes, 2, "".padEnd(200_000))), { failed: 0 });
-  t.same(
-    ["piece", "receiptRequest", "receipt", "status"].filter((type) => types.has(type)),
-    ["status"],
-  );
-});
 
 t.test("an entry that takes 8 s arrives, also if the streams break and the leader has to probe", async (t) => {
   const cluster = await shapedCluster(THIN);

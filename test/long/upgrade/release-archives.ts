@@ -6,7 +6,8 @@ import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
-import { getJson, HOST, statusOf } from "../../cluster/harness/real-cluster.js";
+import { endPause } from "../../cluster/harness/pause.js";
+import { ADMIN_KEY, getJson, HOST, statusOf } from "../../cluster/harness/real-cluster.js";
 import { restoreFirstNode } from "../../cluster/harness/restore.js";
 import { until } from "../../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
@@ -24,7 +25,7 @@ async function archivedNode(t: Test) {
   const world = await archiveWorld(t);
   const [archive, dataDir] = [world.archive, world.path("cluster")];
   const ports = await freePorts(1, HOST);
-  const env = { BACKUP_TO: archive };
+  const env = { BACKUP_TO: archive, AUTO_CREATE: "true", ADMIN_API_KEYS: ADMIN_KEY };
   const documents = new Map<string, number>();
   return {
     world,
@@ -37,6 +38,7 @@ async function archivedNode(t: Test) {
       const draw = async (documentRef: string) => (await client.next("BILL", { documentRef })).counter;
       const view = () => getJson<Cluster>(`${cluster.rest(1)}/api/v1/cluster`);
       await until(async () => (await view()).level === level);
+      if ((await view()).draws_paused) await endPause(cluster.rest(1));
       for (const [ref, counter] of documents) t.equal(await draw(ref), counter, `${ref} keeps its number`);
       for (let count = 0; count < 3; count++) {
         const [ref, highest] = [`bill-${documents.size}`, Math.max(0, ...documents.values())];

@@ -19,7 +19,7 @@ export function run(options: NodeProcessOptions): Promise<NodeRun> {
   return isDeepStrictEqual(options.command, nodeCommand()) ? InProcessNode.start(options) : NodeProcess.start(options);
 }
 
-/** A cluster that runs a release, until `restart` gives a node another command and additional variables. */
+/** A cluster that runs a release, until `restart` or `restartAll` gives nodes another command and more variables. */
 export async function clusterOfRelease(t: Test, commit: string, options: Parameters<typeof realClusterIn>[1] = {}) {
   let command = commandOfVersion(commit);
   let added: NodeJS.ProcessEnv = {};
@@ -33,7 +33,12 @@ export async function clusterOfRelease(t: Test, commit: string, options: Paramet
     await started.cluster.kill(id, "SIGTERM");
     await started.cluster.restart(id);
   };
-  return { ...started, restart };
+  const restartAll = async (next: readonly string[], env: NodeJS.ProcessEnv = {}) => {
+    [command, added] = [next, env];
+    await started.cluster.stop();
+    await started.cluster.start();
+  };
+  return { ...started, restart, restartAll };
 }
 
 export type ReleaseCluster = Awaited<ReturnType<typeof clusterOfRelease>>;

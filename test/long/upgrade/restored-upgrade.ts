@@ -1,17 +1,21 @@
 import type { Test } from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { isLiveLevel } from "../../../src/raft/state-machine/feature-levels.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
+import { liftPause } from "../../cluster/harness/pause.js";
 import { getJson, untilArchived } from "../../cluster/harness/real-cluster.js";
 import { restoreFirstNode, SAFETY_DISTANCE } from "../../cluster/harness/restore.js";
 import type { Choice } from "../../released/choice.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
-import { clusterOfRelease, skipWithout } from "./release-cluster.js";
+import { clusterOfRelease, type ReleaseCluster, skipWithout } from "./release-cluster.js";
 import { asAdministrator, post, viewOf } from "./requests.js";
 import { upgradeUnderLoad } from "./rolling-upgrade.js";
-import { createBills } from "./stored/bills.js";
+import { createBills, readBills } from "./stored/bills.js";
 import { storedAt } from "./stored/levels.js";
 import { SKIPPING } from "./stored/skipping.js";
+import type { Stored } from "./stored/stored.js";
 import { TENANTS } from "./stored/tenants.js";
 
 /** Waits until the archive has every draw so far. @returns each node's problem with the archive */
@@ -31,9 +35,20 @@ async function skipsOf(cluster: LocalCluster): Promise<object> {
 }
 
 async function endSkipping(t: Test, cluster: LocalCluster): Promise<void> {
-  const ended = await folio(["end-skipping", "--reason", "all is back", ...asAdministrator(cluster)]);
+  const ended = await folio(["end-skipping", "--yes", "--reason", "all is back", ...asAdministrator(cluster)]);
   t.match(ended, { code: 0, stdout: /"was_skipping": true/ }, "this version ends the release's skipping");
   t.has(await post(cluster, "next", { prefix: "NEWER" }), { counter: 1 }, "new sequences no longer skip");
+}
+
+/** Restarts all nodes with this version, and checks that they keep the bills and `stored`. */
+async function upgradeTogether(t: Test, { cluster, restartAll }: ReleaseCluster, stored: readonly Stored[]) {
+  const bills = await readBills(cluster);
+  await restartAll(nodeCommand());
+  t.has(await readBills(cluster), bills);
+  for (const each of stored) {
+    await each.check(t, cluster, SAFETY_DISTANCE);
+    await each.use(t, cluster, SAFETY_DISTANCE);
+  }
 }
 
 /** Adds a test for each chosen release. */
@@ -41,7 +56,7 @@ export function testRestoredUpgrades(t: Test, choose: Choice): void {
   for (const release of choose(RELEASES.filter(({ level }) => level >= TENANTS.level))) {
     const { commit, level } = release;
     t.test(
-      `a cluster that ${commit} restored is upgraded node by node, and keeps its skips and its archive`,
+      `a cluster that ${commit} restored is upgraded, and keeps its skips and its archive`,
       { skip: skipWithout(commit) },
       async (t) => {
         const archive = temporaryFolder(t);
@@ -65,7 +80,11 @@ export function testRestoredUpgrades(t: Test, choose: Choice): void {
         const gaps = [{ first_counter: 9 }, { first_counter: 102, count: SAFETY_DISTANCE }];
         t.has(before, { skipping: { distance: SAFETY_DISTANCE }, gaps }, "the reset and the restore skipped counters");
 
-        await upgradeUnderLoad(t, running, release, stored, SAFETY_DISTANCE);
+        // Only draws show that this version reads the release's pending skips correctly.
+        const restorePause = liftPause();
+        t.teardown(restorePause);
+        if (isLiveLevel(level)) await upgradeUnderLoad(t, running, release, stored, SAFETY_DISTANCE);
+        else await upgradeTogether(t, running, stored);
         t.has(await skipsOf(cluster), before);
         t.has(await post(cluster, "next", { prefix: "BILL" }), { counter: 102 + SAFETY_DISTANCE });
         t.has(
@@ -73,6 +92,8 @@ export function testRestoredUpgrades(t: Test, choose: Choice): void {
           { counter: 1 + SAFETY_DISTANCE },
           "new sequences still skip",
         );
+        restorePause();
+        await t.rejects(post(cluster, "next", { prefix: "BILL" }), /503.*Draws are paused/, "an old skipping pauses");
         await endSkipping(t, cluster);
         if (notesSkipping) await SKIPPING.checkEnded(t, cluster);
         t.same(await archiveProblems(cluster), ["", "", ""], "the upgraded nodes continue the archive");

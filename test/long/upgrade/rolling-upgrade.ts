@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { isLiveLevel, NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { publicSettingName, SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
@@ -21,10 +21,8 @@ import type { Stored } from "./stored/stored.js";
 type Release = (typeof RELEASES)[number];
 type Restart = ReleaseCluster["restart"];
 
-/**
- * The newest release with a lower level than this version. That isn't the last release if this version adds no level.
- */
-const NEWEST_OF_LOWER_LEVEL = RELEASES.findLast(({ level }) => level < NEWEST_LEVEL);
+/** The releases whose clusters can be upgraded node by node. */
+const LIVE_RELEASES = RELEASES.filter(({ level }) => isLiveLevel(level));
 
 /**
  * Reads a definition from the upgraded node 1 and posts it back unchanged. That must work although the definition
@@ -40,20 +38,12 @@ async function sendDefinitionBack(t: Test, cluster: LocalCluster): Promise<void>
   );
 }
 
-/** Upgrades every node with HOLD_LEVEL, then downgrades node 1 to the release again. */
-async function goBackWithHeldLevel(t: Test, cluster: LocalCluster, { commit, level }: Release, restart: Restart) {
-  for (const id of cluster.ids) await restart(id, nodeCommand(), { HOLD_LEVEL: "true" });
-  t.equal(await levelAt(cluster, 1), level, "HOLD_LEVEL keeps the level after every node is upgraded");
-  await restart(1, commandOfVersion(commit));
-  t.equal(await levelAt(cluster, 2), level, "the previous version starts on data that the new one wrote");
-}
-
-/** Upgrades every node, then downgrades them all to a release that has the same level as this version. */
-async function goBackAtSameLevel(t: Test, cluster: LocalCluster, { commit, level }: Release, restart: Restart) {
-  for (const id of cluster.ids) await restart(id, nodeCommand());
+/** Upgrades every node, then downgrades them all. Only a release with a lower level needs HOLD_LEVEL for that. */
+async function upgradeAndGoBack(t: Test, cluster: LocalCluster, { commit, level }: Release, restart: Restart) {
+  for (const id of cluster.ids) await restart(id, nodeCommand(), { HOLD_LEVEL: String(level < NEWEST_LEVEL) });
   for (const id of cluster.ids) {
     await restart(id, commandOfVersion(commit));
-    t.equal(await levelAt(cluster, id), level, `node ${id} goes back after a complete upgrade, without HOLD_LEVEL`);
+    t.equal(await levelAt(cluster, id), level, `node ${id} goes back after a complete upgrade`);
   }
 }
 
@@ -87,8 +77,7 @@ export async function upgradeUnderLoad(
     await keepsServing();
   };
   await keepsServing();
-  if (release === NEWEST_OF_LOWER_LEVEL) await goBackWithHeldLevel(t, cluster, release, restart);
-  if (release.level === NEWEST_LEVEL) await goBackAtSameLevel(t, cluster, release, restart);
+  await upgradeAndGoBack(t, cluster, release, restart);
   for (const id of cluster.ids) {
     await restart(id, nodeCommand());
     if (id < 3) t.equal(await levelAt(cluster, id), release.level, `node ${id} stays at the older nodes' level`);
@@ -114,7 +103,7 @@ export async function upgradeUnderLoad(
 
 /** Adds a test for each chosen release. */
 export function testUpgrades(t: Test, choose: Choice): void {
-  for (const release of choose(RELEASES)) {
+  for (const release of choose(LIVE_RELEASES)) {
     const { commit } = release;
     const title = `a cluster running ${commit} is upgraded node by node under load, and keeps all its data`;
     t.test(title, { skip: skipWithout(commit) }, async (t) => {

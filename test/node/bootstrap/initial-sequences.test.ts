@@ -22,21 +22,27 @@ const DOUBTFUL = `sequences:
   R: { ranges: [{ valid_until: 2090-01-01, start: 007, maximum: 9 }] }
 `;
 
-t.test("a file that 0.15.0 accepts keeps its hash and its commands, and only gains warnings", async (t) => {
-  const { hash, definitions, warnings } = await seed(t, DOUBTFUL);
-  // Both values were recorded with 0.15.0, whose nodes may create a cluster together with ours.
-  t.equal(hash, "fbdc3eb6ff4b");
-  t.equal(
-    createHash("sha256").update(JSON.stringify(definitions)).digest("hex"),
-    "c9309fa11b7d08f2b9c0e03472849f6567011cbe4e7e39b1e514ecced2d21652",
-  );
-  t.match(warnings, [
-    /^line 5: H: start 0151 is read as the counter 151 \(H-0097\)/,
-    /^line 7: Y: start 260120 is read as the counter 260120 .* 120 \(0120\)/,
-    /^line 2: acme:CN doesn't get the settings of CN/,
-    /^line 8: .*the first is "T~000001"/,
-  ]);
-});
+t.test(
+  "a file that 0.15.0 accepts keeps its hash and its commands, and only gains warnings and tenant_required",
+  async (t) => {
+    const { hash, definitions, warnings } = await seed(t, DOUBTFUL);
+    // Both values were recorded with 0.15.0, whose nodes may create a cluster together with ours.
+    t.equal(hash, "fbdc3eb6ff4b");
+    // The first node's command creates CN, and the others then change nothing.
+    t.has(definitions[1], { prefix: "CN", ifAbsent: true, change: { tenantRequired: true } });
+    const recorded = JSON.stringify(definitions).replace(',"tenantRequired":true', "");
+    t.equal(
+      createHash("sha256").update(recorded).digest("hex"),
+      "c9309fa11b7d08f2b9c0e03472849f6567011cbe4e7e39b1e514ecced2d21652",
+    );
+    t.match(warnings, [
+      /^line 5: H: start 0151 is read as the counter 151 \(H-0097\)/,
+      /^line 7: Y: start 260120 is read as the counter 260120 .* 120 \(0120\)/,
+      /^line 2: acme:CN doesn't get the settings of CN/,
+      /^line 8: .*the first is "T~000001"/,
+    ]);
+  },
+);
 
 t.test("a counter's text seeds like its integer", async (t) => {
   const integers = await seed(t, DOUBTFUL);

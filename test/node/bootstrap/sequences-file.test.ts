@@ -142,6 +142,8 @@ t.test("a missing, oversized or non-UTF-8 sequences file gets a clear error", as
   await t.rejects(readSequencesFile(tmpdir()), { message: "it is a folder, not a file" });
   const latin1 = await fileOf(t, Buffer.from(SAMPLE, "latin1"));
   await t.rejects(readSequencesFile(latin1), { message: "line 5: it is not valid UTF-8: save it with UTF-8 encoding" });
+  const replaced = await fileOf(t, SAMPLE.replace("ü", "\ufffd"));
+  await t.resolves(readSequencesFile(replaced), "the replacement character itself is valid UTF-8");
   const unmarked = await fileOf(t, Buffer.from(SAMPLE.replace("ü", "u"), "utf16le"));
   await t.rejects(readSequencesFile(unmarked), { message: /UTF-8/ });
   await t.rejects(readSequencesFile(await fileOf(t, "#".repeat(1_048_577))), {

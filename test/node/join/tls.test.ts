@@ -58,13 +58,13 @@ t.test("an unusable renewed certificate logs a warning, and the previous one sta
 
 t.test("an exposed peer port without TLS triggers a warning that explains how to secure it", (t) => {
   const warningFor = (env: NodeJS.ProcessEnv) => plainPeersWarning(loadConfig(env));
-  const exposed = { HOST: "10.0.0.1" };
+  const exposed = { HOST: "10.0.0.1", ALLOW_PLAIN_PEERS: "true" };
   t.match(warningFor(exposed), {
     problem: /peer port 7070 has no TLS on 10\.0\.0\.1/,
     remedy: /folio certs.*PEER_TLS_DIR/,
   });
   t.match(warningFor({ ...exposed, PEER_TLS_DIR: "/tls", TLS_OPTIONAL: "true" }), { remedy: /remove TLS_OPTIONAL/ });
-  for (const env of [{}, { HOST: "localhost" }, { ...exposed, PEER_TLS_DIR: "/tls" }])
+  for (const env of [{}, { HOST: "localhost" }, { HOST: "0.0.0.0" }, { ...exposed, PEER_TLS_DIR: "/tls" }])
     t.equal(warningFor(env), undefined);
   t.end();
 });

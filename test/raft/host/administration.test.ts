@@ -127,6 +127,16 @@ t.test("adding a node may exceed the usual time limit, because the node may stil
   t.equal(described.length, 3);
 });
 
+t.test("a probe that the deadline cuts short doesn't hide why the earlier ones failed", async (t) => {
+  const late = new PeerCallFailure("unanswered", "10.0.0.4:7070 did not respond in time");
+  const { described, subject } = administration({ silences: 1, found: late, deadlineMs: 1500 });
+  t.match(await subject.changeMembers(add), { kind: "refused", detail: /cannot be reached/ });
+  t.ok(described.length > 1, "the node was probed again");
+
+  const silent = administration({ found: late, deadlineMs: 300 });
+  t.match(await silent.subject.changeMembers(add), { kind: "refused", detail: /did not respond in time/ });
+});
+
 t.test("an existing member can be added again, because its storage id is already known", async (t) => {
   const { asked, subject } = administration({ found: { ...newcomer, clusterId: "c", empty: false } });
   t.match(await subject.changeMembers(add), { kind: "done" });

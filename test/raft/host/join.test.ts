@@ -108,21 +108,6 @@ t.test(
   },
 );
 
-t.test("an assigned node id is released if the node's certificate isn't valid for it", async (t) => {
-  const { cluster, dataDir, joining } = joiner(t);
-  await t.rejects(requestIdentity({ ...joining, hasCertificate: true }, "auto"), {
-    message: /assigned the id 4, which this node's certificate does not cover: upgrade the other nodes first/,
-  });
-  t.match(cluster.asked, [
-    { nodeId: 0, leastId: 10_000 },
-    { kind: "remove", nodeId: 4, storeId: STORE },
-  ]);
-  t.equal(cluster.members.size, 0);
-  t.match(await readClaim(dataDir), { nodeId: undefined });
-  cluster.answer = () => reply("done", { nodeId: 10_000 });
-  t.match(await requestIdentity({ ...joining, hasCertificate: true }, "auto"), { nodeId: 10_000 });
-});
-
 t.test("a node that loses its storage never reuses its old storage id", async (t) => {
   const dataDir = t.testdir();
   const notice = () => undefined;

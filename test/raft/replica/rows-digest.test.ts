@@ -1,17 +1,13 @@
 import t from "tap";
 import { isScheduled } from "../../../src/raft/replica/health/rows-digest.js";
 
-/** Nodes compare a hash of all their rows at multiples of this log index. `isScheduled(index, level)` says at which. */
+/** Nodes compare a hash of all their rows at multiples of this log index. `isScheduled` says at which. */
 const INTERVAL = 131_072;
 const MULTIPLES = Array.from({ length: 5000 }, (_, place) => (place + 1) * INTERVAL);
 
-t.test("below level 12, all rows are hashed at every 131 072nd entry", async (t) => {
-  t.ok(MULTIPLES.every((index) => isScheduled(index, 11)));
-  t.notOk(MULTIPLES.some((index) => isScheduled(index + 1, 11) || isScheduled(index - 64, 12)));
-});
-
-t.test("from level 12 on, all rows are hashed only when the log index has grown eightfold", async (t) => {
-  const scheduled = MULTIPLES.filter((index) => isScheduled(index, 12));
+t.test("all rows are hashed only when the log index has grown eightfold", async (t) => {
+  const scheduled = MULTIPLES.filter((index) => isScheduled(index));
+  t.notOk(MULTIPLES.some((index) => isScheduled(index + 1) || isScheduled(index - 64)));
   t.same(
     scheduled.map((index) => index / INTERVAL),
     [1, 8, 64, 512, 4096],

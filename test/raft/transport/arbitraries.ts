@@ -129,6 +129,7 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     role: fc.constantFrom("follower", "preCandidate", "candidate", "leader"),
     term: count,
     lastIndex: count,
+    lastTerm: count,
     commitIndex: count,
     appliedIndex: count,
     matches: fc.array(record({ nodeId, matchIndex: count }), { maxLength: 5 }),
@@ -137,20 +138,12 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     name: fc.option(text, { nil: undefined }),
     ready: fc.boolean(),
     digests: record({ stateDigest: digest, rowsDigest: digest }),
-    stateReport: fc.option(stateReport, { nil: undefined }),
-    vitals: fc.option(vitals, { nil: undefined }),
-    witness: fc.option(
-      record({ name: text, end: count, finding: fc.constantFrom("none", "agrees", "overtaken", "withdrawn") }),
-      {
-        nil: undefined,
-      },
-    ),
-  }).map(({ digests: { stateDigest, rowsDigest }, stateReport, witness, vitals, name, ...status }) => ({
+    stateReport,
+    vitals,
+    witness: record({ name: text, end: count, finding: fc.constantFrom("none", "agrees", "overtaken", "withdrawn") }),
+  }).map(({ digests: { stateDigest, rowsDigest }, name, ...status }) => ({
     ...status,
     ...(name === undefined ? {} : { name }),
-    ...(vitals === undefined ? {} : { vitals }),
-    ...(witness === undefined ? {} : { witness }),
-    ...(stateReport === undefined ? {} : { stateReport }),
     ...(stateDigest === undefined ? {} : { stateDigest }),
     ...(rowsDigest === undefined ? {} : { rowsDigest }),
   })),

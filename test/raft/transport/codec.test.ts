@@ -47,6 +47,18 @@ t.test("encoded frames are byte-identical to those sent by earlier versions", as
   );
 });
 
+t.test("a status from a version that is too old is skipped, and the frame's other messages arrive", async (t) => {
+  const [status] = fc.sample(
+    peerMessage.filter(({ type }) => type === "status"),
+    1,
+  ) as [PeerMessage];
+  for (const field of ["lastTerm", "stateReport", "witness", "vitals"]) {
+    const frame = Frame.decode(encodeOne([status, forwardOf(2)]));
+    Object.assign(frame.messages[0]?.body?.value ?? {}, { [field]: undefined });
+    t.match(decodeFrame(Frame.encode(frame).finish(), ENDS).messages, [{ type: "forward" }], `without ${field}`);
+  }
+});
+
 t.test("decoding arbitrary bytes never fails with anything other than a malformed-frame error", async (t) => {
   const refused = (bytes: Uint8Array): void => {
     try {

@@ -8,6 +8,7 @@ import { createLogger } from "../../../src/node/telemetry/logger.js";
 import type { ArchiveLimits } from "../../../src/recovery/archive/limits.js";
 import type { Command, Draw } from "../../../src/sequence/command.js";
 import { folio } from "../../cli/harness/command-line.js";
+import { liftPause } from "../../cluster/harness/pause.js";
 import { until } from "../../cluster/harness/wait.js";
 import { appendLog } from "../../runner/node-logs.js";
 import { draw as drawCommand } from "../../sequence/world.js";
@@ -32,6 +33,7 @@ export async function archiveWorld(t: Test) {
     const config = loadConfig({
       DATA_DIR: path(name),
       BACKUP_TO: archive,
+      AUTO_CREATE: "true",
       PORT: "0",
       GRPC_PORT: "0",
       ...presets,
@@ -59,6 +61,12 @@ export async function archiveWorld(t: Test) {
       if (running.delete(stop)) await node.stop(1000);
     };
     running.add(stop);
+    /** @returns the last counter that was drawn */
+    const drawUnlessPaused = async (prefix: string, fields: Partial<Draw> = {}) => {
+      const result = await backend.propose(drawCommand(prefix, { provenance: PROVENANCE, ...fields }));
+      if (result.kind !== "drawn") throw new Error(JSON.stringify(result));
+      return result.ranges.at(-1)?.last ?? 0;
+    };
     return {
       backend,
       log,
@@ -66,12 +74,9 @@ export async function archiveWorld(t: Test) {
       folio: (...words: string[]) => folio([...words, "--server", `127.0.0.1:${config.port}`, "--api-key", ADMIN_KEY]),
       stop,
       run: (command: Command) => backend.propose(command),
-      /** @returns the last counter that was drawn */
-      draw: async (prefix: string, fields: Partial<Draw> = {}) => {
-        const result = await backend.propose(drawCommand(prefix, { provenance: PROVENANCE, ...fields }));
-        if (result.kind !== "drawn") throw new Error(JSON.stringify(result));
-        return result.ranges.at(-1)?.last ?? 0;
-      },
+      drawUnlessPaused,
+      /** Draws even while the cluster is skipping, as earlier releases do, so that a test sees what a restore skips. */
+      draw: (prefix: string, fields: Partial<Draw> = {}) => pastPause(() => drawUnlessPaused(prefix, fields)),
       /** Waits until the node gives this reason for not being ready. */
       waitsWith: (reason: RegExp) => until(() => reason.test(backend.cluster().reason)),
     };
@@ -87,6 +92,16 @@ export async function archiveWorld(t: Test) {
     restore: (source: string, name: string, ...more: string[]) =>
       folio(["restore", source, "--data-dir", path(name), "--node-id", "1", "--address", "127.0.0.1:7070", ...more]),
   };
+}
+
+/** Lifts the pause for the commands that `propose` starts before it returns. */
+function pastPause<Result>(propose: () => Result): Result {
+  const restorePause = liftPause();
+  try {
+    return propose();
+  } finally {
+    restorePause();
+  }
 }
 
 export type ArchiveWorld = Awaited<ReturnType<typeof archiveWorld>>;

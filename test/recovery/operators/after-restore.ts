@@ -36,7 +36,7 @@ export async function finishRestore(office: Office, loss: Loss): Promise<readonl
 }
 
 export async function endSkipping(office: Office): Promise<void> {
-  await office.run("end-skipping", "--reason", "all lists are imported");
+  await office.run("end-skipping", "--yes", "--reason", "all lists are imported");
 }
 
 /** Imports the rows that Folio lacks, without those that the import rejects. */

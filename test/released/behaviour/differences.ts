@@ -1,3 +1,4 @@
+import { isNewIn, type ReleaseNotes } from "../listed-breaks.js";
 import type { Observation } from "./observation.js";
 
 // WORDING, IDS and CIRCUMSTANCES list the values that may differ between two builds. Each pattern is matched against
@@ -112,15 +113,9 @@ export function unlisted(found: readonly string[], intended: readonly Intended[]
 
 /**
  * Lists the reasons to fail the test: differences that aren't intended, intended ones that didn't occur, and intended
- * ones that the release notes don't explain. `notes` has each build's changelog and version notes.
+ * ones that the release notes don't explain.
  */
-export function objections(
-  found: readonly string[],
-  intended: readonly Intended[],
-  notes: { readonly before: string; readonly after: string },
-): string[] {
-  const isExplained = ({ explanation }: Intended) =>
-    notes.after.includes(explanation) && !notes.before.includes(explanation);
+export function objections(found: readonly string[], intended: readonly Intended[], notes: ReleaseNotes): string[] {
   return [
     ...unlisted(found, intended),
     ...intended.flatMap(({ calls, difference }) =>
@@ -129,7 +124,7 @@ export function objections(
         .map((call) => `listed, but didn't occur: ${call}: ${difference}`),
     ),
     ...intended
-      .filter((one) => !isExplained(one))
+      .filter((one) => !isNewIn(notes, one.explanation))
       .map((one) => `not new in CHANGELOG.md or docs/reference/versions.md: ${one.explanation}`),
   ];
 }

@@ -5,7 +5,7 @@ import { RPC_LINES } from "./everyday/grpc.js";
 import { DOCUMENT_IDS, GIVEN_UP_IMPORT, LISTS, LOOK_ALIKES, UNFINISHED_IMPORT } from "./everyday/imports.js";
 import { BILLING_RUN, DATE_ORDER, MULTI_SITE, NUMBERS } from "./everyday/numbers.js";
 import { PERIODS, READS } from "./everyday/reports.js";
-import { TENANTS } from "./everyday/tenants.js";
+import { NEW_SHARED, TENANTS } from "./everyday/tenants.js";
 import { type Call, keyOf, type Scenario, toRpc } from "./scenario.js";
 
 // The blocks in everyday/ have one call per line. A leading ! marks those that fail in today's build. "-o *" stands for
@@ -35,6 +35,7 @@ const LINES = [
   CLUSTER,
   DATE_ORDER,
   BILLING_RUN,
+  NEW_SHARED,
 ]
   .flatMap((block) => block.trim().split("\n"))
   .flatMap((line) => (line.endsWith("-o *") ? ["json", "csv", "table"].map((form) => line.slice(0, -1) + form) : line));

@@ -12,12 +12,19 @@ import { ADMINISTRATORS, CLIENTS, keyOf, type Request, type Scenario } from "./s
 const STOPPED_CLOCK = ["--import", import.meta.resolve("./stopped-clock.js")];
 
 /**
- * Plays a scenario against a new node of a build, with that build's command line. A single node's reads never lag.
+ * Plays a scenario against a new node of a build. A single node's reads never lag.
  * @param program the build's main.js
  * @param protocol what the gRPC caller was generated from
+ * @param commandLine the main.js that runs the commands, if it is another build's
  * @returns what each call gave
  */
-export async function play(t: Test, program: string, protocol: Protocol, scenario: Scenario): Promise<Observation[]> {
+export async function play(
+  t: Test,
+  program: string,
+  protocol: Protocol,
+  scenario: Scenario,
+  commandLine = program,
+): Promise<Observation[]> {
   const { now, files, calls } = scenario;
   const clock = { FOLIO_TEST_NOW: now, TZ: "UTC" };
   const keys = (callers: readonly string[]) => callers.map((name) => `${name}: ${keyOf(name)}`).join(",");
@@ -30,7 +37,7 @@ export async function play(t: Test, program: string, protocol: Protocol, scenari
   mkdirSync(cwd);
   for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
   const env = commandEnvironment({ ...clock, FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: keyOf("erp-admin") });
-  const commands = fork(new URL("command-process.js", import.meta.url), [program], {
+  const commands = fork(new URL("command-process.js", import.meta.url), [commandLine], {
     cwd,
     env,
     execArgv: STOPPED_CLOCK,

@@ -37,8 +37,7 @@ function probe(site, flag, condition) {
 
 /** Branches that no log can execute. */
 const UNREACHABLE = [
-  // These run before a command is proposed.
-  / ((draw|change)ForOlderMembers|needsUpgrade): /,
+  // Dry runs come before a command is proposed.
   /^sequence\/machine\/dry-run\.ts /,
   // Only queries run these. They are in the build because the entry file for hosts exports them.
   /^sequence\/machine\/(queries\/|audit\/month-index\.ts )/,

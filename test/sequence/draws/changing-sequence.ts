@@ -22,7 +22,7 @@ export class ChangingSequence {
   async change(change: DefinitionChange): Promise<boolean> {
     const { world } = this;
     const command = configure(PREFIX, change);
-    const { outcomes } = await world.found({ kind: "dryRun", commands: [command], level: world.level });
+    const { outcomes } = await world.found({ kind: "dryRun", commands: [command] });
     return world.apply({ ...command, resetCounters: outcomes[0]?.resetCounters }).kind === "configured";
   }
 

@@ -66,7 +66,7 @@ t.test("a document dated years from today is rejected unless the sequence allows
 });
 
 t.test(
-  "the checks for implausible dates and for prefixes that differ only in case are off until all members are upgraded",
+  "at level 1, apply checks neither for implausible dates nor for prefixes that differ only in case",
   async (t) => {
     const world = new NumberingWorld();
     world.level = 1;

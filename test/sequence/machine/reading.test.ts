@@ -84,13 +84,12 @@ t.test("a list of gaps beside draws has every gap once", async (t) => {
 
 t.test("queries of one moment never pause, and miss a draw that follows their call", async (t) => {
   const scope = scopeOf(0);
-  const { level } = new NumberingWorld();
   const queries: Query[] = [
     { kind: "status", prefix, scope },
     { kind: "preview", prefix, scope, count: 3 },
     { kind: "number", prefix, fullNumber: "INV-S000-0001" },
     { kind: "checkpoints", prefix: undefined, after: "A", limit: 10 },
-    { kind: "importDryRun", prefix, level, commands: [importing(prefix, 2, { scope })] },
+    { kind: "importDryRun", prefix, commands: [importing(prefix, 2, { scope })] },
   ];
   for (const query of queries) {
     const { world, drawEverywhere } = worldWith(3);
@@ -150,4 +149,24 @@ t.test("a write-back only writes to tables that queries know to be cached", asyn
   t.equal(failure, undefined);
   t.same([...unknown], []);
   t.ok(written > 0);
+});
+
+t.test("a list of gaps scans once for each log entry that drew them, and names each gap's own draw", async (t) => {
+  const drawing = new NumberingWorld();
+  const counters = Array.from({ length: 30 }, (_, index) => 10 * index + 1);
+  for (let first = 1; first < 300; first += 100) {
+    drawing.entry(Array.from({ length: 100 }, (_, index) => draw(prefix, { documentRef: `order-${first + index}` })));
+  }
+  drawing.entry(counters.map((counter) => voided(prefix, counter)));
+  // A node that installed a snapshot doesn't remember which entries drew the latest numbers.
+  const world = new NumberingWorld();
+  await world.install(drawing);
+  const scans = t.capture(world.state, "scan", world.state.scan);
+  const { gaps } = await world.found({ kind: "gaps", prefix, after: undefined, limit: 100, states: ["void"] });
+  t.same(
+    gaps.map((gap) => gap.draw?.documentRef),
+    counters.map((counter) => `order-${counter}`),
+  );
+  const count = scans().length;
+  t.ok(count > 0 && count < 10, `${count} scans for 30 gaps in 3 entries`);
 });

@@ -1,18 +1,19 @@
 import type { Api } from "../../../src/api-calls/calls.js";
 import { readFormats } from "../../../src/api-calls/format-history.js";
-import type { Finding } from "../../../src/imports/reconciling/findings.js";
-import { issuedNumbers } from "../../../src/imports/reconciling/issued-numbers.js";
-import { prepareList } from "../../../src/imports/reconciling/prepare-list.js";
-import { reconcile as reconcileList } from "../../../src/imports/reconciling/reconcile.js";
+import type { Finding } from "../../../src/lists/reconciling/findings.js";
+import { issuedNumbers } from "../../../src/lists/reconciling/issued-numbers.js";
+import { prepareList } from "../../../src/lists/reconciling/prepare-list.js";
+import { reconcile as reconcileList } from "../../../src/lists/reconciling/reconcile.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { readReachesAfter } from "../../../src/recovery/rebuild/issued.js";
 import type { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
-import { type Command, type CommandResult, type Configure, levelOf } from "../../../src/sequence/command.js";
+import type { Command, CommandResult, Configure } from "../../../src/sequence/command.js";
 import { beyond, readReaches } from "../../../src/sequence/machine/restore/reaches.js";
 import { skipAhead } from "../../../src/sequence/machine/restore/safety-distance.js";
 import type { QueryKind } from "../../../src/sequence/query.js";
 import { ExportCheck } from "../../../src/verify/export.js";
 import { configure, NOBODY, NumberingWorld } from "../world.js";
+import { firstLevelOf } from "./first-level.js";
 import { type CommandStep, type Scene, type Step, toCommand } from "./generator.js";
 import { describe, numbersIn } from "./observe.js";
 import { Books, Discrepancy, insist, MANUAL_LEVEL, type Sequence } from "./reference/books.js";
@@ -159,7 +160,7 @@ export class LifeRun {
   async #resetCounters(command: Command | undefined): Promise<Configure["resetCounters"]> {
     const { level } = this.world;
     if (command?.kind !== "configure" || this.#entry.length > 0 || level < RESETS_LEVEL) return undefined;
-    return (await this.world.query({ kind: "dryRun", commands: [command], level })).outcomes[0]?.resetCounters;
+    return (await this.world.query({ kind: "dryRun", commands: [command] })).outcomes[0]?.resetCounters;
   }
 
   async #read(kind: QueryKind | undefined): Promise<void> {
@@ -179,7 +180,11 @@ export class LifeRun {
         if (query.kind === judged) this.judgedQueries.add(judged);
         return world.query(query);
       },
-      summary: (prefix) => this.#rest.summary(world, prefix),
+      summary: (prefix) => {
+        // The summary is the only caller of this query.
+        if (judged === "monthCounts") this.judgedQueries.add(judged);
+        return this.#rest.summary(world, prefix);
+      },
       period: (...request) => this.#rest.period(world, ...request),
       reconcile: (prefix, fullNumbers) => reconcile(this.#rest.reader(world), prefix, fullNumbers),
       verify,
@@ -255,9 +260,9 @@ export class LifeRun {
     for (let turn = 0; turn < 4; turn++) await new Promise(setImmediate);
   }
 
-  /** Like the API, sends only what the cluster's level supports. */
+  /** Sends only what a release at the cluster's level could have proposed. */
   #send(command: Command | undefined, resetCounters?: Configure["resetCounters"]): void {
-    if (command === undefined || levelOf(command) > this.world.level) return;
+    if (command === undefined || firstLevelOf(command) > this.world.level) return;
     this.#entry.push(command.kind === "configure" ? { ...command, resetCounters } : command);
     this.#sent.push(command);
   }

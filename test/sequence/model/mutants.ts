@@ -473,7 +473,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",
-    patches: [{ file: "src/imports/reconciling/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" }],
+    patches: [{ file: "src/lists/reconciling/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" }],
   },
   // Only the lives of restore-lives.ts find these.
   mutant(
@@ -576,7 +576,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "letters-no-digit",
     "a list's rows without a digit are left out",
-    "../imports/number-lists/cell-text",
+    "../lists/number-lists/cell-text",
     "lettered.some(",
     "[].some(",
   ),

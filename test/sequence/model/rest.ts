@@ -6,7 +6,6 @@ import { Registry } from "prom-client";
 import type { Backend } from "../../../src/api/backend.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
 import { type Api, callWith } from "../../../src/api-calls/calls.js";
-import { commandAtLevel } from "../../../src/node/replica-calls.js";
 import { buildRestApp } from "../../../src/node/rest-app.js";
 import type { Command, CommandResult, ScopeValues, Void } from "../../../src/sequence/command.js";
 import { publicRange } from "../../../src/sequence/definition/ranges.js";
@@ -91,6 +90,8 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
       const condition = expectedVersion === 0 ? { "if-none-match": "*" } : { "if-match": `"${expectedVersion}"` };
       const fields = {
         ...Object.fromEntries(settings),
+        // Unlike a command, a request that creates a per-tenant definition would require tenants by default.
+        ...(change.perTenant && !books.sequence(prefix) && { tenant_required: change.tenantRequired ?? false }),
         ranges: change.ranges?.map(publicRange),
         allow_overlap: allowsOverlap,
       };
@@ -273,7 +274,7 @@ export class RestDriver {
     const cluster = new ScriptedBackend().cluster();
     const backend: Backend = {
       propose: async (command) => {
-        const result = world().apply(commandAtLevel(world(), command));
+        const result = world().apply(command);
         this.#proposals.push({ command, result, numbers: numbersIn(result), id: `${world().index}-0` });
         return result;
       },

@@ -18,7 +18,9 @@ class Line {
   readonly #centre: LoneReplica;
   /** Commands that were in flight when the link broke. `mend` applies them, but the store never gets their results. */
   readonly #late: ProposedCommand[] = [];
-  #state: "whole" | "broken" | "breaks at the next call" = "whole";
+  /** Reads that `mend` answers. */
+  readonly #slowReads: (() => void)[] = [];
+  #state: "whole" | "slow" | "broken" | "breaks at the next call";
   #leapMs = 0;
   /** The store's clock. Its wall time is fixed, at the time that `LoneReplica` gives its entries. */
   readonly clock = {
@@ -26,7 +28,8 @@ class Line {
     wall: () => Date.UTC(2026, 10, 20, 8),
   };
 
-  constructor(centre: LoneReplica) {
+  constructor(centre: LoneReplica, isSlow: boolean) {
+    this.#state = isSlow ? "slow" : "whole";
     this.#centre = centre;
   }
 
@@ -38,6 +41,7 @@ class Line {
 
   read(_deadlineMs: number, waiter: { ready(): void; fail(message: string): void }): void {
     if (this.#state === "whole") waiter.ready();
+    else if (this.#state === "slow") this.#slowReads.push(() => waiter.ready());
     else waiter.fail("nobody answers");
   }
 
@@ -65,6 +69,7 @@ class Line {
     const unheard = { resolve: () => undefined, fail: () => undefined };
     for (const command of this.#late.splice(0)) this.#centre.propose(command, 1000, unheard);
     this.#state = "whole";
+    for (const answer of this.#slowReads.splice(0)) answer();
   }
 }
 
@@ -86,15 +91,18 @@ export interface Store {
   stop(): Promise<void>;
 }
 
-/** @param directory where the store keeps its sales journal */
+/**
+ * @param directory where the store keeps its sales journal
+ * @param options `isSlow`: the store's first contact with the cluster takes until `line.mend`
+ */
 export async function openStore(
   t: Test,
   centre: LoneReplica,
   directory: string,
   storeId = "s1",
-  more: Partial<StoreServerOptions> = {},
+  { isSlow = false, ...more }: Partial<StoreServerOptions> & { readonly isSlow?: boolean } = {},
 ): Promise<Store> {
-  const line = new Line(centre);
+  const line = new Line(centre, isSlow);
   const journal = await SalesJournal.open(directory);
   const stock = stockOf(centre, line);
   const silent = {

@@ -6,6 +6,7 @@ import { ReplicatedKeys } from "../../../src/node/cluster-keys.js";
 import { KeyRing, NO_LIMITS } from "../../../src/sequence/state/api-keys.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { until } from "../../cluster/harness/wait.js";
+import { stockOf } from "../api/inventory/stock-edge.js";
 import { centralNodeWith, openStore } from "./lone-store.js";
 
 const TAKEN = { status: 409, body: { errorType: "invalid_idempotency_key", errorMessage: /use a new key/ } };
@@ -92,14 +93,14 @@ t.test("cross-origin browser requests can't make sales through a store's web UI"
   const store = await openStore(t, centre, t.testdir());
   const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a", numberSequence: "INV" };
   const post = async (origin: string) => {
-    const headers = { origin, host: "shop:3010", "content-type": "text/plain" };
+    const headers = { origin, host: "localhost:3010", "content-type": "text/plain" };
     const payload = JSON.stringify(sale);
     return (await store.app.inject({ method: "POST", url: "/api/inventory/updates", headers, payload })).statusCode;
   };
   t.equal(await post("https://evil.example"), 403);
   t.equal(await post("null"), 403);
   t.equal(centre.inventory.tables.product("A")?.available, 6);
-  t.equal(await post("http://shop:3010"), 200, "the store's own page can make a sale");
+  t.equal(await post("http://localhost:3010"), 200, "the store's own page can make a sale");
   await store.stop();
 });
 
@@ -115,7 +116,7 @@ t.test(
     const keys = new ApiKeys({ clients: [], admins: ["boss"] }, held);
     const callers = new ClusterCallers(keys);
     const accessFor = (clients: readonly string[]) =>
-      new StockAccess({ clients, admins: ["boss"] }, () => keys.isClosed);
+      new StockAccess({ clients, admins: ["boss"] }, () => keys.areMandatory);
     const store = await openStore(t, centre, t.testdir({ one: {} }), "s1", { access: accessFor([]), callers });
     const read = async (key: string) => (await store.call("GET", "/api/inventory/A", undefined, key)).status;
     t.same(
@@ -136,3 +137,86 @@ t.test(
     await store.stop();
   },
 );
+
+/** A store's keys from before its stop, when `till` was a drawer. `catchUp` makes it a reader. */
+async function restartedStore() {
+  const centre = await centralNodeWith(4);
+  const digest = createHash("sha256").update("till-key").digest("hex");
+  const till = {
+    name: "till",
+    keys: [{ digest, madeAt: 1 }],
+    limits: NO_LIMITS,
+    formerNames: [],
+    changedAt: 1,
+    changedBy: "boss",
+  };
+  const ringWith = (role: string) => new KeyRing([{ ...till, role }], true);
+  let ring = ringWith("drawer");
+  centre.sequence.tables.putKeyRing(ring);
+  const callers = new ClusterCallers(
+    new ApiKeys(
+      { clients: [], admins: [] },
+      new ReplicatedKeys(
+        () => ring,
+        () => 1,
+      ),
+    ),
+  );
+  return {
+    centre,
+    callers,
+    catchUp: () => {
+      ring = ringWith("reader");
+    },
+  };
+}
+
+for (const [path, body] of [
+  ["updates", { productId: "A", delta: -1, version: 2, idempotencyKey: "a", numberSequence: "INV" }],
+  ["batch-updates", { updates: [{ productId: "A", delta: -1, version: 2, idempotencyKey: "a" }] }],
+] as const) {
+  t.test(`a store that has just started checks ${path} by the keys that it has once it has caught up`, async (t) => {
+    const { centre, callers, catchUp } = await restartedStore();
+    const store = await openStore(t, centre, t.testdir(), "s1", { callers, isSlow: true });
+    let isAdmitted = false;
+    const find = callers.find.bind(callers);
+    callers.find = (...parts) =>
+      find(...parts).finally(() => {
+        isAdmitted = true;
+      });
+    const answer = store.call("POST", `/v1/store/inventory/${path}`, body, "till-key");
+    await until(() => isAdmitted);
+    catchUp();
+    store.line.mend();
+    t.match(await answer, { status: 403 });
+    t.match(centre.inventory.tables.product("A"), { available: 6, setAside: 4 });
+    await store.stop();
+  });
+}
+
+t.test("an offline store keeps selling by the keys that it has", async (t) => {
+  const { centre, callers } = await restartedStore();
+  const store = await openStore(t, centre, t.testdir(), "s1", { callers });
+  await until(() => centre.inventory.tables.store("s1").journal !== "");
+  store.line.cut();
+  const sale = { productId: "A", delta: -1, version: 2, idempotencyKey: "a" };
+  t.match(await store.call("POST", "/v1/store/inventory/updates", sale, "till-key"), { status: 200 });
+  t.equal(store.backend.unsettledSales, 1);
+  await store.stop();
+});
+
+t.test("the history names who sold from the share of a connected store", async (t) => {
+  const centre = await centralNodeWith(10);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  for (const [place, principal] of ["ada", "bob"].entries()) {
+    const sale = { productId: "A", delta: -1, version: 2 + place, anyVersion: false, idempotencyKey: principal };
+    t.match(await store.backend.update([sale], { principal, requestId: "" }), [{ refusal: "" }]);
+  }
+  await until(() => Promise.resolve(store.backend.unsettledSales === 0));
+  const everything = { productId: "A", before: Number.MAX_SAFE_INTEGER, from: 0, to: Number.MAX_SAFE_INTEGER };
+  t.match(await stockOf(centre).history({ ...everything, limit: 2 }), {
+    changes: ["bob", "ada"].map((principal) => ({ movement: { kind: "settled", principal } })),
+  });
+  await store.stop();
+});

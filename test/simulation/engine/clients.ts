@@ -1,6 +1,5 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Replica } from "../../../src/raft/replica/replica.js";
-import { logSupports } from "../../../src/raft/state-machine/feature-levels.js";
 import type { TransactionResults } from "../../../src/raft/state-machine/transaction.js";
 import type { Provenance } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
@@ -172,7 +171,7 @@ export class Clients {
     };
     const command = kind.command(step, provenance, this.#world.effects.lives);
     const isJoint = step.kind === JOINT.name;
-    if (command === undefined || (isJoint && !logSupports(replica.level, "transactions"))) {
+    if (command === undefined) {
       this.#end(attempt);
       this.#answer(attempt, "NOT_EXECUTED");
       return;

@@ -205,7 +205,7 @@ function watchMemberChange(world: World, { name, core }: ProcessOwner, { action,
 function watchMessage(world: World, node: ProcessOwner, message: PeerMessage): void {
   world.promises.check(node, message);
   world.forwards.check(node, message);
-  if (message.type === "status" && message.stateReport?.out === true && node.integrity !== "faulty") {
+  if (message.type === "status" && message.stateReport.out && node.integrity !== "faulty") {
     world.report("same state everywhere", `${node.name} stopped serving as divergent, although its state is correct`);
   }
   if (node.isResuming && message.type === "voteRequest" && message.preVote) {

@@ -5,7 +5,6 @@ import type { StateBuilder, StateStore } from "../../../src/raft/storage/state-s
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { decodeCommand, type InventoryMachine } from "../../../src/shop/domain/inventory/machine/inventory-machine.js";
-import { MANUAL_LEVEL } from "../../sequence/model/reference/books.js";
 import { HEADER_KEY } from "../checkers/state-rows.js";
 import type { World, WorldNode } from "./world.js";
 
@@ -142,8 +141,7 @@ export function watchMachine(world: World, node: WorldNode, machine: SequenceMac
       world.divergence.threw(node, index);
       return;
     }
-    // Older levels have known bugs that throw. They can't be fixed, and the cluster survives them.
-    if (world.effects.lives.level >= MANUAL_LEVEL) world.report("rules don't throw", `entry ${index}: ${error.stack}`);
+    world.report("rules don't throw", `entry ${index}: ${error.stack}`);
   };
   const outcomeOf = machine.outcomeOf.bind(machine);
   machine.outcomeOf = (payload, record, context) => {

@@ -156,7 +156,7 @@ export const CLUSTER_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "src/raft/replica/membership/identities.js",
-        find: "return hello === undefined || !isDisplaced(this.#configuration, hello);",
+        find: "return hello === undefined || !(isDisplaced(this.#configuration, hello) || this.#isOutdated(hello));",
         replace: "return true;",
       },
     ],

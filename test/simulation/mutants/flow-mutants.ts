@@ -5,7 +5,7 @@ export const FLOW_MUTANTS = {
   unpaced: {
     name: "everything is sent at once",
     bug: "unpaced",
-    patches: [{ file: "src/raft/replica/flow/flow-control.js", find: "this.#open(from, message.level);", replace: "" }],
+    patches: [{ file: "src/raft/replica/flow/flow-control.js", find: "this.#open(from);", replace: "" }],
   },
   lateReply: {
     name: "a read's reply is ignored once the read was retried",

@@ -32,7 +32,7 @@ LIFETIME_SECONDS = 30.0
 HOLD_SECONDS_MAX = 1.0
 #: How long to wait for a stream to shut down.
 CLOSE_SECONDS = 1.0
-#: If streams don't seem to work (an older node, a proxy), draws use unary calls for this long.
+#: If streams don't seem to work, as behind some proxies, draws use unary calls for this long.
 BACKOFF_SECONDS = 60.0
 
 Metadata = tuple[tuple[str, str], ...]

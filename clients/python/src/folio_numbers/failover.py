@@ -25,7 +25,7 @@ REPEATABLE_ATTEMPTS_IN_DEADLINE = 3
 #: A shorter attempt would time out before the node could answer NOT_EXECUTED, leaving the outcome unknown.
 #: A deadline that is shorter than two of them is still halved.
 ATTEMPT_MIN_MS = 1000.0
-#: A day. Much longer timeouts overflow in gRPC, in Python's locks, and in nodes before 0.16.0.
+#: A day. Much longer timeouts overflow in gRPC and in Python's locks.
 ATTEMPT_MAX_MS = 86_400_000.0
 #: No attempt starts with less time left than this, or than a quarter of the deadline if that is shorter.
 LAST_ATTEMPT_MIN_MS = 1000.0

@@ -63,10 +63,20 @@ def folio_error_of(
             rejected=_positions(info.metadata.get("rejected", "")),
         )
     status = error.code()
-    code = codes.get(status, "OUTCOME_UNKNOWN")
+    code: FolioErrorCode = "OUTCOME_UNKNOWN" if _may_be_reset(status, text) else codes.get(status, "OUTCOME_UNKNOWN")
     if status is grpc.StatusCode.UNAVAILABLE and _NEVER_SENT.match(text):
         return FolioError("NOT_EXECUTED", f"{address}: {text}", request_id=request_id, is_unreached=True)
     return FolioError(code, f"{address}: {text}", request_id=request_id)
+
+
+def _may_be_reset(status: grpc.StatusCode, text: str) -> bool:
+    """gRPC also makes up statuses for a stream that was reset, perhaps after the node executed the call:
+    RESOURCE_EXHAUSTED for ENHANCE_YOUR_CALM and for too many pings, and PERMISSION_DENIED for INADEQUATE_SECURITY.
+    Only the text tells them from a rejection.
+    """
+    if status is grpc.StatusCode.RESOURCE_EXHAUSTED:
+        return not text.startswith("Received message larger than max")
+    return "RST_STREAM" in text
 
 
 def _positions(text: str) -> tuple[int, ...]:

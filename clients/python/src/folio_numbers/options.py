@@ -107,8 +107,8 @@ class ReserveOptions(CallOptions, total=False):
     client_id: Optional[str]
     correlation_id: Optional[str]
     generated_by: Optional[str]
-    #: A retry with the same key gets the same reservation. Nodes before 0.16.0 ignore or reject the key, so clients
-    #: never generate one, and don't retry by themselves after an unknown outcome.
+    #: A retry with the same key gets the same reservation. Clients never generate one, and don't retry by themselves
+    #: after an unknown outcome.
     idempotency_key: Optional[str]
 
 
@@ -210,7 +210,7 @@ class UnconfirmedOptions(CallOptions, total=False):
     limit: Optional[int]
     #: Also list the shop's invoices and credit notes, which need no confirmation.
     with_owned: Optional[bool]
-    #: Only list the numbers that were drawn in a transaction, with an `attempt:` id. Nodes before 0.19.0 ignore this.
+    #: Only list the numbers that were drawn in a transaction, with an `attempt:` id.
     only_attempts: Optional[bool]
 
 
@@ -374,7 +374,7 @@ class EventsOptions(CallOptions, total=False):
     #: List every number of each event.
     expand: Optional[bool]
     #: Give confirmations, releases, voids and date corrections the full number, document and site of their draw, and
-    #: let them match the filters that it matches. Nodes before 0.17.0 ignore this.
+    #: let them match the filters that it matches.
     with_draw: Optional[bool]
 
 
@@ -418,9 +418,10 @@ class ConfigChange(TypedDict, total=False):
     description: Optional[str]
     #: Reject draws without a document_ref.
     document_required: Optional[bool]
-    #: Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
+    #: Give each tenant its own copy of this definition, as TENANT:PREFIX.
     per_tenant: Optional[bool]
-    #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+    #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. True by default if
+    #: a sequence is created with per_tenant.
     tenant_required: Optional[bool]
     #: The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their
     #: span. An update replaces the whole list.

@@ -28,7 +28,7 @@ class DrawnNumber:
     created: bool = False
     #: Only set if a retry names a different date than its number has: the number's date, counting corrections.
     document_date: Optional[str] = None
-    #: The date under which reports list the number, YYYY-MM-DD, counting corrections. Nodes before 0.20.0 don't set it.
+    #: The date under which reports list the number, YYYY-MM-DD, counting corrections.
     dated: Optional[str] = None
 
 
@@ -84,8 +84,7 @@ class DrawnBatch:
     created: bool = False
     #: Only set if a retry names a different date than one of its numbers has: the first such date.
     document_date: Optional[str] = None
-    #: Only set when a document is looked up, and not by nodes before 0.18.0: "issued" while any of the numbers is
-    #: unconfirmed, and then "confirmed".
+    #: Only set when a document is looked up: "issued" while any of the numbers is unconfirmed, and then "confirmed".
     state: Optional[str] = None
     #: Only set together with `state`: another system issued the numbers, so they are in use whatever their state.
     imported: bool = False
@@ -174,9 +173,10 @@ class SequenceConfig:
     version: int
     #: Reject draws without a document_ref.
     document_required: bool = False
-    #: Give each tenant its own copy of this definition on its first draw from TENANT:PREFIX.
+    #: Give each tenant its own copy of this definition, as TENANT:PREFIX.
     per_tenant: bool = False
-    #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added.
+    #: With per_tenant: reject draws without a tenant, and draws for a tenant that hasn't been added. True by default if
+    #: a sequence is created with per_tenant.
     tenant_required: bool = False
     #: The granted ranges, ascending, at most 1000. The first and highest number and the valid dates then show their
     #: span. An update replaces the whole list.

@@ -1,11 +1,9 @@
 {{- /* `--reuse-values` brings the defaults of the chart that installed the release, so newer values may be missing. */}}
 
 {{- define "folio.replicas" }}
-{{- $voters := .Values.voters | default (list 1 2 3) }}
-{{- if ne (join "," $voters) (seq (len $voters) | replace " " ",") }}
-{{- fail (printf "voters is %v; expected consecutive ids starting at 1. Use replicas=3 or replicas=5 instead" $voters) }}
-{{- end }}
-{{- .Values.replicas | default (len $voters) | int }}
+{{- /* If `voters` were ignored, a cluster of five would shrink to three. With `--reuse-values`, Helm brings back a value that is set to null. */}}
+{{- with .Values.voters }}{{ fail (printf "voters is %v; expected replicas instead: --set-json 'voters=[]' --set replicas=%d" . (len .)) }}{{ end }}
+{{- .Values.replicas | default 3 | int }}
 {{- end }}
 
 {{- /* The ids of the permanent voters (1 to 3), and of those that scaling adds and removes (4 and up). */}}
@@ -18,7 +16,7 @@
 {{- regexReplaceAll "[0-9]+" (index . 1) (printf "%s-${0}.%s-peers:%d" $name $name (index . 2)) | replace " " "," }}
 {{- end }}
 
-{{- /* Earlier images must find their own id in PEERS, and don't start if JOIN is set too. */}}
+{{- /* All voters, because each must find its own id in PEERS. */}}
 {{- define "folio.peers" }}
 {{- $peers := list }}
 {{- range splitList " " (seq (include "folio.replicas" . | int)) }}
@@ -39,6 +37,11 @@
 {{- end }}
 {{- end }}
 {{- toYaml $settings }}
+{{- end }}
+
+{{- /* Takes the chart's context and the name of a setting. "true" if that is on, otherwise empty. */}}
+{{- define "folio.isOn" }}
+{{- if eq (get (include "folio.settings" (index . 0) | fromYaml) (index . 1)) "true" }}true{{ end }}
 {{- end }}
 
 {{- define "folio.pod" -}}
@@ -128,7 +131,7 @@ env:
     valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
   # Advice then names the commands for Kubernetes.
   - { name: FOLIO_STATEFULSET, value: "$(POD_NAMESPACE)/{{ .Release.Name }}" }
-  # Required, so that open access is a choice: "" lets any client draw.
+  # Required, so that a missing secret is noticed. With "", clients need keys from `folio keys create`, or ALLOW_ANONYMOUS.
   - name: API_KEYS
     valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }
 {{- if .Values.tls }}

@@ -35,7 +35,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
-  # A pod that can't pull its image never fails, and Argo CD would wait for it forever. The commands take up to 285 s.
+  # A pod that can't pull its image never fails, and Argo CD would wait for it forever. The commands take up to 330 s.
   activeDeadlineSeconds: 600
   ttlSecondsAfterFinished: 3600
   template:
@@ -64,10 +64,36 @@ spec:
               {{- else if eq $task "upgrade" }}
               pods={{ $running }}
               {{- end }}
-              if ! command -v folio >/dev/null; then
-                echo 'This image is too old to check or remove voters. To shrink the cluster, use a newer one.'
-                exit {{ if and (eq $task "upgrade") (gt $running $replicas) }}1{{ else }}0{{ end }}
+              {{- if and (eq $task "upgrade") (not (include "folio.isOn" (list $ "ALLOW_ANONYMOUS"))) }}
+              # New pods would be ready, but reject every caller without a key. Only such a cluster accepts a made-up key.
+              code=0
+              FOLIO_API_KEY=not-a-key folio members --deadline 45000 >/dev/null 2>/tmp/refusal || code=$?
+              case $code in
+                0)
+                  echo 'The cluster needs no API key, and after this upgrade, calls without one would get 401. Either set settings.ALLOW_ANONYMOUS=true, or first give your clients keys, add them to API_KEYS in the secret, and run kubectl rollout restart statefulset/{{ $.Release.Name }}'
+                  exit 1
+                  ;;
+                5) ;; # The key was rejected.
+                *) cat /tmp/refusal && exit $code ;;
+              esac
+              {{- end }}
+              {{- if eq $task "upgrade" }}
+              # Before 0.24.0, a node could draw although a restore was never finished. Upgraded, it would pause and still be ready.
+              status=$(folio members -o json --deadline 45000)
+              case $status in
+                *'"draws_paused": true'*) ;;
+                *'"skipping": {'*)
+                  echo 'The cluster is still skipping after a restore, and the upgrade would pause all draws. If the lost numbers are imported, run folio end-skipping: see docs/reference/versions.md#version-0240'
+                  exit 1
+                  ;;
+              esac
+              level=$(echo "$status" | sed -n 's/^  "level": \([0-9]*\).*/\1/p')
+              # A node that isn't ready may still be replaying entries of old levels.
+              if [ "${level:-0}" -lt 17 ] && echo "$status" | grep -q '^  "ready": true'; then
+                echo 'The cluster is below level 17, so its pods must restart together: see docs/upgrades.md#below-level-17'
+                exit 1
               fi
+              {{- end }}
               folio members -o csv --deadline 45000 >/tmp/members
               voters=$(grep -c ,voter, /tmp/members)
               if [ "$voters" -gt {{ $replicas }} ]; then exec folio members resize {{ $replicas }} --deadline 240000; fi

@@ -11,6 +11,13 @@
             - { name: certificates, mountPath: /certificates, readOnly: true }
             - { name: tls, mountPath: /tls }
 {{- end }}
+{{- /* The nodes would exit with the same complaint, but only once a rollout had stopped the first of them. */}}
+{{- if not (include "folio.isOn" (list . "ALLOW_PLAIN_PEERS")) }}
+{{- $risk := "any pod that reaches the peer port could join the cluster, and read and draw without a key. The chart's NetworkPolicy only admits nodes, but not every network enforces it" }}
+{{- $permit := "set settings.ALLOW_PLAIN_PEERS=true if yours does: see docs/operations/containers.md#kubernetes" }}
+{{- if not .Values.tls }}{{ fail (printf "tls is false, so %s. Set tls=true, or %s" $risk $permit) }}{{ end }}
+{{- if include "folio.isOn" (list . "TLS_OPTIONAL") }}{{ fail (printf "settings.TLS_OPTIONAL is true, so %s. Remove that setting, or %s" $risk $permit) }}{{ end }}
+{{- end }}
 {{- /* Kubernetes can't change the size in a StatefulSet, and its own error doesn't say what to do. */}}
 {{- range dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) }}
 {{- $size := .spec.resources.requests.storage }}

@@ -29,6 +29,12 @@ spec:
             - {{ printf "--%s=%s" $option . | toJson }}
             {{- end }}
             {{- end }}
+            {{- with $rows.switchedAt }}
+            - {{ printf "--switched-at=%s" . | toJson }}
+            {{- end }}
+            {{- if $rows.unguarded }}
+            - --unguarded
+            {{- end }}
             - --metrics-port=9470
             - --metrics-host=$(POD_IP)
           ports:

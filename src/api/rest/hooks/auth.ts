@@ -8,7 +8,7 @@ import { ROLES, type Role } from "../../auth/roles.js";
 import { checkRestrictions } from "../../endpoint/restricted-keys.js";
 import { requireStillAdmitted } from "../../endpoint/still-admitted.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
-import { clientAddress, readDeadline } from "../request-context.js";
+import { clientAddress, hostHeader, readDeadline } from "../request-context.js";
 import type { RestApp, RestOptions } from "../types.js";
 
 /**
@@ -31,7 +31,7 @@ export async function controlAccess(
   app.decorateRequest("confirmAccess", function (this: FastifyRequest) {
     // The data is no newer than the node's keys, however far both lag behind the cluster.
     const key = presentedKey(this.routeOptions.config, this);
-    requireStillAdmitted(this, access.authorise(key, this.neededRole, this.bearer, "everything"));
+    requireStillAdmitted(this, access.authorise(key, this.neededRole, this.bearer, "everything", hostHeader(this)));
   });
   const { tokens } = access;
   const readToken = async (request: FastifyRequest): Promise<void> => {
@@ -145,7 +145,13 @@ function restrictionProblem(
 
 function authorise(access: CallerAccess, config: FastifyContextConfig, request: FastifyRequest): Authorisation {
   const needed = roleFor(config, request.query);
-  return access.authorise(presentedKey(config, request), needed, request.bearer, config.toleratedLag);
+  return access.authorise(
+    presentedKey(config, request),
+    needed,
+    request.bearer,
+    config.toleratedLag,
+    hostHeader(request),
+  );
 }
 
 function presentedKey(config: FastifyContextConfig, request: FastifyRequest): string | undefined {

@@ -66,6 +66,11 @@ export class ClusterCallers {
     return found;
   }
 
+  /** Judges a caller that `find` doesn't know as the main API does: by a key from the node's settings, or without one. */
+  bySettings(key: string | undefined, needed: Role, host: string, toleratedLag: KeyLag | undefined): Authorisation {
+    return this.#access.authorise(key, needed, undefined, toleratedLag, host);
+  }
+
   async #authorise(key: string | undefined, needed: Role, bearer: Bearer | undefined, options: CheckOptions) {
     const access = this.#access;
     const found = access.authorise(key, needed, bearer, options.toleratedLag);

@@ -48,17 +48,21 @@ export async function enableCors(app: RestApp, isAllowed: OriginCheck): Promise<
   });
 }
 
-/** Browsers send at least one of these headers with a page's requests. Programs send none. */
-export const BROWSER_HEADERS = ["origin", "referer", "sec-fetch-site"] as const;
+const PREFETCHED = "this request makes a change, so it can't be prefetched: send it without the Sec-Purpose header";
+
+/** Browsers send at least one of these headers with a page's requests or a prefetch. Programs send none. */
+export const BROWSER_HEADERS = ["origin", "referer", "sec-fetch-site", "sec-purpose"] as const;
 
 /**
  * Rejects changes that a page of another origin sends. CORS isn't enough: browsers send no preflight for a link, a form
- * or an image, and a GET can draw. Call it before the routes are added.
+ * or an image, and a GET can draw. Also rejects a prefetch, which a browser sends while its user is still typing an
+ * address. Call it before the routes are added.
  */
 export function rejectForeignOrigins(app: RestApp, isAllowed: OriginCheck): void {
   const check = (request: FastifyRequest, _reply: FastifyReply, done: (error?: Error) => void): void => {
     const page = foreignPage(request);
-    done(page === undefined || isAllowed(page) ? undefined : originProblem(page));
+    if (request.headers["sec-purpose"] !== undefined) done(new Problem("FORBIDDEN", PREFETCHED));
+    else done(page === undefined || isAllowed(page) ? undefined : originProblem(page));
   };
   app.addHook("onRoute", (route) => {
     if (isChanging(route)) route.onRequest = [check, ...[route.onRequest ?? []].flat()];

@@ -1,6 +1,7 @@
 import type { onRequestHookHandler } from "fastify";
 import { type ApiKeys, bearerToken } from "../../auth/api-keys.js";
 import { Problem } from "../../schema/problem.js";
+import { hostHeader } from "../request-context.js";
 
 /**
  * Requires a monitoring key for metrics and health details. Ordinary API keys aren't accepted: these routes have no
@@ -13,7 +14,7 @@ export function requireMonitoringKey(monitors: ApiKeys | undefined): onRequestHo
     if (monitors === undefined) return done();
     const { authorization, "x-api-key": key } = request.headers;
     const presented = bearerToken(authorization) ?? (typeof key === "string" ? key : undefined);
-    if (monitors.authorise(presented, "reader").ok) return done();
+    if (monitors.authorise(presented, "reader", undefined, "entries", hostHeader(request)).ok) return done();
     const expected = "send one of MONITORING_KEYS as a bearer token or in X-API-Key";
     done(new Problem("UNAUTHENTICATED", `this request requires a monitoring key: ${expected}`));
   };

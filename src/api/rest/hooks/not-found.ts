@@ -38,7 +38,6 @@ export function rejectUnknownRoutes(app: RestApp, routes: RouteMethods): void {
     const allowed = allowedAt(request.url);
     if (allowed === undefined) {
       const hint = `call ${call ?? "GET /openapi.json for a list of endpoints"}`;
-      // Clients up to 0.14.0 recognise this error by its first words, so those must stay.
       const message = `there is no route for ${request.method} ${path}; ${hint}`;
       return done(new Problem("NOT_FOUND", message, { kind: "noRoute" }));
     }

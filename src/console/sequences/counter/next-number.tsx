@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
 import type { Definition, Request } from "../../../api-calls/responses.js";
 import { readToday } from "../../../api-calls/today.js";
-import type { Connection } from "../../api/connection.js";
+import { CallFailure, type Connection } from "../../api/connection.js";
 import { DialogButton } from "../../components/dialog-button.js";
 import { Failure } from "../../components/feedback.js";
 import { Field, NameField, ReasonField } from "../../components/field.js";
@@ -11,35 +11,35 @@ import { useDebounced, useLoaded, useShared } from "../../state.js";
 import type { Attempt } from "../../writes/write-state.js";
 import { refusalOf } from "../refusal.js";
 import { Risk, TwoReadings, UNCONFIRMED_READING } from "../risk.js";
-import { sendReset } from "./send-reset.js";
 
 /** The props of each task on a sequence's page. */
 export interface TaskProps {
   readonly definition: Definition;
-  readonly onDone: () => void;
 }
 
 /** Resets a counter so that it continues with the given number. */
-export function NextNumber({ definition, onDone }: TaskProps) {
+export function NextNumber({ definition }: TaskProps) {
   const { connection, may, showToast } = useShared();
   const { prefix, scope } = definition;
   const [next, setNext] = useState("");
   const [scopeValue, setScopeValue] = useState("");
   const [round, setRound] = useState(0);
-  const reload = async (): Promise<void> => {
-    // A new preview reads the counter again, and only then offers force, unticked.
-    setRound((before) => before + 1);
-    // If the counter can't be read, the form must not offer the reset again.
-    await connection.call("getStatus", statusRequest(definition, scopeValue));
-  };
+  /** The number and series that the node only accepts with force. It alone knows which numbers could repeat. */
+  const [refused, setRefused] = useState<string>();
+  const target = `${next} ${scopeValue}`;
+  // A new preview reads the counter again, and only then offers force, unticked.
+  const reload = () => setRound((before) => before + 1);
   const sent = useRef<PlannedReset>(undefined);
   const set = async (fields: Readonly<Record<string, string>>, attempt: Attempt): Promise<void> => {
     // A retry skips the checks, because its first attempt may have moved the counter.
     if (!attempt.isRetry || sent.current === undefined) sent.current = await planReset(connection, definition, fields);
-    const { request, number } = sent.current;
-    await sendReset(connection, request, attempt);
+    const { request, number, isBack, explain } = sent.current;
+    await connection.call("resetCounter", { ...request, reset_key: attempt.key }).catch((failure: unknown) => {
+      if (!(failure instanceof CallFailure) || failure.field !== "new_value") throw failure;
+      if (isBack && failure.code === "CONFLICT") setRefused(target);
+      throw new Error(explain(failure));
+    });
     showToast(`The next number of ${[prefix, fields[scope]].filter(Boolean).join(" ")} is ${number}`);
-    onDone();
   };
   return (
     <DialogButton
@@ -70,7 +70,13 @@ export function NextNumber({ definition, onDone }: TaskProps) {
           />
         )}
       </div>
-      <Preview key={round} definition={definition} next={next} scopeValue={scopeValue} />
+      <Preview
+        key={round}
+        definition={definition}
+        next={next}
+        scopeValue={scopeValue}
+        needsForce={refused === target}
+      />
       <ReasonField example="the old system ended at 4710" />
       <NameField />
     </DialogButton>
@@ -81,13 +87,16 @@ interface PlannedReset {
   readonly request: Request<"resetCounter">;
   /** The next full number afterwards. */
   readonly number: string;
+  readonly isBack: boolean;
+  /** Rewrites the node's rejection of the value, which speaks of the last used number instead of the next one. */
+  readonly explain: (failure: CallFailure) => string;
 }
 
-/** Checks the form. `repeat`, `wider` and `digits` are the checkboxes in Preview. */
+/** Checks the form. `back`, `repeat`, `wider` and `digits` are the checkboxes in Preview. */
 async function planReset(
   connection: Connection,
   definition: Definition,
-  { next = "", repeat, wider, digits, reason = "", ...fields }: Readonly<Record<string, string>>,
+  { next = "", back, repeat, wider, digits, reason = "", ...fields }: Readonly<Record<string, string>>,
 ): Promise<PlannedReset> {
   const { prefix, scope, step } = definition;
   const lists = await loadLists();
@@ -104,9 +113,27 @@ async function planReset(
   const request = { ...fields, prefix, reason, new_value: typed.counter - step, force: repeat === "on" };
   if (wider !== "on" && lists.widthWarning(definition, request.new_value, status.current_counter))
     throw new Error("Nothing was changed. Correct the number, or confirm that it should be longer.");
+  const outOfRange = `“Next number” must be at least ${step}${definition.maximum < Number.MAX_SAFE_INTEGER ? `, and at most ${definition.maximum}` : ""}.`;
+  if (request.new_value < 0) throw new Error(outOfRange);
+  const isBack = request.new_value < status.current_counter;
+  if (isBack && back !== "on" && repeat !== "on")
+    throw new Error("Nothing was changed. Correct the number, or confirm that it should go back.");
+  const write = lists.numberWriter(series, day);
+  const explain = ({ code, message }: CallFailure): string =>
+    code === "VALIDATION_ERROR"
+      ? outOfRange
+      : message
+          .replace(
+            /(.*): a reset to \d+ could repeat .*/,
+            "Nothing was changed, because $1. Enter a higher number, or tick “Force it”.",
+          )
+          .replace(/\bnumbers up to (\d+)/, (_, last) => `numbers up to ${write(Number(last))}`)
+          .replace(/reset it to (\d+)/, (_, last) => `enter ${Number(last) + step}`);
   return {
     request: { ...request, period: typed.slot?.period || undefined },
-    number: lists.numberWriter(series, day)(typed.counter),
+    number: write(typed.counter),
+    isBack,
+    explain,
   };
 }
 
@@ -120,10 +147,11 @@ interface PreviewProps {
   readonly definition: Definition;
   readonly next: string;
   readonly scopeValue: string;
+  readonly needsForce: boolean;
 }
 
 /** Shows the effect of the reset before it is made. */
-function Preview({ definition, next, scopeValue }: PreviewProps) {
+function Preview({ definition, next, scopeValue, needsForce }: PreviewProps) {
   const { connection } = useShared();
   const { prefix, scope, step } = definition;
   const where = useDebounced<Readonly<Record<string, string>>>(scope === "global" ? {} : { [scope]: scopeValue });
@@ -180,11 +208,29 @@ function Preview({ definition, next, scopeValue }: PreviewProps) {
           Continue with the longer number {write(wanted)}
         </Risk>
       )}
-      {wanted < now && (
-        <Risk name="repeat" warning={lists.FORCED_RESET_WARNING}>
-          Force it: issue numbers from {write(wanted)} to {write(now - step)} again, even if they were already drawn
-        </Risk>
+      {wanted >= step && wanted < now && (
+        <GoingBack
+          numbers={`${write(wanted)} to ${write(now - step)}`}
+          forceWarning={needsForce && lists.FORCED_RESET_WARNING}
+        />
       )}
     </>
+  );
+}
+
+/** Asks before the counter goes back. The keys untick a box when its numbers change. */
+function GoingBack({ numbers, forceWarning }: { readonly numbers: string; readonly forceWarning: string | false }) {
+  return forceWarning ? (
+    <Risk key={`force ${numbers}`} name="repeat" warning={forceWarning}>
+      Force it: issue numbers from {numbers} again, even if they were already drawn
+    </Risk>
+  ) : (
+    <Risk
+      key={numbers}
+      name="back"
+      warning="If another system has used any of these numbers, two documents will get the same one."
+    >
+      Go back: issue the numbers from {numbers}
+    </Risk>
   );
 }

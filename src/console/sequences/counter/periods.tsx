@@ -40,7 +40,6 @@ async function countPeriods(api: Api, prefix: string): Promise<readonly PeriodCo
 }
 
 interface LastCount {
-  readonly round: number;
   /** The sequence's total when it was counted. */
   readonly drawn: number;
   /** The earliest time for the next count, by `performance.now`. */
@@ -48,19 +47,19 @@ interface LastCount {
   readonly counts: Promise<readonly PeriodCount[]>;
 }
 
-/** Counts the numbers of each period, if the sequence restarts. The parent increments `round` after a change. */
-export function usePeriods(status: Status | undefined, round: number) {
+/** Counts the numbers of each period, if the sequence restarts. */
+export function usePeriods(status: Status | undefined) {
   const { connection } = useShared();
   const last = useRef<LastCount>(undefined);
   const [isRequested, setRequested] = useState(false);
   const hasPeriods = status !== undefined && status.period !== "" && status.version > 0;
   const isCounted = hasPeriods && (isRequested || status.total_generated <= NUMBERS_MAX);
-  const load = async (signal: AbortSignal) => {
+  const load = async (signal: AbortSignal, isPoll: boolean) => {
     if (!isCounted) return undefined;
     const startedAt = performance.now();
     const { prefix, total_generated: drawn } = status;
     const known = last.current;
-    if (known?.round === round && (known.drawn === drawn || startedAt < known.dueAt)) return known.counts;
+    if (isPoll && known && (known.drawn === drawn || startedAt < known.dueAt)) return known.counts;
     const counts = countPeriods(connection.until(signal), prefix);
     // After a failure, count again even if nothing is drawn.
     const counted = await counts.then(
@@ -68,7 +67,7 @@ export function usePeriods(status: Status | undefined, round: number) {
       () => Number.NaN,
     );
     const dueAt = startedAt + (performance.now() - startedAt) * PAUSE_FACTOR;
-    last.current = { round, drawn: counted, dueAt, counts };
+    last.current = { drawn: counted, dueAt, counts };
     return counts;
   };
   const { value, error } = useLoaded(load, String(isCounted), EVERY_MS);

@@ -12,18 +12,16 @@ interface RangesProps {
   readonly definition: Definition;
   /** The counter's current value, once the status has loaded. */
   readonly counter: number | undefined;
-  readonly onDone: () => void;
 }
 
 /** Lists the granted ranges of a sequence that has some. */
-export function Ranges({ definition, counter = -1, onDone }: RangesProps) {
+export function Ranges({ definition, counter = -1 }: RangesProps) {
   const { connection, may, showToast } = useShared();
   const { prefix, ranges = [] } = definition;
   if (ranges.length === 0) return null;
   const remove = async ({ start, maximum }: Range): Promise<void> => {
     await removeRange(connection, prefix, start);
     showToast(`The range ${start} to ${maximum} was removed`);
-    onDone();
   };
   const isInUse = ({ start, maximum }: Range) => start <= counter && counter < maximum;
   const removal = (range: Range) => (
@@ -55,7 +53,7 @@ export function Ranges({ definition, counter = -1, onDone }: RangesProps) {
 }
 
 /** Adds a range to a sequence that has one counter. */
-export function AddRange({ definition, onDone }: Omit<RangesProps, "counter">) {
+export function AddRange({ definition }: Omit<RangesProps, "counter">) {
   const { connection, may, showToast } = useShared();
   const { prefix, reset_rule: resetRule, scope, step } = definition;
   /**
@@ -85,7 +83,6 @@ export function AddRange({ definition, onDone }: Omit<RangesProps, "counter">) {
     const done = `The range ${start} to ${maximum} was added`;
     if (warning) showToast(`${done}. Warning: ${warning}`, "bad");
     else showToast(done);
-    onDone();
   };
   return (
     <DialogButton

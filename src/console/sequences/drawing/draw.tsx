@@ -5,6 +5,7 @@ import { Opener } from "../../components/dialog-button.js";
 import { Field, ScopeFields } from "../../components/field.js";
 import { NumberLink } from "../../components/number-link.js";
 import { instant } from "../../format.js";
+import { ignoreEnterInFields } from "../../gestures.js";
 import { NumberAction } from "../../numbers/number-actions.js";
 import { useShared } from "../../state.js";
 import { submitLabel, WriteFailure } from "../../writes/use-write.js";
@@ -15,7 +16,6 @@ const LAST_MAX = 20;
 
 interface DrawProps {
   readonly definition: Definition;
-  readonly onDrawn: () => void;
 }
 
 /** Returns a function that says whether the user can get new numbers from a sequence. */
@@ -26,13 +26,13 @@ export function useCanDraw(): (definition: Definition | undefined) => boolean {
 }
 
 /** A button that opens the draw dialog. It doesn't draw at once, so that the dialog can warn that numbers are real. */
-export function DrawButton({ definition, onDrawn }: DrawProps) {
+export function DrawButton({ definition }: DrawProps) {
   const title = `Draw from ${definition.prefix}`;
   return (
     <Opener label="Draw" name={title}>
       {(close) => (
         <Dialog title={title} dismissal="Close" onClose={close}>
-          <Draw definition={definition} onDrawn={onDrawn} />
+          <Draw definition={definition} />
         </Dialog>
       )}
     </Opener>
@@ -41,22 +41,20 @@ export function DrawButton({ definition, onDrawn }: DrawProps) {
 
 /** The date can differ from the day of the draw as the browser shows it, if only because of the sequence's time zone. */
 function numberDate(drawn: Drawn): string {
-  // Nodes before 0.20.0 send no `dated`, and a load balancer may route the draw to one during an upgrade.
-  const date = drawn.document_date ?? drawn.dated;
-  return date ? `, with the document date ${date}` : "";
+  return `, with the document date ${drawn.document_date ?? drawn.dated}`;
 }
 
 /** Draws real numbers, and releases those that aren't needed. */
-function Draw({ definition, onDrawn }: DrawProps) {
+function Draw({ definition }: DrawProps) {
   const { prefix, document_required: isRequired = false } = definition;
   const [last, setLast] = useState<readonly Drawn[]>([]);
   const fields = useRef<HTMLFormElement>(null);
+  const documentInput = () => fields.current?.querySelector<HTMLInputElement>("[name=document_ref]");
   const { draw, write, isWarned } = useDrawing((drawn) => {
     setLast((before) => [drawn, ...before.filter((draw) => draw.message_id !== drawn.message_id)].slice(0, LAST_MAX));
     // Clear the document id, because drawing again with the same id would return the same number.
-    const document = fields.current?.elements.namedItem("document_ref");
-    if (document instanceof HTMLInputElement) document.value = "";
-    onDrawn();
+    const input = documentInput();
+    if (input) input.value = "";
   });
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
@@ -64,13 +62,14 @@ function Draw({ definition, onDrawn }: DrawProps) {
     const given = [...new FormData(form)].filter(([, value]) => String(value).trim() !== "");
     void draw({ prefix, ...Object.fromEntries(given) });
   };
-  const forget = (released: Drawn): void => {
-    setLast((before) => before.filter((draw) => draw !== released));
-    onDrawn();
+  const forget = (released: Drawn) => setLast((before) => before.filter((draw) => draw !== released));
+  // The last draw has emptied the field, so another Enter in the form would draw a number for no document.
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (last.length > 0 && documentInput()?.value === "") ignoreEnterInFields(event);
   };
   return (
     <>
-      <form ref={fields} class="draw" onSubmit={submit}>
+      <form ref={fields} class="draw" onKeyDown={onKeyDown} onSubmit={submit}>
         <fieldset class="inputs" disabled={write.isLocked}>
           <Field
             label="Document"
@@ -101,6 +100,7 @@ function Draw({ definition, onDrawn }: DrawProps) {
             {!drawn.replayed && (
               <NumberAction
                 kind="release"
+                state="issued"
                 prefix={prefix}
                 fullNumber={drawn.full_number}
                 messageId={drawn.message_id}

@@ -10,7 +10,7 @@ const TIMES = [900, 3600, 86_400, 604_800].map((seconds) => [String(seconds), sp
 const COUNT_MAX = 10_000;
 
 /** Holds numbers until it is certain that a document needs them. */
-export function Reserve({ definition, onDone, onClose }: TaskProps & { readonly onClose: () => void }) {
+export function Reserve({ definition, onClose }: TaskProps & { readonly onClose: () => void }) {
   const { prefix } = definition;
   const { connection, showToast } = useShared();
   const { warnOnce, isWarned } = useClosedDayWarning();
@@ -19,7 +19,7 @@ export function Reserve({ definition, onDone, onClose }: TaskProps & { readonly 
     if (!isRetry) await warnOnce({ prefix });
     const request = { prefix, count: Number(count), ttl_seconds: Number(ttl), ...scope };
     const reserved = await connection.call("reserve", request, { idempotencyKey: key }).catch((failure: unknown) => {
-      // Older nodes reject the key. A retry must keep it, because a newer node may have taken the first attempt.
+      // The cluster may remember too many keys. A retry must keep its key, because the first attempt may have succeeded.
       if (isRetry || !rejectsKey(failure)) throw failure;
       dropKey();
       return connection.call("reserve", request, { isSingleUse: true });
@@ -27,7 +27,6 @@ export function Reserve({ definition, onDone, onClose }: TaskProps & { readonly 
     const { full_numbers: numbers, expires_at: expiry } = reserved;
     const held = numbers.length === 1 ? `${numbers[0]} is` : `${numbers[0]} to ${numbers.at(-1)} are`;
     showToast(`${held} reserved ${isRetry ? `until ${instant(expiry)}` : `for ${span(Number(ttl))}`}`);
-    onDone();
   };
   return (
     <FormDialog title={`Reserve numbers of ${prefix}`} action={action} isRepeatable save={reserve} onClose={onClose}>

@@ -4,8 +4,8 @@ import type { Connection } from "../../api/connection.js";
 import { loadLists } from "../../import/load-lists.js";
 
 /**
- * The defaults of the newer settings. The form only sends such a setting if it differs from its default or the user has
- * edited it, because a cluster in the middle of an upgrade may not support it yet.
+ * The defaults of the settings that few sequences need. The form only sends such a setting if it differs from its
+ * default or the user has edited it.
  */
 export const RULE_DEFAULTS = {
   profile: "",

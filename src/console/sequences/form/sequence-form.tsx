@@ -27,7 +27,6 @@ interface FormProps {
   /** Omit it to create a sequence. */
   readonly definition?: Definition;
   readonly onClose: () => void;
-  readonly onSaved: () => void;
 }
 
 const RULES: readonly (readonly [string, string])[] = [
@@ -107,7 +106,7 @@ async function removedProtections(connection: Connection, fields: Fields): Promi
 }
 
 /** Creates or changes a sequence, with a live preview of its next numbers. */
-export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
+export function SequenceForm({ definition, onClose }: FormProps) {
   const { connection, showToast } = useShared();
   const { fields, set, merge, changedMeanwhile } = useFields(definition);
   const { save: send, reload, created } = useSaving(definition, merge);
@@ -128,7 +127,6 @@ export function SequenceForm({ definition, onClose, onSaved }: FormProps) {
       throw isRejected ? new Error(explain(failure.message, read, form)) : failure;
     });
     showToast(`${fields.prefix} ${isNew ? "is ready" : "was changed"}`);
-    onSaved();
   };
   const title = isNew ? "New sequence" : `Change ${definition.prefix}`;
   const action = isNew && created?.prefix !== fields.prefix ? "Create the sequence" : "Save";
@@ -285,6 +283,11 @@ const FLAGS = [
   ["tenant_required", "Only tenants that have been added can draw"],
 ] as const;
 
+/** Sharing a sequence also ticks `tenant_required`, so that a mistyped tenant gets no numbers. */
+function flagChange(name: (typeof FLAGS)[number][0], isChecked: boolean): Partial<Fields> {
+  return name === "per_tenant" && isChecked ? { per_tenant: true, tenant_required: true } : { [name]: isChecked };
+}
+
 /** The settings that restrict draws, and the fiscal year. */
 function Rules({ fields, onChange }: PartProps) {
   const values = { ...RULE_DEFAULTS, ...fields };
@@ -316,7 +319,7 @@ function Rules({ fields, onChange }: PartProps) {
             type="checkbox"
             name={name}
             checked={values[name]}
-            onChange={(event) => onChange({ [name]: event.currentTarget.checked })}
+            onChange={(event) => onChange(flagChange(name, event.currentTarget.checked))}
           />
           {label}
         </label>

@@ -3,7 +3,6 @@ import { errorCode, unless } from "../../../api-calls/errors.js";
 import type { Definition, Status } from "../../../api-calls/responses.js";
 import { useShared } from "../../state.js";
 import { type Attempt, isOutcomeUnknown } from "../../writes/write-state.js";
-import { sendReset } from "../counter/send-reset.js";
 import { type Fields, toSettings } from "./form-fields.js";
 
 /**
@@ -27,6 +26,12 @@ export function useSaving(
   const [created, setCreated] = useState<Status>();
   const read = (prefix: string) => unless(["NOT_FOUND"], connection.call("getDefinition", { prefix }));
 
+  const requireAbsent = async (prefix: string): Promise<void> => {
+    // A tenant's unused copy isn't found either, so its settings can be saved.
+    if ((await read(prefix)) === undefined) return;
+    throw new Error(`${prefix} already exists. Choose another prefix, or change its settings on its page.`);
+  };
+
   const define = async (request: ReturnType<typeof toSettings>): Promise<void> => {
     const { prefix } = request;
     const version = saved.current?.prefix === prefix ? saved.current.version : 0;
@@ -35,14 +40,15 @@ export function useSaving(
       return sequences[0]?.outcome === "unchanged";
     };
     if (definition === undefined && version > 0 && (await isInForce())) return;
-    const wasAbsent = version === 0 && (await read(prefix)) === undefined;
-    const headers = version > 0 ? { "if-match": `"${version}"` } : { "if-none-match": "*" };
+    const isNew = version === 0;
+    if (isNew) await requireAbsent(prefix);
+    const headers = conditionFor(version);
     try {
       saved.current = await connection.call("setDefinition", request, { headers });
     } catch (failure) {
-      if (wasAbsent && isOutcomeUnknown(failure)) ownPrefix.current = prefix;
+      if (isNew && isOutcomeUnknown(failure)) ownPrefix.current = prefix;
       // If the browser has resent the request by itself, it conflicts with the sequence that it created.
-      const isOwn = wasAbsent && errorCode(failure) === "PRECONDITION_FAILED" && (await isInForce());
+      const isOwn = isNew && errorCode(failure) === "PRECONDITION_FAILED" && (await isInForce());
       if (!isOwn) throw failure;
       saved.current = await read(prefix);
     }
@@ -57,7 +63,7 @@ export function useSaving(
       sentStart.current === start && created?.prefix === prefix && created.current_counter >= start - 1;
     if (!startsOnce || hasStarted) return;
     const reset = { prefix, new_value: start - 1, reason: `the sequence started at ${start}` };
-    await sendReset(connection, reset, attempt).catch((cause: Error) => {
+    await connection.call("resetCounter", { ...reset, reset_key: attempt.key }).catch((cause: Error) => {
       if (isOutcomeUnknown(cause)) sentStart.current = start;
       throw new Error(`${prefix} was created, but may still start at 1: ${cause.message}`, { cause });
     });
@@ -71,4 +77,8 @@ export function useSaving(
     saved.current = now;
   };
   return { save, reload, created };
+}
+
+function conditionFor(version: number): Readonly<Record<string, string>> {
+  return version > 0 ? { "if-match": `"${version}"` } : { "if-none-match": "*" };
 }

@@ -1,4 +1,3 @@
-import { useEffect } from "preact/hooks";
 import type { Api } from "../../../api-calls/calls.js";
 import { documentCell } from "../../../api-calls/draws.js";
 import type { AuditEntry, FoundNumbers } from "../../../api-calls/responses.js";
@@ -76,23 +75,16 @@ const COLUMNS: readonly Column<Recent>[] = [
   { title: "Drawn", cell: ({ generated_at: time }) => instant(time), class: "short wide" },
 ];
 
-/** Lists a sequence's latest numbers. The parent increments `round` to reload the list. */
-export function RecentNumbers({ prefix, round }: { readonly prefix: string; readonly round: number }) {
+/** Lists a sequence's latest numbers. */
+export function RecentNumbers({ prefix }: { readonly prefix: string }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded(
-    (signal) => loadRecent(connection.until(signal), prefix),
-    prefix,
-    EVERY_MS,
-  );
-  useEffect(() => {
-    if (round > 0) reload();
-  }, [round, reload]);
+  const { value, error } = useLoaded((signal) => loadRecent(connection.until(signal), prefix), prefix, EVERY_MS);
   const hasDates = value?.some(({ document_date: date }) => date !== "");
   const columns = COLUMNS.filter(({ title }) => title !== "Dated" || hasDates);
   return (
     <section class="card">
       <h2>Recent numbers</h2>
-      <LoadState of={{ value, error, reload }} />
+      <LoadState of={{ value, error }} />
       {value?.length === 0 && <p class="aside">No numbers were drawn recently.</p>}
       {value !== undefined && value.length > 0 && (
         <Table label="Recent numbers" rows={value} columns={columns} keyOf={({ message_id: id }) => id} />

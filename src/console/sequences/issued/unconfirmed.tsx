@@ -10,51 +10,40 @@ import { NumberAction } from "../../numbers/number-actions.js";
 import { useLoaded, useShared } from "../../state.js";
 import { isRecent, loadUnsettled, type Report } from "../reports/report.js";
 
-interface SettleProps {
-  readonly onSettled: () => void;
-}
-
 /** Numbers that were drawn but never confirmed, in a sequence whose callers confirm. Shows nothing if there are none. */
-export function UnconfirmedNumbers({ prefix, onSettled }: SettleProps & { readonly prefix: string }) {
+export function UnconfirmedNumbers({ prefix }: { readonly prefix: string }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded((signal) => loadUnsettled(connection, prefix, signal), prefix);
+  const { value, error } = useLoaded((signal) => loadUnsettled(connection, prefix, signal), prefix);
   if ((value ?? error) === undefined) return <Working>Checking for unconfirmed numbers</Working>;
   if (error === undefined && !value?.entries.length) return null;
-  const done = (): void => {
-    reload();
-    onSettled();
-  };
   return (
     <section class="card">
       <h2>Unconfirmed numbers</h2>
       <p class="hint">These were drawn over an hour ago and never confirmed.</p>
-      <Failure error={error} onRetry={reload} />
-      {value !== undefined && <UnconfirmedTable prefix={prefix} {...value} onSettled={done} />}
+      <Failure error={error} />
+      {value !== undefined && <UnconfirmedTable prefix={prefix} {...value} />}
     </section>
   );
 }
 
 /** Accounts for all unconfirmed numbers of a report's period, however recent. Shows nothing if there are none. */
-export function PeriodUnconfirmed({ report, onSettled }: SettleProps & { readonly report: Report }) {
+export function PeriodUnconfirmed({ report }: { readonly report: Report }) {
   return (
     <>
       {report.owned && <p class="hint no-print">{report.owned.text}</p>}
-      <NumbersToSettle report={report} onSettled={onSettled} />
+      <NumbersToSettle report={report} />
     </>
   );
 }
 
-function NumbersToSettle({
-  report: { figures, closings, unconfirmed },
-  onSettled,
-}: SettleProps & { readonly report: Report }) {
+function NumbersToSettle({ report: { figures, closings, unconfirmed } }: { readonly report: Report }) {
   if (unconfirmed === undefined) return null;
   return (
     <div class="card unconfirmed no-print">
       <h2>Unconfirmed numbers of {figures.prefix}</h2>
       {unconfirmed.count > 0 && <p class="failure">{unconfirmed.warning}</p>}
       {"entries" in unconfirmed ? (
-        <UnconfirmedTable prefix={figures.prefix} closings={closings} {...unconfirmed} onSettled={onSettled} />
+        <UnconfirmedTable prefix={figures.prefix} closings={closings} {...unconfirmed} />
       ) : (
         <Failure error={unconfirmed.error} />
       )}
@@ -62,7 +51,7 @@ function NumbersToSettle({
   );
 }
 
-interface TableProps extends SettleProps {
+interface TableProps {
   readonly prefix: string;
   readonly entries: readonly Unconfirmed[];
   readonly advice: readonly string[];
@@ -72,16 +61,8 @@ interface TableProps extends SettleProps {
   readonly now: number;
 }
 
-function UnconfirmedTable({ prefix, entries, advice, isComplete, closings, now, onSettled }: TableProps) {
+function UnconfirmedTable({ prefix, entries, advice, isComplete, closings, now }: TableProps) {
   const shared = useShared();
-  // An application may have confirmed the number since the list was loaded. The node would void it anyway, so check its
-  // state again first.
-  const requireUnconfirmed = async (fullNumber: string, messageId: string): Promise<void> => {
-    const found = await shared.connection.call("findNumbers", { prefix, full_number: fullNumber });
-    if ("numbers" in found && found.numbers.some((one) => one.message_id === messageId && one.state === "issued"))
-      return;
-    throw new Error(`${fullNumber} has been confirmed or voided in the meantime, so nothing was changed.`);
-  };
   // A number can't be voided if its day is closed permanently. Check each date, since that can apply to just a part of
   // the period.
   const kindsOn = (date: string) =>
@@ -89,12 +70,7 @@ function UnconfirmedTable({ prefix, entries, advice, isComplete, closings, now, 
   const actions = ({ first_full_number: fullNumber, message_id: messageId, document_date: date }: Unconfirmed) => (
     <span class="buttons">
       {kindsOn(date).map((kind) => (
-        <NumberAction
-          key={kind}
-          {...{ kind, prefix, fullNumber, messageId }}
-          check={() => requireUnconfirmed(fullNumber, messageId)}
-          onDone={onSettled}
-        />
+        <NumberAction key={kind} {...{ kind, prefix, fullNumber, messageId }} state="issued" />
       ))}
     </span>
   );

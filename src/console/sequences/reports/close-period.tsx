@@ -3,7 +3,7 @@ import { DialogButton } from "../../components/dialog-button.js";
 import { ChoiceField, Field, NameField, ReasonField } from "../../components/field.js";
 import { useShared } from "../../state.js";
 import { PeriodUnconfirmed } from "../issued/unconfirmed.js";
-import { type ClosingFields, closePeriod, periodName, type Report } from "./report.js";
+import { type ClosingFields, closePeriod, periodName, type Report, whyNotClose } from "./report.js";
 
 const MODES = [
   ["soft", "Close"],
@@ -60,19 +60,21 @@ interface CloseProps {
   readonly period: string;
   /** The period's report. Undefined if it couldn't be loaded, in which case the user can still close the period. */
   readonly report: Report | undefined;
-  readonly onSettled: () => void;
+  readonly readNow: () => Promise<Report>;
   readonly onClosed: () => void;
 }
 
 const UNCHECKED = "The report failed, so the period couldn't be checked for unconfirmed numbers.";
 
 /** The buttons that close and reopen a period. */
-export function ClosePeriod({ prefix, period, report, onSettled, onClosed }: CloseProps) {
+export function ClosePeriod({ prefix, period, report, readNow, onClosed }: CloseProps) {
   const { connection, may, showToast } = useShared();
   const state = report?.figures.mode ?? "open";
   const mode = useClosingMode(state === "open");
   const name = periodName(period);
   const close = async (fields: ClosingFields): Promise<void> => {
+    const obstacle = report && whyNotClose(report, await readNow(), fields);
+    if (obstacle) throw new Error(`${name} wasn't closed, because ${obstacle}. Check it before you close it.`);
     await closePeriod(connection, prefix, period, fields);
     showToast(`${name} is closed. Print the report, and save it for the auditor.`);
     onClosed();
@@ -85,13 +87,15 @@ export function ClosePeriod({ prefix, period, report, onSettled, onClosed }: Clo
   return (
     <>
       <DialogButton
+        // If the period is closed elsewhere, an open dialog must not turn into the one that closes it permanently.
+        key={state}
         label={mode.isOpen ? `Close ${name}` : "Close permanently"}
         class={mode.isOpen && report?.work.length === 0 ? "primary" : ""}
         title={`Close ${name} of ${prefix}`}
         action="Close period"
         if={mayClose && state !== "hard"}
         isDangerous={mode.isHard}
-        intro={report && <PeriodUnconfirmed report={report} onSettled={onSettled} />}
+        intro={report && <PeriodUnconfirmed report={report} />}
         save={close}
       >
         <ClosingForm mode={mode} warnings={report?.warnings(mode.isHard) ?? [UNCHECKED]} />

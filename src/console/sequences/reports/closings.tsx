@@ -7,10 +7,7 @@ import { useLoaded, useShared, useToday } from "../../state.js";
 /** Lists a sequence's closed days, and leads to a period's report, where it is closed or reopened. */
 export function Closings({ prefix }: { readonly prefix: string }) {
   const { connection, may } = useShared();
-  const { value, error, reload } = useLoaded(
-    (signal) => connection.call("listClosings", { prefix }, { signal }),
-    prefix,
-  );
+  const { value, error } = useLoaded((signal) => connection.call("listClosings", { prefix }, { signal }), prefix);
   const today = useToday(prefix);
   const review = (period: string): void => {
     location.hash = linkTo(["sequences", prefix, period]);
@@ -26,7 +23,7 @@ export function Closings({ prefix }: { readonly prefix: string }) {
           onChoice={review}
         />
       )}
-      <LoadState of={today.error ? today : { value, error, reload }} />
+      <LoadState of={today.error ? today : { value, error }} />
       {value?.closings.length === 0 && (
         <p class="aside">Nothing is closed yet. Closing a month or year stops new numbers from being drawn for it.</p>
       )}

@@ -6,8 +6,9 @@ import { linkTo } from "../../router.js";
 import { useAttempt, useDownload, useLoaded, useShared } from "../../state.js";
 import { PeriodUnconfirmed } from "../issued/unconfirmed.js";
 import { ClosePeriod } from "./close-period.js";
-import { loadAuditorFile, loadReport } from "./report.js";
+import { keepingFingerprint, loadAuditorFile, loadReport, NEWER_REPORT, type Report } from "./report.js";
 import { ReportSheet } from "./report-sheet.js";
+import { useCopies } from "./use-copies.js";
 
 interface ReportProps {
   readonly prefix: string;
@@ -28,16 +29,18 @@ function Back({ prefix, period, query }: ReportProps) {
 
 /** The report of a month or another period: to review, settle, close and print. */
 export function ReportPage({ prefix, period, query }: ReportProps) {
-  const { connection } = useShared();
+  const { connection, showToast } = useShared();
   const attempt = useAttempt();
+  const noteCopies = useCopies();
   const { download, progress } = useDownload();
-  const load = (signal: AbortSignal) => loadReport(connection, prefix, period, signal);
-  // Incrementing `closes` after a close or a reopening loads the report again. Unlike `reload`, it hides the old report
+  const load = async (signal: AbortSignal): Promise<Report> =>
+    keepingFingerprint(report, await loadReport(connection, prefix, period, signal));
+  // Incrementing `closes` after a close or a reopening loads the report again. Unlike `readAgain`, it hides the old report
   // meanwhile, so the user can't print that as the final one.
   const [closes, setCloses] = useState(0);
-  const { value: report, error, reload, isReloading } = useLoaded(load, `${prefix} ${period} ${closes}`);
+  const { value: report, error, readNow, isReloading } = useLoaded(load, `${prefix} ${period} ${closes}`);
   const back = <Back prefix={prefix} period={period} query={query} />;
-  const closing = { prefix, period, onSettled: reload, onClosed: () => setCloses(closes + 1) };
+  const closing = { prefix, period, readNow, onClosed: () => setCloses(closes + 1) };
   if (report === undefined || error !== undefined) {
     // Still offer to close the period after a timeout or a server error. After a 4xx, the close would fail too.
     const mayStillClose = error instanceof CallFailure && (error.status === 0 || error.status >= 500);
@@ -47,27 +50,37 @@ export function ReportPage({ prefix, period, query }: ReportProps) {
           {back}
           {mayStillClose && <ClosePeriod {...closing} report={undefined} />}
         </div>
-        <LoadState of={{ value: report, error, reload }} text="Preparing the report" />
+        <LoadState of={{ value: report, error }} text="Preparing the report" />
       </>
     );
   }
   const { figures } = report;
-  const save = () => attempt(async () => saveAs(await loadAuditorFile(download, report), report.fileName));
+  const withCurrent = (output: (current: Report) => unknown) =>
+    void attempt(async () => {
+      const current = await readNow();
+      if (noteCopies([report], [current])) showToast(NEWER_REPORT, "bad");
+      await output(current);
+    });
+  const save = async (current: Report) => saveAs(await loadAuditorFile(download, current), current.fileName);
   return (
     <>
       <div class="buttons no-print">
         {back}
         <ClosePeriod {...closing} report={report} />
-        <button type="button" class={figures.mode === "open" ? "" : "primary"} onClick={() => print()}>
+        <button
+          type="button"
+          class={figures.mode === "open" ? "" : "primary"}
+          onClick={() => withCurrent(() => print())}
+        >
           Print
         </button>
-        <button type="button" disabled={progress !== undefined} onClick={() => void save()}>
+        <button type="button" disabled={progress !== undefined} onClick={() => withCurrent(save)}>
           Save for the auditor
         </button>
       </div>
       {isReloading && <Working>Updating the report</Working>}
       {progress && <Working>{progress}</Working>}
-      <PeriodUnconfirmed report={report} onSettled={reload} />
+      <PeriodUnconfirmed report={report} />
       {/* `report.work` lists what to settle before closing. One entry is for the unconfirmed numbers above. */}
       {report.work.length > (report.unconfirmed === undefined ? 0 : 1) && (
         <p class="locked no-print">

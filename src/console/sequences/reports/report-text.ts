@@ -15,4 +15,4 @@ export {
   settlingAdvice,
   unconfirmedText,
 } from "../../../api-calls/unconfirmed.js";
-export { checkUnfinished } from "../../../imports/unfinished.js";
+export { checkUnfinished } from "../../../lists/unfinished.js";

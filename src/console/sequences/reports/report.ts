@@ -4,7 +4,7 @@ import { readToday } from "../../../api-calls/today.js";
 import { AGE_MS, SHOWN } from "../../../api-calls/unconfirmed.js";
 import type { Connection, Download } from "../../api/connection.js";
 import { pluralize } from "../../format.js";
-import { comparisonWarnings } from "../../import/comparisons.js";
+import { comparisonWarnings, lastComparison } from "../../import/comparisons.js";
 import { loadBundle } from "../../load-bundle.js";
 
 /**
@@ -57,6 +57,40 @@ export async function loadReview(connection: Connection, prefix: string, period:
       ...comparisonWarnings(figures),
     ],
   };
+}
+
+/** A report's contents. It leaves out the fingerprint and what else changes with every draw, even in another period. */
+function contentsOf({ figures }: Review): string {
+  const { record: _record, time: _time, checkpoints: _checkpoints, earlier: _earlier, seal: _seal, ...rest } = figures;
+  return JSON.stringify({ ...rest, series: rest.series.map(({ next_full_number: _next, ...series }) => series) });
+}
+
+export function hasChanged(shown: Review, now: Review): boolean {
+  return contentsOf(shown) !== contentsOf(now);
+}
+
+/** Keeps the shown report if its contents are the same, so that paper and file get the same fingerprint. */
+export function keepingFingerprint<Now extends Review>(shown: Review | undefined, now: Now): Now {
+  return shown === undefined || hasChanged(shown, now)
+    ? now
+    : { ...now, figures: shown.figures, document: shown.document };
+}
+
+/** The warning for a printout or a file whose contents are newer than those that the page showed. */
+export const NEWER_REPORT =
+  "A report has changed since it was shown. Replace any copy that you printed or saved before.";
+
+/**
+ * Why a period must not be closed on the report that the user saw; undefined if it may. Mere changes don't stop a soft
+ * close, or a period that is still being drawn in could never be closed.
+ */
+export function whyNotClose(shown: Review, now: Review, { mode }: ClosingFields): string | undefined {
+  const isHard = mode === "hard";
+  if (lastComparison(now.figures) === "outdated" && lastComparison(shown.figures) !== "outdated")
+    return "its numbers have changed since you compared a list";
+  const hasNewWarning = now.warnings(isHard).some((warning) => !shown.warnings(isHard).includes(warning));
+  const hasNewWork = now.work.length > shown.work.length;
+  return hasNewWarning || hasNewWork || (isHard && hasChanged(shown, now)) ? "its report has changed" : undefined;
 }
 
 /** Loads a period's review with the sequence's closed periods. */

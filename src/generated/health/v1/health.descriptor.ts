@@ -16,3 +16,10 @@ export const fileDescriptor: string = [
   "LmdycGMuaGVhbHRoLnYxQgtIZWFsdGhQcm90b1ABWixnb29nbGUuZ29sYW5nLm9yZy9ncnBjL2hlYWx0aC9ncnBjX2hlYWx0aF92",
   "MaoCDkdycGMuSGVhbHRoLlYxYgZwcm90bzM=",
 ].join("");
+
+/** The fields of each RPC's messages, including nested ones. */
+export const rpcFields = {
+  check: { request: ["service"], response: ["status"] },
+  watch: { request: ["service"], response: ["status"] },
+  list: { request: [], response: ["statuses"] },
+};

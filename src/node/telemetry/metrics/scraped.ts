@@ -69,11 +69,13 @@ export function registerCertificateGauge(registry: Registry, certificates: () =>
 export function registerSafetyGauge(registry: Registry, notes: () => readonly SecurityWarning[]): void {
   const gauge = new Gauge({
     name: "unprotected_access",
-    help: "1 if remote hosts can draw numbers without a key (draws) or connect as a node without a certificate (peers).",
+    help: "1 if remote hosts can draw numbers without a secret key (draws) or connect as a node without a certificate (peers).",
     labelNames: ["to"],
     registers: [registry],
     collect: () => {
       const exposed = new Set(notes().flatMap(({ about, isExposed }) => (isExposed ? [about] : [])));
+      // An administrator can draw too.
+      if (exposed.has("administration")) exposed.add("draws");
       for (const to of WATCHED) gauge.set({ to }, exposed.has(to) ? 1 : 0);
     },
   });

@@ -1,5 +1,4 @@
 import type { LogIndex, NodeId } from "../../core/types.js";
-import { logSupports, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
 import { MalformedFrame } from "../../transport/codec/bytes.js";
 import { MessageJoiner } from "../../transport/codec/pieces.js";
 import type {
@@ -23,7 +22,7 @@ import { PacedSnapshot } from "./paced-snapshot.js";
  */
 const TURN_MS_MAX = 250;
 
-/** A stream with flow control at both ends. */
+/** The flow control of one peer's stream, from its hello on. */
 interface Stream {
   readonly outbox: Outbox;
   /** Reassembles large messages, which arrive in pieces. */
@@ -32,7 +31,7 @@ interface Stream {
   congestedAt: number;
 }
 
-type FlowOptions = Pick<ReplicaOptions, "nodeId" | "newestLevel">;
+type FlowOptions = Pick<ReplicaOptions, "nodeId">;
 type FlowPorts = Pick<ReplicaPorts, "transport" | "clock" | "timers" | "observer">;
 
 /** Wraps the transport, and sends no faster than each link delivers: see README.md. */
@@ -125,7 +124,7 @@ export class FlowControl implements Transport {
   receive(from: NodeId, message: PeerMessage, now: number): Exclude<PeerMessage, FlowMessage> | undefined {
     switch (message.type) {
       case "hello":
-        this.#open(from, message.level);
+        this.#open(from);
         return message;
       case "piece":
         return this.#join(from, message);
@@ -147,14 +146,12 @@ export class FlowControl implements Transport {
     }
   }
 
-  /** Starts flow control on a peer's stream, unless either node's version is too old for it. */
-  #open(peer: NodeId, peerLevel: number): void {
-    const { nodeId, newestLevel = NEWEST_LEVEL } = this.#options;
-    if (this.#streams.has(peer) || !logSupports(Math.min(newestLevel, peerLevel), "flowControl")) return;
+  #open(peer: NodeId): void {
+    if (this.#streams.has(peer)) return;
     const { transport, clock, timers } = this.#ports;
     this.#streams.set(peer, {
       outbox: new Outbox({ clock, timers, send: (frame) => transport.send(peer, frame), drained: this.#wake }),
-      joiner: new MessageJoiner({ from: peer, to: nodeId }),
+      joiner: new MessageJoiner({ from: peer, to: this.#options.nodeId }),
       congestedAt: Number.NEGATIVE_INFINITY,
     });
   }

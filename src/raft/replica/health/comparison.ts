@@ -12,8 +12,6 @@ export interface Report extends Confirmation {
    * a peer only repeats its sender's digest, so it doesn't count as an independent vote.
    */
   readonly copiedIndex: LogIndex;
-  /** The peer runs an older version, which keeps serving even if an operator marks a different state as trusted. */
-  readonly isOld: boolean;
 }
 
 /** A peer whose digest differs from this node's. */
@@ -179,24 +177,17 @@ export class Comparison {
       // confirmed through `folio members trust`. The higher ruling then wins, and equal ones decide nothing.
       const ownRuling = this.#confirmedIndex >= index ? this.#ruling : -1;
       const theirs = newest !== undefined && newest.confirmedIndex >= index ? newest.ruling : -1;
-      if (theirs > ownRuling || this.#isSharedByMajority(electorate, newest, { onlyOld: ownRuling >= 0 }))
+      if (theirs > ownRuling || (ownRuling < 0 && this.#isSharedByMajority(electorate, newest)))
         lost.push({ peer, index });
       else if (theirs === ownRuling && byMajority < index) undecided.push({ peer, index });
     }
     return { lost, undecided };
   }
 
-  /**
-   * Whether a majority of the voters sent the digest in `report`. Older versions don't report confirmations, so this
-   * node has to count their digests itself.
-   *
-   * If this node's own state is confirmed, `onlyOld` counts only voters on older versions. They ignore `folio members
-   * trust` and keep serving, so a majority of them wins even against an operator's decision.
-   */
-  #isSharedByMajority({ voters }: Electorate, report: Report | undefined, { onlyOld }: { onlyOld: boolean }): boolean {
+  /** Whether a majority of the voters sent the digest in `report`. They may not have heard each other's yet. */
+  #isSharedByMajority({ voters }: Electorate, report: Report | undefined): boolean {
     const sharing = voters.filter((voter) => {
       const other = this.#peers.get(voter)?.differs?.newest;
-      if (onlyOld && other?.isOld !== true) return false;
       return other?.copiedIndex === 0 && other.index === report?.index && other.hash === report.hash;
     });
     return 2 * sharing.length > voters.length;

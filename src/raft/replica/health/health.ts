@@ -66,6 +66,7 @@ export class Health implements ApplyObserver {
   #statusSentAt = Number.NEGATIVE_INFINITY;
   #reportedIndex: LogIndex = 0;
   #busyUntil = Number.NEGATIVE_INFINITY;
+  #loggedUpgradeAdvice = "";
 
   constructor(context: ReplicaContext, membership: Membership) {
     const { nodeId, electionTimeoutMs, maxClockSkewMs: skewMaxMs } = context.options;
@@ -207,7 +208,23 @@ export class Health implements ApplyObserver {
     this.alarm.watch(core, now);
     this.#clockAhead.watch();
     this.#check.judge();
+    this.#logUpgradeAdvice(core, loop);
     this.report(core, now, loop);
+  }
+
+  #logUpgradeAdvice(core: RaftCore, loop: LoopState): void {
+    const { text } = this.#upgradeAdvice(core, loop);
+    if (text !== "" && text !== this.#loggedUpgradeAdvice) this.#context.ports.observer.notice("error", text);
+    this.#loggedUpgradeAdvice = text;
+  }
+
+  /** Why the node waits for an operator to finish an upgrade, if it does. */
+  #upgradeAdvice(core: RaftCore, { hasSession }: LoopState): Reason {
+    const { level, outdatedPeers: nodeIds } = this.#membership;
+    if (core.leader === undefined && nodeIds.length > 0)
+      return reasonFor("peersOutdated", { nodeIds, required: level.required });
+    // Until it has a session, the node may only be replaying entries of an old level.
+    return hasSession ? level.obstacle(core) : NO_REASON;
   }
 
   /**
@@ -250,11 +267,12 @@ export class Health implements ApplyObserver {
    * (`lostEntries`).
    */
   sendStatus(peers: readonly NodeId[], core: RaftCore, loop: LoopState): void {
-    const status = buildStatus(core, this.#selfReport(loop), {
+    const status = {
+      ...buildStatus(core, this.#selfReport(loop)),
       ...this.#check.reported,
       // How this node's log compares with its backup archive.
       witness: this.alarm.report,
-    });
+    };
     const { transport, clock } = this.#context.ports;
     const { links, isStopAnnounced: isStopping } = this.#membership.peers;
     const toVoters = voterIds(core.configuration).flatMap((id) => (id === core.id ? [] : links.reportOn(id)));
@@ -301,7 +319,7 @@ export class Health implements ApplyObserver {
     const { core, peers } = this.#membership;
     if (core?.leader === undefined) return NO_REASON;
     if (core.leader !== core.id) {
-      const { blockage = "", blockageKind = "olderLeaderBlocked" } = peers.statusOf(core.leader) ?? {};
+      const { blockage = "", blockageKind = "" } = peers.statusOf(core.leader) ?? {};
       return reasonWith(blockageKind, blockage);
     }
     // The leader rejects every node's commands if the cluster may have lost entries that an archive has.
@@ -330,6 +348,8 @@ export class Health implements ApplyObserver {
     }
     const { core, reason } = this.#membership;
     if (reason.text !== "" || core === undefined) return reason;
+    const upgrade = this.#upgradeAdvice(core, loop);
+    if (upgrade.text !== "") return upgrade;
     const noLeader = core.leader === undefined && !isHandover(core) ? this.#noLeaderReason(core) : NO_REASON;
     if (gate.rejection !== "") return closedGateReason(gate.unreadiness, noLeader, loop);
     if (noLeader.text !== "") return noLeader;

@@ -46,7 +46,7 @@ export class MajorityWatch {
   watch(now: number): void {
     const { observer, lostMajorityAdvice } = this.#context.ports;
     if (lostMajorityAdvice === undefined) return;
-    const lost = this.#membership.core === undefined ? this.#seenAsOutsider() : this.#seenAsVoter();
+    const lost = this.#lostMajority();
     this.#missingSince = lost && (this.#missingSince ?? now);
     const isDue = lost !== undefined && now - (this.#missingSince ?? now) >= LIMITS.lostMajorityMs;
     const before = this.advice.text;
@@ -56,6 +56,12 @@ export class MajorityWatch {
     // archive.
     const isNew = text.replace(/\d/g, "") !== before.replace(/\d/g, "");
     if (isNew && text !== "") observer.notice("warn", text);
+  }
+
+  #lostMajority(): LostMajority | undefined {
+    // Voters that only need an upgrade have their data, and may still be issuing numbers without this node.
+    if (this.#membership.outdatedPeers.length > 0) return undefined;
+    return this.#membership.core === undefined ? this.#seenAsOutsider() : this.#seenAsVoter();
   }
 
   #seenAsVoter(): LostMajority | undefined {
@@ -100,10 +106,7 @@ export class MajorityWatch {
       const log = logOf(id);
       return log === undefined ? [] : [{ id, lastIndex: log.lastIndex, lastTerm: log.lastTerm }];
     });
-    // Older versions don't report the term.
-    const hasTerms = present.every(({ lastTerm }) => lastTerm !== undefined);
-    const termOf = ({ lastTerm = 0 }: { readonly lastTerm: number | undefined }) => (hasTerms ? lastTerm : 0);
-    const [newest] = present.toSorted((a, b) => termOf(b) - termOf(a) || b.lastIndex - a.lastIndex);
+    const [newest] = present.toSorted((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
     const missing = voters.filter((id) => logOf(id) === undefined);
     // Missing voters that another node still hears are running with their data. Only this node's link to them is broken.
     const running = missing.filter(

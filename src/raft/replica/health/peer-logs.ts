@@ -15,11 +15,6 @@ export interface NodeLog {
 
 interface PeerLog extends NodeLog {
   readonly commitIndex: LogIndex;
-  /**
-   * Whether `last.term` is known. Older versions only reveal it in a vote request. Until then it is the peer's current
-   * term, which is an upper bound.
-   */
-  readonly isExact: boolean;
 }
 
 /** A reason not to vote for a candidate: member `id` may have committed entries that the candidate lacks. */
@@ -70,21 +65,17 @@ export class PeerLogs {
     if (configuration === undefined) return;
     const known = this.#logs.get(storeId);
     if (known === undefined) this.#knownTerm = Math.max(this.#knownTerm, status.term);
-    const { lastIndex: index, lastTerm } = status;
+    const { lastIndex: index, lastTerm: term } = status;
     // Keep the highest commit index: it isn't stored, so a peer may report a lower one after a restart.
     const commitIndex = Math.max(status.commitIndex, known?.commitIndex ?? 0);
-    // An older version's status lacks `lastTerm`, so keep the last entry from its vote request, if it has sent one.
-    const fromRequest = lastTerm === undefined && known?.isExact === true ? known.last : undefined;
-    const last = fromRequest ?? { index, term: lastTerm ?? status.term };
-    const isExact = lastTerm !== undefined || fromRequest !== undefined;
-    this.#logs.set(storeId, { id, last, configuration, commitIndex, isExact });
+    this.#logs.set(storeId, { id, last: { index, term }, configuration, commitIndex });
   }
 
-  /** Records a peer's last entry from its vote request, which names that entry's term in every version. */
+  /** Records a peer's last entry from its vote request, which may be newer than its last status. */
   heardRequest({ storeId, configuration }: Hello, request: VoteRequest): void {
     const known = this.#logs.get(storeId);
     if (known === undefined || configuration === undefined) return;
-    this.#logs.set(storeId, { ...known, last: lastOf(request), configuration, isExact: true });
+    this.#logs.set(storeId, { ...known, last: lastOf(request), configuration });
   }
 
   /**

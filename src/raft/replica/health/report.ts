@@ -25,7 +25,7 @@ export interface MemberReport {
   readonly version: string;
   /** The newest feature level that the member supports; undefined if it never connected. */
   readonly newestLevel: number | undefined;
-  /** The member's own reports. They are absent while it isn't heard, and older versions only send `ready`. */
+  /** The member's own reports. They are absent while it isn't heard. */
   readonly ready?: boolean | undefined;
   /** The median duration of the member's recent log writes. */
   readonly syncMs?: number | undefined;
@@ -81,11 +81,8 @@ export interface SelfReport {
   readonly blockage: Reason;
 }
 
-export function buildStatus(
-  core: RaftCore,
-  self: SelfReport,
-  checks: Pick<PeerStatus, "stateDigest" | "rowsDigest" | "stateReport" | "witness">,
-): PeerStatus {
+/** The fields of a status message that come from the core and from the node's own report. */
+export function buildStatus(core: RaftCore, self: SelfReport): Omit<PeerStatus, "stateReport" | "witness" | "vitals"> {
   const { configuration, roleName: role, term, lastIndex, commitIndex } = core;
   const { appliedIndex, restAddress, grpcAddress, name } = self;
   const [blockageKind] = self.blockage.kinds;
@@ -107,7 +104,6 @@ export function buildStatus(
     ...(name !== undefined && { name }),
     ready: self.reason.text === "",
     ...(role === "leader" && blockageKind !== undefined && { blockage: self.blockage.text, blockageKind }),
-    ...checks,
   };
 }
 
@@ -148,7 +144,7 @@ export function buildView(
   membership: Pick<Membership, "peers" | "reportedVersion">,
 ): ReplicaView {
   const { peers } = membership;
-  const ownStatus = buildStatus(core, self, {});
+  const ownStatus = buildStatus(core, self);
   const reportedBy = (id: NodeId) => (id === self.nodeId ? ownStatus : peers.statusOf(id));
   const leaderStatus = core.leader === undefined ? undefined : reportedBy(core.leader);
   const ownLinks = core.configuration.members

@@ -134,7 +134,6 @@ export class RollbackAlarm {
 
   /** Raises or ends a peer's alarm, according to its status message. */
   heard(core: RaftCore, from: NodeId, { role, term, witness }: PeerStatus): void {
-    if (witness === undefined) return;
     const { name, finding } = witness;
     const known = this.#alarms.get(from)?.witness;
     // The peer's alarm ends if the peer withdraws it, switches to another witness, or agrees with the same one. It isn't
@@ -169,7 +168,7 @@ export class RollbackAlarm {
     }
     this.#handoverAt ??= now + HANDOVER_AFTER_MS;
     if (now < this.#handoverAt) return;
-    const witnessed = this.#peers.successors(core).filter((voter) => this.#peers.statusOf(voter)?.witness?.name);
+    const witnessed = this.#peers.successors(core).filter((voter) => this.#peers.statusOf(voter)?.witness.name);
     const agreeing = witnessed.filter((voter) => this.#agrees(voter));
     if (2 * agreeing.length <= witnessed.length) return;
     const successor = agreeing[this.#handovers % agreeing.length];

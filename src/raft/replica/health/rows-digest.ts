@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { DAY_MS } from "../../../lib/time.js";
 import type { LogIndex } from "../../core/types.js";
-import { logSupports } from "../../state-machine/feature-levels.js";
 import type { RowRange } from "../../state-machine/state-machine.js";
 import type { StateRow, StateView } from "../../storage/state-store.js";
 import type { StateDigest } from "../../transport/transport.js";
@@ -46,19 +45,10 @@ export class RowsDigest {
   isDue({ index, previousTime }: AppliedEntry, tie: Tie): boolean {
     const { options, replicated } = this.#context;
     const interval = options.rowsDigestIntervalEntries;
-    const isOnSchedule = interval === undefined ? isScheduled(index, replicated.level) : index % interval === 0;
+    const isOnSchedule = interval === undefined ? isScheduled(index) : index % interval === 0;
     // `registrationIndex` is the newest entry with a session registration. `requestDue` explains its use for ties.
-    const breaksTie = index === replicated.registrationIndex && this.#breaksTies && (tie.isTied || tie.canBreakTie);
+    const breaksTie = index === replicated.registrationIndex && (tie.isTied || tie.canBreakTie);
     return (isOnSchedule || breaksTie || isNextDay(previousTime, replicated.time)) && this.#views.length === 0;
-  }
-
-  /**
-   * Whether the cluster's level allows extra digests to break a tie. A node on an older version wouldn't compute one.
-   * If that node had the right state, this node could only compare with the node that has the wrong one, and would stop
-   * serving too.
-   */
-  get #breaksTies(): boolean {
-    return logSupports(this.#context.replicated.level, "tieBreakingDigests");
   }
 
   /**
@@ -67,7 +57,7 @@ export class RowsDigest {
    */
   requestDue(now: number, tie: Tie): boolean {
     if (this.#views.length > 0) this.#busyAt = now;
-    if (now - this.#busyAt < LIMITS.tieBreakRetryMs || !tie.canBreakTie || !this.#breaksTies) return false;
+    if (now - this.#busyAt < LIMITS.tieBreakRetryMs || !tie.canBreakTie) return false;
     this.#busyAt = now;
     return true;
   }
@@ -146,15 +136,12 @@ export class RowsDigest {
 const SCHEDULE_GROWTH = 8;
 
 /**
- * Whether the rows are hashed at this index: at 131 072, then at 8 times that, 64 times that, and so on. Below the
- * level that introduced this (`rarerRowsDigests`), they are hashed at every multiple of 131 072.
+ * Whether the rows are hashed at this index: at 131 072, then at 8 times that, 64 times that, and so on.
  *
  * All nodes must use the same schedule: if two differ at an index that the third skips, there is no majority to decide.
- * So it depends only on the index and the level.
+ * So it depends only on the index.
  */
-export function isScheduled(index: LogIndex, level: number): boolean {
-  if (index % DEFAULTS.rowsDigestIntervalEntries !== 0) return false;
-  if (!logSupports(level, "rarerRowsDigests")) return true;
+export function isScheduled(index: LogIndex): boolean {
   let scheduled: number = DEFAULTS.rowsDigestIntervalEntries;
   while (scheduled < index) scheduled *= SCHEDULE_GROWTH;
   return scheduled === index;

@@ -160,20 +160,19 @@ export class StateCheck {
 
   /** Compares a member's digests. */
   heard(peer: NodeId, { stateDigest, rowsDigest, stateReport, ready }: PeerStatus): void {
-    if (stateReport?.out === true) this.#outPeers.add(peer);
+    if (stateReport.out) this.#outPeers.add(peer);
     else this.#outPeers.delete(peer);
     const compare = (what: Kind, digest: StateDigest | undefined) => {
       if (digest === undefined) return;
       const { index, hash } = digest;
-      const confirmation = stateReport?.[what] ?? UNCONFIRMED;
-      const copiedIndex = unconfirmedCopy(stateReport?.copiedIndex ?? 0, confirmation);
-      const isOld = stateReport === undefined;
-      this.#comparisons[what].heard(peer, { ...confirmation, index, hash: toHex(hash), copiedIndex, isOld });
+      const confirmation = stateReport[what];
+      const copiedIndex = unconfirmedCopy(stateReport.copiedIndex, confirmation);
+      this.#comparisons[what].heard(peer, { ...confirmation, index, hash: toHex(hash), copiedIndex });
     };
     compare("entries", stateDigest);
-    compare("entries", stateReport?.applied);
+    compare("entries", stateReport.applied);
     compare("rows", rowsDigest);
-    if (!ready && rowsDigest && stateReport?.out === false && stateReport.rows.confirmedIndex < rowsDigest.index) {
+    if (!ready && rowsDigest && !stateReport.out && stateReport.rows.confirmedIndex < rowsDigest.index) {
       this.#unconfirmedRows.set(peer, { index: rowsDigest.index, hash: toHex(rowsDigest.hash) });
     } else this.#unconfirmedRows.delete(peer);
     this.judge();

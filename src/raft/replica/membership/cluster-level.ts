@@ -1,8 +1,13 @@
 import { Group, SessionCommand } from "../../../generated/folio/log/v1/log.js";
-import { explain } from "../../causes.js";
+import { explain, NO_REASON, type Reason, reasonFor } from "../../causes.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId, Position } from "../../core/types.js";
-import { FIRST_LEVEL, LOG_LEVELS, levelTooOldMessage, NEWEST_LEVEL } from "../../state-machine/feature-levels.js";
+import {
+  FIRST_LEVEL,
+  levelTooOldMessage,
+  NEWEST_LEVEL,
+  OLDEST_LIVE_LEVEL,
+} from "../../state-machine/feature-levels.js";
 import { SESSION_MACHINE_ID } from "../../state-machine/replicated-state.js";
 import type { ReplicaObserver } from "../ports.js";
 
@@ -23,18 +28,21 @@ interface ClusterLevelOptions {
   readonly isHeld: () => boolean;
   readonly applied: () => { readonly level: number; readonly index: LogIndex };
   readonly reportedBy: (peer: NodeId) => number | undefined;
-  /** The level that a peer holds the cluster at; undefined: none. */
-  readonly heldBy: (peer: NodeId) => number | undefined;
+  /** Whether a peer held the level when it was last connected. */
+  readonly isHeldBy: (peer: NodeId) => boolean;
   readonly observer: Pick<ReplicaObserver, "notice">;
 }
 
 /**
  * Tracks the cluster's feature level (raft/state-machine/feature-levels.ts). The leader proposes a higher one once
- * every member, including learners, is connected and supports it.
+ * every member, including learners, is connected and supports it. The raise to the oldest live level waits for no
+ * member, because the cluster serves nothing before it, and members that lack that level are ignored anyway.
  */
 export class ClusterLevel {
   /** The newest level that this node supports. */
   readonly newest: number;
+  /** The lowest level at which this node serves. A simulated earlier version serves at its newest. */
+  readonly #oldestLive: number;
   readonly #options: ClusterLevelOptions;
   /** The newest level that a member supports; undefined while it is disconnected. */
   readonly reportedBy: (peer: NodeId) => number | undefined;
@@ -46,6 +54,7 @@ export class ClusterLevel {
   constructor(options: ClusterLevelOptions) {
     this.#options = options;
     this.newest = options.newest ?? NEWEST_LEVEL;
+    this.#oldestLive = Math.min(OLDEST_LIVE_LEVEL, this.newest);
     this.reportedBy = options.reportedBy;
     this.#announced = this.current;
     this.#announceHold();
@@ -58,7 +67,7 @@ export class ClusterLevel {
   #announceHold(): void {
     if (this.#isHoldAnnounced || !this.#options.isHeld()) return;
     const { level, index } = this.#options.applied();
-    if (index === 0) return;
+    if (index === 0 || level < this.#oldestLive) return;
     this.#isHoldAnnounced = true;
     if (level >= this.newest) return;
     this.#options.observer.notice("info", explain("levelHeld"), { level });
@@ -74,6 +83,23 @@ export class ClusterLevel {
     return this.#options.applied().level;
   }
 
+  /** The level that a peer must support. */
+  get required(): number {
+    return Math.max(this.current, this.#oldestLive);
+  }
+
+  /** Why a node that has caught up doesn't serve at the cluster's level; NO_REASON if it does. */
+  obstacle(core: RaftCore): Reason {
+    const { current: level, required } = this;
+    return level < required ? reasonFor("levelTooLow", { level, required, holders: this.#holders(core) }) : NO_REASON;
+  }
+
+  /** The members that are known to hold the level, including this node. */
+  #holders({ id: self, configuration }: RaftCore): readonly NodeId[] {
+    const { isHeld, isHeldBy } = this.#options;
+    return configuration.members.map(({ id }) => id).filter((id) => (id === self ? isHeld() : isHeldBy(id)));
+  }
+
   /** The encoded group that raises the level; undefined if no raise is due, or one is already pending. */
   raiseDue(core: RaftCore): { readonly level: number; readonly group: Uint8Array } | undefined {
     const { current } = this;
@@ -81,14 +107,11 @@ export class ClusterLevel {
     // A new cluster ignores HOLD_LEVEL. Otherwise a node that joins or restarts before the first raise would keep it at
     // the first level.
     const isNew = current === FIRST_LEVEL && core.configuration.history?.startedEmpty === true && this.#isKnown(core);
-    if (!isNew && this.#options.isHeld()) return undefined;
-    let level = this.newest;
+    if (!isNew && this.#holders(core).length > 0) return undefined;
     // Use the lowest level among all peers that get entries. One whose level is unknown blocks the raise. That includes
     // a removed peer, for the moment in which it still gets entries.
-    for (const peer of core.peers) {
-      const heldAt = isNew ? undefined : this.#options.heldBy(peer);
-      level = Math.min(level, this.reportedBy(peer) ?? FIRST_LEVEL, heldAt ?? level);
-    }
+    const supported = Math.min(this.newest, ...core.peers.map((peer) => this.reportedBy(peer) ?? FIRST_LEVEL));
+    const level = Math.max(supported, this.#oldestLive);
     if (level <= current) return undefined;
     const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level } } }).finish();
     // The replica's own commands belong to no session, so their session and request numbers are 0.
@@ -114,10 +137,7 @@ export class ClusterLevel {
   checkJoin(core: RaftCore, known: number): LevelRejection | undefined {
     if (known >= this.newest) return undefined;
     const proposed = this.#isRaisePending(core) ? (this.#proposed?.level ?? 0) : 0;
-    // A new cluster's configuration has a `history` field even before its level is raised, and the joining node must be
-    // able to read it.
-    const stored = core.configuration.history === undefined ? 0 : LOG_LEVELS.clusterHistory;
-    const level = Math.max(this.current, proposed, stored);
+    const level = Math.max(this.required, proposed);
     if (known < level)
       return { reason: `${levelTooOldMessage("The joining node", known, level)}.`, isTemporary: false };
     if (this.#isKnown(core)) return undefined;
@@ -130,8 +150,6 @@ export class ClusterLevel {
     const { current } = this;
     if (current === this.#announced) return;
     this.#announced = current;
-    this.#options.observer.notice("info", `The cluster is now at feature level ${current}: all members support it.`, {
-      level: current,
-    });
+    this.#options.observer.notice("info", `The cluster is now at feature level ${current}.`, { level: current });
   }
 }

@@ -1,6 +1,7 @@
 import { explain } from "../../causes.js";
+import { isVoter } from "../../core/quorum.js";
 import { type Configuration, NO_HISTORY, type NodeId } from "../../core/types.js";
-import { levelTooOldMessage, logSupports } from "../../state-machine/feature-levels.js";
+import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
 import type { Hello, PeerAddress, PeerMessage } from "../../transport/transport.js";
 
 /** Whether this store is a member of the cluster, as far as this node knows. */
@@ -55,8 +56,8 @@ interface IdentitiesOptions {
     /** A hash of the sequences that this founder starts with; "" or absent: none. */
     readonly sequencesHash?: string;
   };
-  /** The feature level that this node applies entries with. */
-  readonly levelInForce: () => number;
+  /** The feature level that a peer must support. */
+  readonly requiredLevel: () => number;
   /** ms since the epoch. */
   readonly wall: () => number;
   /** The initial members, which create the cluster together; empty on a node that joins. */
@@ -83,6 +84,8 @@ export class Identities {
   readonly #options: IdentitiesOptions;
   /** Each peer's last reported version and level, kept while it is disconnected. */
   readonly #software = new Map<NodeId, Pick<Hello, "version" | "level">>();
+  /** The store id of each peer that holds the level, kept while it is disconnected. */
+  readonly #holders = new Map<NodeId, string>();
   /** The newest hello of every stream that is up. */
   readonly #hellos = new Map<NodeId, Hello>();
   #configuration: Configuration | undefined;
@@ -198,6 +201,9 @@ export class Identities {
     const before = JSON.stringify(this.#seen());
     this.#hellos.set(hello.nodeId, hello);
     this.#software.set(hello.nodeId, { version: hello.version, level: hello.level });
+    // A holder that returns with an outdated version is going back, so the others must still not raise the level.
+    if (hello.heldAt !== undefined) this.#holders.set(hello.nodeId, hello.storeId);
+    else if (!this.#isOutdated(hello)) this.#holders.delete(hello.nodeId);
     const isNewCluster = hello.configuration !== undefined && !isMemberStore(hello.configuration, this.#options.self);
     return (isNewCluster && this.noteExistingCluster()) || JSON.stringify(this.#seen()) !== before;
   }
@@ -262,8 +268,7 @@ export class Identities {
   admits(peer: NodeId, type: PeerMessage["type"]): boolean {
     const hello = this.#hellos.get(peer);
     if (hello === undefined || this.#configuration === undefined || this.#isOfAnotherCluster(hello)) return false;
-    // A node below the cluster's level would apply entries differently.
-    if (hello.level < this.#options.levelInForce()) return false;
+    if (this.#isOutdated(hello)) return false;
     // The cluster id isn't compared until one has committed: either log may still hold an uncommitted founding entry,
     // which only replication can replace.
     if (isMemberStore(this.#configuration, hello)) return true;
@@ -278,11 +283,32 @@ export class Identities {
   }
 
   /**
-   * Whether the leader's messages may be sent on the peer's stream: not if it leads to another store than the member's.
+   * Whether the leader's messages may be sent on the peer's stream: not if it leads to another store than the member's,
+   * or to a version that couldn't apply the entries.
    */
   maySendTo(peer: NodeId): boolean {
     const hello = this.#hellos.get(peer);
-    return hello === undefined || !isDisplaced(this.#configuration, hello);
+    return hello === undefined || !(isDisplaced(this.#configuration, hello) || this.#isOutdated(hello));
+  }
+
+  /** A node that lacks the required level would apply entries differently. */
+  #isOutdated({ level }: Hello): boolean {
+    return level < this.#options.requiredLevel();
+  }
+
+  /**
+   * The connected voters that lack the required level. An old learner isn't listed, because it never explains a missing
+   * leader. A node without a configuration takes each peer's word.
+   */
+  get outdatedPeers(): readonly NodeId[] {
+    const isVoterStore = (hello: Hello) => {
+      const configuration = this.#configuration ?? hello.configuration;
+      return configuration !== undefined && isMemberStore(configuration, hello) && isVoter(configuration, hello.nodeId);
+    };
+    return [...this.#hellos.values()]
+      .filter((hello) => this.#isOutdated(hello) && isVoterStore(hello))
+      .map(({ nodeId }) => nodeId)
+      .sort((a, b) => a - b);
   }
 
   /** Whether the peer's stream leads to the member with that id, and this other store only claims the id. */
@@ -328,10 +354,10 @@ export class Identities {
     return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.level : undefined;
   }
 
-  /** The level at which the member holds the cluster; undefined if it doesn't, or is disconnected. */
-  levelHeldBy(peer: NodeId): number | undefined {
-    const hello = this.#hellos.get(peer);
-    return hello !== undefined && isMemberStore(this.#configuration, hello) ? hello.heldAt : undefined;
+  /** Whether the member held the cluster's level when it was last connected. */
+  holdsLevel(nodeId: NodeId): boolean {
+    const storeId = this.#holders.get(nodeId);
+    return storeId !== undefined && isMemberStore(this.#configuration, { nodeId, storeId });
   }
 
   /** A node's last reported version and level; undefined if it never connected. */
@@ -356,8 +382,7 @@ export class Identities {
     if (this.#isOfAnotherCluster(hello)) {
       return `node ${peer} belongs to cluster ${hello.clusterId}, but this node belongs to ${this.clusterId}`;
     }
-    const level = this.#options.levelInForce();
-    if (hello.level < level) return levelTooOldMessage(`node ${peer}`, hello.level, level);
+    if (this.#isOutdated(hello)) return levelTooOldMessage(`node ${peer}`, hello.level, this.#options.requiredLevel());
     if (!isDisplaced(this.#configuration, hello)) return undefined;
     return `node ${peer} has storage id ${hello.storeId}, which is not a member of this cluster`;
   }
@@ -414,7 +439,7 @@ export class Identities {
       return explain("foundersDiffer", { finding });
     }
     const { sequencesHash = "" } = this.#options.self;
-    if (hello.sequencesHash !== undefined && hello.sequencesHash !== sequencesHash) {
+    if ((hello.sequencesHash ?? "") !== sequencesHash) {
       const [theirs, ours] = [hello.sequencesHash, sequencesHash].map((hash) => hash || "none");
       return (
         `node ${founder} has different initial sequences (${theirs}) than this node ` +
@@ -434,12 +459,11 @@ export class Identities {
 
   #foundingConfiguration(): Configuration {
     const { founders, wall } = this.#options;
-    const hasHistory = founders.every(({ id }) => logSupports(this.reportedVersion(id)?.level ?? 0, "clusterHistory"));
     return {
       clusterId: "",
       members: founders.map(({ id, address }) => ({ id, kind: "voter", storeId: this.#storeOf(id), address })),
       // Each founder proposes its own `createdAt`. The first leader's value commits, together with the cluster id.
-      ...(hasHistory && { history: { ...NO_HISTORY, createdAt: Math.floor(wall()), startedEmpty: true } }),
+      history: { ...NO_HISTORY, createdAt: Math.floor(wall()), startedEmpty: true },
     };
   }
 }

@@ -14,7 +14,7 @@ import {
   type OlderCluster,
   type Position,
 } from "../../core/types.js";
-import { FIRST_LEVEL, logSupports } from "../../state-machine/feature-levels.js";
+import { FIRST_LEVEL } from "../../state-machine/feature-levels.js";
 import type { ChangeMembersReply, ChangeMembersRequest, Hello } from "../../transport/transport.js";
 import { LIMITS, type ReplicaOptions } from "../options.js";
 import type { StartedMemberChange } from "../ports.js";
@@ -204,7 +204,7 @@ export class MemberChanges {
       return { outcome: "refused", reason: explain("idRetired", { nodeId: id }) };
     }
     const holder = core.configuration.members.find((member) => member.id === id && member.storeId !== storeId);
-    // Never replace a learner at another address: an older leader may have assigned this id to an unrelated node.
+    // Never replace a learner at another address: a cluster without a history may have given this id to another node.
     if (replaces === true && (holder?.kind === "voter" || holder?.address === address)) {
       return this.#replace(core, pending, holder, now);
     }
@@ -229,11 +229,6 @@ export class MemberChanges {
 
   #retire(core: RaftCore, pending: Pending, id: NodeId, now: number): Outcome | undefined {
     const known = this.#historyAfterRemoval(core);
-    if (known === undefined) {
-      const reason =
-        "Permanent removal requires a higher feature level. Upgrade all members first, or use a normal removal.";
-      return { outcome: "refused", reason };
-    }
     if (known.retiredIds.includes(id)) return this.#doneOnceCommitted(core, pending);
     if (known.retiredIds.length >= RETIRED_IDS_MAX) {
       return {
@@ -262,11 +257,10 @@ export class MemberChanges {
     return this.#change(core, pending, { kind: "record", history }, now);
   }
 
-  /** The history that keeps removed members' ids from being assigned again; undefined below level 9, which added it. */
-  #historyAfterRemoval({ configuration }: RaftCore): ClusterHistory | undefined {
-    const isSupported = logSupports(this.#options.level.current, "clusterHistory");
-    const history = configuration.history ?? (isSupported ? NO_HISTORY : undefined);
-    return history && { ...history, highestId: Math.max(history.highestId, this.#highestId) };
+  /** The history that keeps removed members' ids from being assigned again. */
+  #historyAfterRemoval({ configuration }: RaftCore): ClusterHistory {
+    const history = configuration.history ?? NO_HISTORY;
+    return { ...history, highestId: Math.max(history.highestId, this.#highestId) };
   }
 
   /** For a request that the newest configuration already satisfies. */

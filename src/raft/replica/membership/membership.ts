@@ -49,7 +49,7 @@ export class Membership {
       isHeld: () => options.holdsLevel === true && !this.#createsCluster,
       applied: () => ({ level: replicated.level, index: replicated.applied.index }),
       reportedBy: (peer) => this.#identities.reportedLevel(peer),
-      heldBy: (peer) => this.#identities.levelHeldBy(peer),
+      isHeldBy: (peer) => this.#identities.holdsLevel(peer),
       observer,
     });
     this.#context = context;
@@ -91,7 +91,7 @@ export class Membership {
           return level.heldAt;
         },
       },
-      levelInForce: () => level.current,
+      requiredLevel: () => level.required,
       wall: () => ports.clock.wall(),
       founders,
       configuration: recovery.configurations.at(-1)?.configuration ?? recovery.baseConfiguration,
@@ -175,6 +175,11 @@ export class Membership {
 
   get peersWithoutThisStore(): readonly NodeId[] {
     return this.#identities.peersWithoutThisStore;
+  }
+
+  /** The connected voters whose version is too old to take part. */
+  get outdatedPeers(): readonly NodeId[] {
+    return this.#identities.outdatedPeers;
   }
 
   get rejoinAdvice(): string {

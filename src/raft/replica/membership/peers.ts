@@ -17,7 +17,7 @@ export class PeerStatuses {
   isStopAnnounced = false;
   readonly #statuses = new Map<NodeId, PeerStatus>();
   readonly #connected = new Set<NodeId>();
-  /** False if the peer's stream leads to another store than the member's. */
+  /** False if the peer's stream leads to another store than the member's, or to a version that is too old. */
   readonly #isOwnStore: (peer: NodeId) => boolean;
   readonly #clock: Clock;
   readonly #skewMaxMs: number;
@@ -58,7 +58,7 @@ export class PeerStatuses {
 
   heard(peer: NodeId, status: PeerStatus): void {
     this.#statuses.set(peer, status);
-    if (status.vitals !== undefined) this.links.heardVitals(peer, status.vitals);
+    this.links.heardVitals(peer, status.vitals);
   }
 
   statusOf(peer: NodeId): PeerStatus | undefined {
@@ -67,7 +67,7 @@ export class PeerStatuses {
 
   /** Whether the peer last reported that a majority contradicts its state. */
   isOut(peer: NodeId): boolean {
-    return this.#statuses.get(peer)?.stateReport?.out === true;
+    return this.#statuses.get(peer)?.stateReport.out === true;
   }
 
   bestSuccessor(leader: RaftCore): NodeId | undefined {
@@ -88,7 +88,7 @@ export class PeerStatuses {
     const skewed = this.#skewedVoters(leader);
     const isSkewed = (id: NodeId) => Number(skewed.includes(id));
     const isReady = (id: NodeId) => Number(this.statusOf(id)?.ready === true);
-    // Older versions report no round trips. NaN makes such a voter neither nearer nor farther than any other.
+    // NaN makes a voter whose round trips aren't measured yet neither nearer nor farther than any other.
     const distanceOf = (id: NodeId) => topology.roundTripToMajority(id) ?? Number.NaN;
     const nearerThan = (id: NodeId) =>
       candidates.filter((other) => isFarther(distanceOf(id), distanceOf(other))).length;

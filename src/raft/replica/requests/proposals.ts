@@ -19,7 +19,7 @@ export interface Waiter {
 
 export interface ProposedCommand extends CommandPart {
   /**
-   * Further parts, for other machines, which make this command a transaction (level 3 or later). All parts execute or
+   * Further parts, for other machines, which make this command a transaction. All parts execute or
    * none does, and the waiter gets TransactionResults.
    */
   readonly joined?: readonly CommandPart[];

@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/clock.js";
 import { isVoter } from "../../core/quorum.js";
 import type { RaftCore } from "../../core/raft.js";
 import type { LogIndex, NodeId } from "../../core/types.js";
-import { levelTooOldMessage, logSupports } from "../../state-machine/feature-levels.js";
+import { levelTooOldMessage } from "../../state-machine/feature-levels.js";
 import type { StorageFailure } from "../../storage/log-store.js";
 import type { SnapshotHeader } from "../../storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../storage/snapshot/stream.js";
@@ -81,8 +81,8 @@ export class SnapshotServer {
   #levelRejection(peer: NodeId | undefined): string | undefined {
     const { level } = this.#membership;
     const known = peer === undefined ? undefined : level.reportedBy(peer);
-    if (known === undefined || known >= level.current) return undefined;
-    return levelTooOldMessage(`node ${peer}`, known, level.current);
+    if (known === undefined || known >= level.required) return undefined;
+    return levelTooOldMessage(`node ${peer}`, known, level.required);
   }
 
   #isVoter(peer: NodeId | undefined): boolean {
@@ -133,8 +133,6 @@ export class SnapshotServer {
     const source = new FlushedSource({
       header: { clusterId, position, currentTerm, configuration, time: clock.wall(), nodeId, version, level },
       view: state.openView(),
-      splitsChunks:
-        peer !== undefined && logSupports(this.#membership.level.reportedBy(peer) ?? level, "snapshotPieces"),
       isBackup: peer === undefined,
       rateLimiter: this.#rateLimiter,
       clock,
@@ -204,8 +202,7 @@ type ChunkCallback = (failure: Error | undefined, chunk: Uint8Array | undefined)
 interface FlushedSourceOptions {
   readonly header: SnapshotHeader;
   readonly view: StateView;
-  /** The receiver takes large chunks in pieces (pieces.ts). */
-  readonly splitsChunks: boolean;
+  /** A backup is sent in whole chunks. A peer takes large ones in pieces (pieces.ts). */
   readonly isBackup: boolean;
   readonly rateLimiter: ByteRateLimiter;
   readonly clock: Clock;
@@ -290,7 +287,7 @@ class FlushedSource implements SnapshotSource {
     const chunk = this.#chunk;
     if (this.#start === chunk.length) return false;
     const whole = { piece: chunk, end: chunk.length };
-    const { piece, end } = this.#options.splitsChunks ? cutPiece(chunk, this.#start, this.#pieceBytes) : whole;
+    const { piece, end } = this.#options.isBackup ? whole : cutPiece(chunk, this.#start, this.#pieceBytes);
     this.#start = end;
     this.#sendWhenDue(piece, piece.length);
     return true;

@@ -153,13 +153,7 @@ export function encodeDescription({ configuration, ...description }: Description
 
 /** @throws MalformedFrame */
 export function decodeDescription(bytes: Uint8Array): Description {
-  const { configuration, ...fields } = readOrReject(() => WireDescription.decode(bytes));
-  const description = { ...fields, level: levelOrFirst(fields) };
+  const { configuration, ...description } = readOrReject(() => WireDescription.decode(bytes));
   if (configuration === undefined) return description;
   return { ...description, configuration: readOrReject(() => fromConfigurationRecord(configuration)) };
-}
-
-/** Versions from before feature levels don't send a level, which decodes as 0. They are at level 1. */
-export function levelOrFirst({ level }: { readonly level: number }): number {
-  return Math.max(1, level);
 }

@@ -20,7 +20,6 @@ import {
 import type { AppendReply, Entry, NodeId, RoleName } from "../../core/types.js";
 import type { ForwardRejected, PeerMessage, StateDigest, StateReport, Vitals, WitnessReport } from "../transport.js";
 import { MalformedFrame } from "./bytes.js";
-import { levelOrFirst } from "./membership.js";
 
 // Converts the messages between peers to and from their protobuf form (peer.proto). transport.ts describes their
 // fields.
@@ -83,9 +82,8 @@ function bodyToWire(message: PeerMessage): NonNullable<WireMessage["body"]> {
           matches: [...message.matches],
           stateDigest: message.stateDigest,
           rowsDigest: message.rowsDigest,
-          stateReport: message.stateReport,
-          vitals: message.vitals && { ...message.vitals, links: [...message.vitals.links] },
-          witness: message.witness && { ...message.witness, finding: FINDING_TO_WIRE[message.witness.finding] },
+          vitals: { ...message.vitals, links: [...message.vitals.links] },
+          witness: { ...message.witness, finding: FINDING_TO_WIRE[message.witness.finding] },
         },
       };
     default:
@@ -100,7 +98,7 @@ export interface StreamEnds {
 }
 
 /**
- * @returns undefined for a message that only a newer version knows
+ * @returns undefined for a message that only a newer version knows, or an incomplete status
  * @throws MalformedFrame
  */
 export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessage | undefined {
@@ -138,7 +136,7 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
     case "hello": {
       const { configuration } = body.value;
       const known = configuration === undefined ? undefined : fromConfigurationRecord(configuration);
-      return { type: "hello", ...body.value, configuration: known, level: levelOrFirst(body.value) };
+      return { type: "hello", ...body.value, configuration: known };
     }
     case "status":
       return statusFromWire(body.value);
@@ -147,7 +145,7 @@ export function messageFromWire(wire: WireMessage, ends: StreamEnds): PeerMessag
   }
 }
 
-function statusFromWire(wire: WireStatus): PeerMessage {
+function statusFromWire(wire: WireStatus): PeerMessage | undefined {
   const {
     stateDigest,
     rowsDigest,
@@ -161,19 +159,21 @@ function statusFromWire(wire: WireStatus): PeerMessage {
     name,
     ...status
   } = wire;
+  // A version that is too old to take part omits some of these. Failing its stream would hide its hello, which says so.
+  if (lastTerm === undefined || !stateReport || !witness || !vitals) return undefined;
   return {
     type: "status",
     ...status,
     role: roleFromWire(role),
-    ...(lastTerm === undefined ? {} : { lastTerm }),
+    lastTerm,
+    stateReport: stateReportFromWire(stateReport),
+    witness: { ...witness, finding: findingFromWire(witness.finding) },
+    vitals: vitalsFromWire(vitals),
     ...(blockage === undefined ? {} : { blockage }),
     ...(blockageKind === undefined ? {} : { blockageKind }),
     ...(name === undefined ? {} : { name }),
-    ...(vitals === undefined ? {} : { vitals: vitalsFromWire(vitals) }),
     ...(stateDigest === undefined ? {} : { stateDigest: copyDigest(stateDigest) }),
     ...(rowsDigest === undefined ? {} : { rowsDigest: copyDigest(rowsDigest) }),
-    ...(stateReport === undefined ? {} : { stateReport: stateReportFromWire(stateReport) }),
-    ...(witness === undefined ? {} : { witness: { ...witness, finding: findingFromWire(witness.finding) } }),
   };
 }
 

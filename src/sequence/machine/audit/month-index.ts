@@ -41,29 +41,12 @@ export class MonthIndex {
     selection: Selection,
     visit: (records: readonly ExportedRecord[]) => void,
   ): Promise<void> {
-    const { months, lastRecord = Number.POSITIVE_INFINITY, mayMergeDraws = () => false } = selection;
-    const read = entryReader(reading, prefix);
-    let previous: readonly ExportedRecord[] = [];
-    /** The last of the entries that continue the run of `previous`. */
-    let runEnd: StateRow | undefined;
-    const endRun = async () => {
-      if (runEnd !== undefined) visit(extendRun(previous, await read(runEnd)));
-      runEnd = undefined;
-    };
-    scan: for await (const rows of auditRows(reading, prefix, await this.spans(reading, prefix, months))) {
-      for (const row of rows) {
-        const { records, continuesRun } = decodeAuditRow(row);
-        if (records > lastRecord) break scan;
-        if (continuesRun && mayMergeDraws()) {
-          runEnd = row;
-          continue;
-        }
-        await endRun();
-        previous = await read(row);
-        visit(previous);
-      }
-    }
-    await endRun();
+    await readEntries(
+      reading,
+      prefix,
+      { ...selection, spans: await this.spans(reading, prefix, selection.months) },
+      visit,
+    );
   }
 
   /** The latest month before the given one that has records. */
@@ -123,6 +106,38 @@ export class MonthIndex {
     this.#unindexed.set(prefix, { until, months });
     return months;
   }
+}
+
+/** Reads a sequence's entries in ascending spans. No span may begin inside a run of draws. */
+export async function readEntries(
+  reading: Reading,
+  prefix: string,
+  selection: Omit<Selection, "months"> & { readonly spans: Iterable<Span> },
+  visit: (records: readonly ExportedRecord[]) => void,
+): Promise<void> {
+  const { spans, lastRecord = Number.POSITIVE_INFINITY, mayMergeDraws = () => false } = selection;
+  const read = entryReader(reading, prefix);
+  let previous: readonly ExportedRecord[] = [];
+  /** The last of the entries that continue the run of `previous`. */
+  let runEnd: StateRow | undefined;
+  const endRun = async () => {
+    if (runEnd !== undefined) visit(extendRun(previous, await read(runEnd)));
+    runEnd = undefined;
+  };
+  scan: for await (const rows of auditRows(reading, prefix, spans)) {
+    for (const row of rows) {
+      const { records, continuesRun } = decodeAuditRow(row);
+      if (records > lastRecord) break scan;
+      if (continuesRun && mayMergeDraws()) {
+        runEnd = row;
+        continue;
+      }
+      await endRun();
+      previous = await read(row);
+      visit(previous);
+    }
+  }
+  await endRun();
 }
 
 /**

@@ -151,7 +151,10 @@ export function encodeSeries(series: Series, writer?: BinaryWriter): Uint8Array 
 }
 
 export function decodeSeries(key: SeriesRef, bytes: Uint8Array): Series {
-  const stored = StoredSeries.decode(bytes);
+  return toSeries(key, StoredSeries.decode(bytes));
+}
+
+function toSeries(key: SeriesRef, stored: StoredSeries): Series {
   // Field by field, in the order of `newSeries`: spreading takes twenty times as long.
   return {
     prefix: key.prefix,
@@ -189,8 +192,8 @@ export function decodeSeries(key: SeriesRef, bytes: Uint8Array): Series {
 /** Decodes a series row. The scope key comes from the value, since the row's key may hold only its hash. */
 export function seriesOfRow({ key, value }: StateRow): Series {
   const [, , prefix = "", period = ""] = key.split("/");
-  const { scopeKey } = StoredSeries.decode(value);
-  const series = decodeSeries({ prefix, period, scopeKey }, value);
+  const stored = StoredSeries.decode(value);
+  const series = toSeries({ prefix, period, scopeKey: stored.scopeKey }, stored);
   invariant(seriesKey(series) === key, () => `the series stored in row ${key} doesn't match the row's key`);
   return series;
 }

@@ -17,11 +17,14 @@ import { listGaps } from "./gaps/gap-scan.js";
 import { validate } from "./gaps/validation.js";
 import { findDocumentState } from "./numbers/document-state.js";
 import { findFutureDate } from "./numbers/future-date.js";
+import { findKeyUse } from "./numbers/key-use.js";
 import type { NumberLookups } from "./numbers/number-lookups.js";
 import { findCounter, searchNumbers } from "./numbers/numbers.js";
 import { findOtherDate } from "./numbers/other-date.js";
+import { countMonths } from "./periods/month-counts.js";
 import { findPeriodEntries } from "./periods/period-entries.js";
 import { buildPeriodReport, resolvePeriod } from "./periods/period-report.js";
+import { findAnyCounter, listScopeSpellings } from "./sequences/counters.js";
 import { listDefinitions, readDefinition } from "./sequences/definitions.js";
 import { OverlapSearch } from "./sequences/overlaps.js";
 import { listPendingSkips } from "./sequences/pending-skips.js";
@@ -50,6 +53,8 @@ export const HANDLERS: { readonly [Kind in QueryKind]: Handler<Kind> } = {
   definition: ofSequence((reading, sequence, { version }) => readDefinition(reading, sequence, version)),
   definitions: listDefinitions,
   tenants: listTenants,
+  hasCounter: findAnyCounter,
+  scopeSpellings: listScopeSpellings,
   unfinishedImports: listUnfinishedImports,
   pendingSkips: listPendingSkips,
   keyHolders: ({ tables }, { kind }) => ({ kind, holders: tables.keyRing().holders }),
@@ -59,6 +64,7 @@ export const HANDLERS: { readonly [Kind in QueryKind]: Handler<Kind> } = {
     const use = query.withState && drawn && (await findDocumentState(reading, drawn));
     return { kind: "document", drawn, ...(use && { use }) };
   }),
+  keyInUse: findKeyUse,
   otherDate: findOtherDate,
   futureDate: ofSequence((reading, sequence, query, { lookups }) => findFutureDate(reading, sequence, query, lookups)),
   number: async (reading, query, { lookups }) => ({
@@ -81,6 +87,7 @@ export const HANDLERS: { readonly [Kind in QueryKind]: Handler<Kind> } = {
   closings: ofSequence((_, { closings }, { kind }) => ({ kind, closings })),
   period: ofSequence((reading, sequence, { period }, { months }) => resolvePeriod(reading, months, sequence, period)),
   periodEntries: ofSequence((reading, _, query, { months }) => findPeriodEntries(reading, query, months)),
+  monthCounts: ofSequence((reading, _, query) => countMonths(reading, query)),
   periodReport: ofSequence((reading, sequence, query, { months }) =>
     buildPeriodReport(reading, months, sequence, query),
   ),
@@ -108,12 +115,7 @@ export const HANDLERS: { readonly [Kind in QueryKind]: Handler<Kind> } = {
     warnings: await new PortalCheck(reading).check(definitions),
   }),
   sharedNumbers: (reading, query) => new OverlapSearch(reading.detached()).check(query),
-  // At cluster levels without the rule `overlapRecords` (levels.ts), callers can't mark an overlap as intended. List
-  // none, instead of reporting intended ones.
-  overlaps: (reading, query) =>
-    reading.rules.overlapRecords
-      ? new OverlapSearch(reading).unallowed(query)
-      : { kind: "overlaps", overlaps: [], isComplete: true },
+  overlaps: (reading, query) => new OverlapSearch(reading).unallowed(query),
 };
 
 /** Wraps the handler of a query that needs an existing sequence. */

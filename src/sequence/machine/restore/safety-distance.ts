@@ -123,8 +123,6 @@ export async function skipAhead(
     ...earlier.lost.values(),
   ]);
   const skip = { since, distance: options.distance + earlier.distance, lost: [...lost.values()] };
-  // If HOLD_LEVEL keeps the cluster at a level that lacks this command, it is rejected, and only the resets above
-  // apply.
   await node.run([{ kind: "noteRestore", provenance, predecessors, ends, skip, reason }], window.to, options.alongside);
   await node.flush();
   return report;

@@ -1,11 +1,11 @@
 import type { FastifyRequest } from "fastify";
 import { ApiKeys, type KeySettings } from "../../../api/auth/api-keys.js";
+import { DEMO_KEY, isWellKnownKey, keylessRefusal, LOOPBACK_ONLY, secretNeeded } from "../../../api/auth/keyless.js";
 import type { Role } from "../../../api/auth/roles.js";
 import type { CheckOptions, ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
+import { hostHeader } from "../../../api/rest/request-context.js";
 import { Problem } from "../../../api/schema/problem.js";
 
-/** The key that callers of the old system send while no keys are configured. */
-export const PRESET_KEY = "demo";
 const ADMIN_KEY_PREFIX = "admin-";
 
 /**
@@ -15,31 +15,44 @@ const ADMIN_KEY_PREFIX = "admin-";
 export class StockAccess {
   /** The configured client keys; undefined if there are none. */
   #configured: ApiKeys | undefined;
-  readonly #preset = keysOf([PRESET_KEY]);
-  readonly #isClosed: () => boolean;
+  readonly #preset = keysOf([DEMO_KEY]);
+  readonly #areKeysMandatory: () => boolean;
+  #keyless = LOOPBACK_ONLY;
   /** undefined if no administrator key is configured. */
   #administrators: ApiKeys | undefined;
   #hasAdminKeys = false;
 
-  /** @param isClosed whether keys were created with `folio keys`; if so, `PRESET_KEY` is not accepted */
-  constructor(keys: KeySettings, isClosed: () => boolean = () => false) {
-    this.#isClosed = isClosed;
+  /** @param areKeysMandatory whether the node requires keys or tokens; until it does, clients send `DEMO_KEY` */
+  constructor(keys: KeySettings, areKeysMandatory: () => boolean = () => false) {
+    this.#areKeysMandatory = areKeysMandatory;
     this.replace(keys);
   }
 
-  replace({ clients, admins }: KeySettings): void {
+  replace({ clients, admins, keyless = LOOPBACK_ONLY }: KeySettings): void {
+    this.#keyless = keyless;
     this.#configured = clients.length === 0 ? undefined : keysOf(clients);
     this.#hasAdminKeys = admins.length > 0;
     const administrators = this.#hasAdminKeys ? admins : clients.filter(isAdminKey);
     this.#administrators = administrators.length === 0 ? undefined : keysOf(administrators);
   }
 
+  /** Rejects a caller who can't have sent a secret, unless the node would serve it without a key. @throws Problem */
+  requireSecret(key: string | undefined, host: string): void {
+    const reason = keylessRefusal(this.#keyless, host);
+    if (reason === undefined) return;
+    const isConfigured = [this.#configured, this.#administrators].some((keys) => keys?.authorise(key, "drawer").ok);
+    // If the node has client keys, an unknown key is rejected anyway, and ALLOW_ANONYMOUS wouldn't help.
+    const hasClientKeys = this.#configured !== undefined || this.#areKeysMandatory();
+    const lacksSecret = isConfigured ? isWellKnownKey(key) : !hasClientKeys;
+    if (lacksSecret) throw new Problem("UNAUTHENTICATED", secretNeeded(key, reason));
+  }
+
   /** @returns the caller's name @throws Problem */
   caller(key: string | undefined): string {
-    if (this.#configured === undefined && this.#isClosed()) {
+    if (this.#configured === undefined && this.#areKeysMandatory()) {
       throw new Problem(
         "UNAUTHENTICATED",
-        "this request requires an API key from API_KEYS, or one created with `folio keys`",
+        "this request requires an API key from API_KEYS, one created with `folio keys`, or a token",
       );
     }
     const authorisation = (this.#configured ?? this.#preset).authorise(key, "drawer");
@@ -88,6 +101,7 @@ export async function authenticate(
   const { authorization, "x-api-key": sent } = request.headers;
   const key = typeof sent === "string" ? sent : defaultKey;
   const known = await callers?.find({ authorization, key }, needed, check);
+  if (known === undefined) access.requireSecret(key, hostHeader(request));
   request.keyId = known?.keyId;
   request.isAdministrator = known === undefined ? access.isAdministrator(key) : known.isAdministrator === true;
   // Maps the role that the route needs to the method of StockAccess that checks for it.

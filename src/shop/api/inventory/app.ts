@@ -1,4 +1,5 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { DEMO_KEY } from "../../../api/auth/keyless.js";
 import type { Role } from "../../../api/auth/roles.js";
 import type { DenialLog } from "../../../api/observability/denial-log.js";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
@@ -13,7 +14,7 @@ import { stockRoutes } from "../products/change-routes.js";
 import { useEnvelopes } from "../wire/envelope.js";
 import { handleErrors, logRefusals, type Reporting } from "../wire/errors.js";
 import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
-import { authenticate, type KnownCallers, PRESET_KEY } from "./access.js";
+import { authenticate, type KnownCallers } from "./access.js";
 import { administrationEndpoints, allotmentEndpoints, limitEndpoints } from "./administration-routes.js";
 import type { StockPort } from "./backend.js";
 import { plainApp, rejectOtherMethods } from "./base-app.js";
@@ -37,6 +38,10 @@ export interface StockServerOptions extends ListenerOptions, Reporting, KnownCal
 }
 
 declare module "fastify" {
+  interface FastifyContextConfig {
+    /** The route changes only this node's memory, so it doesn't wait for the cluster's current keys. */
+    readonly isLocal?: true;
+  }
   interface FastifyRequest {
     /** The number of events in the response. */
     eventCount: number;
@@ -65,7 +70,6 @@ export async function buildStockApp(options: StockServerOptions): Promise<RestAp
     version: options.version,
     title: "Folio: stock",
     description: "Tracks each product's quantity, price and version, and publishes an event for every change.",
-    hasKeys: true,
     fault,
   });
   app.get("/health", { schema: { summary: "Health check" } }, async (_request, reply) =>
@@ -132,14 +136,14 @@ function admit(api: RestApp, options: StockServerOptions): void {
   api.addHook("onRequest", async (request, reply) => {
     const needed = roleOf(request);
     const call = { address: clientAddress(request, proxies), isAdministration: needed === "operator" };
-    const isChange = request.method !== "GET";
+    const isChange = request.method !== "GET" && request.routeOptions.config.isLocal !== true;
     const failure = await authenticate(request, options, { needed, isChange }).catch((error: unknown) => ({ error }));
     // A node that lacks the keys can't tell a wrong one from a valid one.
     if (failure !== undefined && toProblem(failure.error).code === "NOT_EXECUTED") throw failure.error;
     limit?.spend({ ...call, isUnknown: failure !== undefined }, reply);
     if (failure !== undefined) throw failure.error;
     // Apply doesn't know the preset key, so it wouldn't reject it if keys became mandatory while this node was down.
-    if (request.headers["x-api-key"] === PRESET_KEY && isChange && options.callers?.isCatchingUp) {
+    if (request.headers["x-api-key"] === DEMO_KEY && isChange && options.callers?.isCatchingUp) {
       await options.stock.caughtUp();
       await request.confirmAccess();
     }

@@ -4,7 +4,7 @@ import type { ApiKeys } from "../../../api/auth/api-keys.js";
 import { RateLimiter } from "../../../api/auth/rate-limit.js";
 import type { DenialLog } from "../../../api/observability/denial-log.js";
 import { createPluginApp, describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
-import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
+import { configuredOriginCheck, enableCors, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
 import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
 import { addDialectRoutes } from "../../../api/rest/route.js";
@@ -12,12 +12,12 @@ import type { RestApp } from "../../../api/rest/types.js";
 import { rejectUnsupportedHeaders } from "../../../api/rest/validator.js";
 import { Problem } from "../../../api/schema/problem.js";
 import { startUserChecks, type UserDirectory } from "../users/directory.js";
-import { loginEndpoint, requireTokens } from "../users/login.js";
+import { loginEndpoint } from "../users/login.js";
 import { userEndpoints } from "../users/routes.js";
-import type { LoginTokens } from "../users/token-issuer.js";
 import { ENVELOPE, useEnvelopes } from "../wire/envelope.js";
 import { logRefusals, type Reporting } from "../wire/errors.js";
 import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
+import { controlServiceAccess, type ServiceAccess } from "./access.js";
 import { auditEndpoints } from "./audit-routes.js";
 import type { OrdersPort } from "./backend.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
@@ -26,16 +26,14 @@ import { fault } from "./responses.js";
 
 export type ServiceName = "user-service" | "order-service" | "audit-log-service";
 
-export interface ServiceOptions extends ListenerOptions, Reporting, UnknownFieldOptions {
+export interface ServiceOptions extends ListenerOptions, Reporting, ServiceAccess, UnknownFieldOptions {
   /** The older service that this port replaces. */
   readonly service: ServiceName;
   readonly orders: OrdersPort;
   /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
-  /** undefined if callers don't log in. Responses then use the fields of the `PLAIN` dialect (dialects.ts). */
-  readonly tokens?: LoginTokens | undefined;
-  /** Verifies tokens from the node's other ports; undefined if they are not accepted. */
-  readonly callers?: ClusterCallers | undefined;
+  /** The origins of other web pages that may call; default: none. */
+  readonly allowedOrigins?: readonly string[];
   /** Logs denied changes. */
   readonly refusals?: DenialLog | undefined;
   /** undefined: calls are not limited. */
@@ -48,14 +46,6 @@ export interface ServiceOptions extends ListenerOptions, Reporting, UnknownField
 const IDLE_TIMEOUT_MS = 60_000;
 const DRAIN_MS = 5000;
 const REQUEST_ID_LENGTH_MAX = 200;
-
-const CORS = {
-  "access-control-allow-origin": "*",
-  "access-control-allow-credentials": "true",
-  "access-control-allow-headers": "Content-Type, Authorization, X-Request-ID, Idempotency-Key, If-Match",
-  "access-control-expose-headers": "ETag, X-Request-ID",
-  "access-control-allow-methods": "POST, OPTIONS, GET, PUT, DELETE, PATCH",
-} as const;
 
 /**
  * Builds the server for callers of the older user, order and audit services, with their paths, fields and codes. It
@@ -74,6 +64,9 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   app.addContentTypeParser<string>("application/json", { parseAs: "string" }, (request, text, done) =>
     text === "" && request.routeOptions.schema?.body === undefined ? done(null) : parse(request, text, done),
   );
+  const isAllowed = configuredOriginCheck(options.allowedOrigins ?? []);
+  await enableCors(app, isAllowed);
+  rejectForeignOrigins(app, isAllowed);
   useEnvelopes(app, options);
   setUpListener(app, options, DRAIN_MS);
   admit(app, options);
@@ -81,7 +74,7 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   // Periodically verifies the users of orders that were accepted while the external user service was down.
   startUserChecks(app, options);
   const metrics = countCalls(app, service.replaceAll("-", "_"), options.directory);
-  await describe(app, { title: TITLES[service], version: options.version, hasKeys: false, fault });
+  await describe(app, { title: TITLES[service], version: options.version, fault });
   app.get("/health", { schema: { summary: "Health check" } }, async () => ({
     status: "healthy",
     service,
@@ -94,18 +87,18 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   return app;
 }
 
-/** The Fastify plugin with one service's routes. All but the login route require a token, if logins are configured. */
+/** The Fastify plugin with one service's routes. Only the login is open to every caller. */
 function serviceRoutes(options: ServiceOptions) {
-  const { service, orders, directory, tokens, callers } = options;
+  const { service, orders, directory, tokens } = options;
   const dialect = tokens === undefined ? PLAIN : WITH_TOKENS;
   return async (api: RestApp): Promise<void> => {
     rejectUnsupportedHeaders(api);
     reportIgnoredFields(api, options);
-    // Only routes behind a login have credentials to check again, and `requireTokens` replaces this for them.
+    // The login has no credentials to check again. `controlServiceAccess` replaces this for the other routes.
     api.decorateRequest("confirmAccess", () => undefined);
     if (tokens !== undefined && service === "user-service") addDialectRoutes(api, ENVELOPE, [loginEndpoint(tokens)]);
     await api.register((sub: RestApp, _options, done) => {
-      if (tokens !== undefined) requireTokens(sub, tokens, callers);
+      controlServiceAccess(sub, options);
       if (service === "user-service") addDialectRoutes(sub, ENVELOPE, userEndpoints(orders, dialect));
       if (service === "order-service") addDialectRoutes(sub, ENVELOPE, orderEndpoints({ orders, directory, dialect }));
       if (service === "audit-log-service") addDialectRoutes(sub, ENVELOPE, auditEndpoints(orders));
@@ -130,10 +123,10 @@ const TITLES: Readonly<Record<ServiceName, string>> = {
   "audit-log-service": "Folio: audit log of users and orders",
 };
 
-/** Sets the CORS and request id headers on every response, and applies the rate limit. */
+/** Sets the request id on every response, and applies the rate limit. The older services answer any OPTIONS with 204. */
 function admit(app: RestApp, { limit, proxies }: ServiceOptions): void {
   app.addHook("onRequest", async (request, reply) => {
-    reply.headers(CORS).header("x-request-id", request.id);
+    reply.header("x-request-id", request.id);
     if (limit?.spend(clientAddress(request, proxies)).allowed === false) {
       throw new Problem("RATE_LIMIT_EXCEEDED", "too many requests: try again later");
     }

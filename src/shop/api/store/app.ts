@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { DEMO_KEY } from "../../../api/auth/keyless.js";
 import { describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { collectMethods } from "../../../api/rest/hooks/not-found.js";
@@ -8,7 +9,7 @@ import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import type { Problem } from "../../../api/schema/problem.js";
 import { instantText } from "../../../lib/time.js";
-import { authenticate, type KnownCallers, PRESET_KEY } from "../inventory/access.js";
+import { authenticate, type KnownCallers } from "../inventory/access.js";
 import { plainApp, rejectOtherMethods } from "../inventory/base-app.js";
 import { formatProblem, JSON_LINE } from "../inventory/responses.js";
 import { handleErrors, type Reporting } from "../wire/errors.js";
@@ -69,7 +70,7 @@ export async function buildStoreApp(options: StoreServerOptions): Promise<RestAp
   for (const prefix of hasPage ? ["/v1/store", PAGE_CALLS] : ["/v1/store"]) {
     await app.register(
       (api: RestApp, _options, done) => {
-        admit(api, options, prefix === PAGE_CALLS ? PRESET_KEY : undefined);
+        admit(api, options, prefix === PAGE_CALLS ? DEMO_KEY : undefined);
         addDialectRoutes(api, JSON_LINE, storeEndpoints(store));
         done();
       },
@@ -85,7 +86,6 @@ async function document(app: RestApp, version: string): Promise<void> {
     version,
     title: "Folio: a store",
     description: "Read a store's local copy of the inventory and record sales, even while the store is offline.",
-    hasKeys: true,
     fault: storeFault,
   });
 }

@@ -31,6 +31,8 @@ export interface SaleAuthor extends DrawRights {
 /** The API's interface to a store. Reads use the node's own state, so they work offline. */
 export interface StorePort {
   syncStatus(): StoreStatus;
+  /** Resolves once the store has caught up with the cluster after its start, or has found itself offline. */
+  readonly firstContact: Promise<unknown>;
   /** The size of the node's data on disk, in bytes. */
   storedBytes(): Promise<number>;
   /** Catches up with the cluster. @returns whether it responded */

@@ -1,4 +1,5 @@
 import CircuitBreaker from "opossum";
+import type { Logger } from "pino";
 import { type Static, Type } from "typebox";
 import { fieldCheck } from "../../../api/schema/validator.js";
 import type { UserDirectory, UserLookup } from "./directory.js";
@@ -13,6 +14,10 @@ export interface CircuitSettings {
   readonly trials?: number;
   /** The timeout of a call, ms; default 10 000. */
   readonly timeoutMs?: number;
+}
+
+interface RemoteOptions extends CircuitSettings {
+  readonly logger?: Pick<Logger, "warn">;
 }
 
 const TIMEOUT_MS = 10_000;
@@ -34,6 +39,13 @@ const responseSchema = Type.Object({
 });
 const check = fieldCheck(responseSchema);
 
+function rejectionWarning(status: number): string {
+  return (
+    `the user service rejects this node with status ${status}, so orders are accepted without a check of their user. ` +
+    "Give both the same AUTH_JWT_SECRET: see docs/reference/older-services.md#an-external-user-service"
+  );
+}
+
 /** Calls a user service through a circuit breaker. An unknown user is a valid response, and never opens the circuit. */
 export class RemoteUsers implements UserDirectory {
   readonly #create: () => CircuitBreaker<[id: number], UserLookup>;
@@ -45,7 +57,7 @@ export class RemoteUsers implements UserDirectory {
    */
   constructor(
     url: string,
-    { intervalMs, openMs, trials = 1, timeoutMs = TIMEOUT_MS }: CircuitSettings,
+    { intervalMs, openMs, trials = 1, timeoutMs = TIMEOUT_MS, logger }: RemoteOptions,
     tokens?: Pick<LoginTokens, "ofService">,
   ) {
     const fetchUser = async (id: number): Promise<UserLookup> => {
@@ -53,6 +65,8 @@ export class RemoteUsers implements UserDirectory {
       const headers = tokens === undefined ? {} : { authorization: `Bearer ${await tokens.ofService()}` };
       const response = await fetch(new URL(`/api/v1/users/${id}`, url), { signal, headers });
       if (response.status === 404) return { kind: "unknown" };
+      // Unlike an outage, this doesn't end by itself. The circuit breaker limits how often it is logged.
+      if (response.status === 401 || response.status === 403) logger?.warn(rejectionWarning(response.status));
       const body: unknown = await response.json();
       if (!response.ok || check(body).length > 0)
         throw new Error(`unexpected response from the user service: status ${response.status}`);

@@ -42,17 +42,16 @@ export function CartPage() {
         <h1>New order</h1>
         <span class="aside">Creates the order, takes the stock and draws the invoice number in one step</span>
         <Opener label="New product" if={may("operator", "everything")}>
-          {(close) => <ProductForm onClose={close} onSaved={reload} />}
+          {(close) => <ProductForm onClose={close} />}
         </Opener>
       </div>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       <div class="shop">
         <fieldset aria-label="Products" disabled={isFixed}>
           <div class="search">
             <ProductSearch text={text} onText={find} />
           </div>
-          {value?.meta.total_count === 0 &&
-            (search === "" ? <NoProducts onAdded={reload} /> : <Empty>No product matches.</Empty>)}
+          {value?.meta.total_count === 0 && (search === "" ? <NoProducts /> : <Empty>No product matches.</Empty>)}
           <ul class="products">
             {value?.data.map((product) => (
               <ProductCard key={product.product_id} product={product} onAdd={() => add(product)} />
@@ -60,10 +59,15 @@ export function CartPage() {
           </ul>
           {value !== undefined && value.meta.total_pages > 1 && (
             <nav class="pager" aria-label="More products">
-              <button type="button" disabled={page === 1} onClick={() => setPage(page - 1)}>
+              <button type="button" data-repeats disabled={page === 1} onClick={() => setPage(page - 1)}>
                 Back
               </button>
-              <button type="button" disabled={page >= value.meta.total_pages} onClick={() => setPage(page + 1)}>
+              <button
+                type="button"
+                data-repeats
+                disabled={page >= value.meta.total_pages}
+                onClick={() => setPage(page + 1)}
+              >
                 More products
               </button>
             </nav>
@@ -114,7 +118,13 @@ function ProductCard({ product, onAdd }: { readonly product: Product; readonly o
         <strong>{priceText(price, cluster?.orders_currency)}</strong>{" "}
         <span class="aside">{available === 0 ? "sold out" : `${count(available)} left`}</span>
       </p>
-      <button type="button" disabled={available === 0} aria-label={`Add ${name} to the cart`} onClick={onAdd}>
+      <button
+        type="button"
+        data-repeats
+        disabled={available === 0}
+        aria-label={`Add ${name} to the cart`}
+        onClick={onAdd}
+      >
         Add
       </button>
     </li>

@@ -11,9 +11,9 @@ import { useLoaded, useShared } from "../../../console/state.js";
 import { useWrite, WriteFailure } from "../../../console/writes/use-write.js";
 import { CreditForm } from "../parts/credit-notes.js";
 import { InvoiceCard } from "../parts/invoice-card.js";
+import { Items, useCustomerNames } from "../parts/order-names.js";
 import { Status } from "../parts/status.js";
 import {
-  describeItems,
   hasCredits,
   type Invoice,
   type List,
@@ -40,10 +40,10 @@ async function readOrder(connection: Connection, path: string, signal: AbortSign
 /** The page of one order, with its number's history and the remaining stock. */
 export function OrderPage({ id }: { readonly id: string }) {
   const { connection, may, showToast } = useShared();
-  const statusWrite = useWrite();
   const path = `api/v1/orders/${encodeURIComponent(id)}`;
-  const { value, error, reload } = useLoaded((signal) => readOrder(connection, path, signal), id, EVERY_MS);
-  if (value === undefined) return <Failure error={error} onRetry={reload} />;
+  const { value, error } = useLoaded((signal) => readOrder(connection, path, signal), id, EVERY_MS);
+  const statusWrite = useWrite();
+  if (value === undefined) return <Failure error={error} />;
   const { data: order, etag, invoice } = value;
   // An order with line items can't be reopened once its invoice was cancelled.
   const isFinal = order.status === "cancelled" && order.lines !== undefined && order.invoice_number !== "";
@@ -60,7 +60,6 @@ export function OrderPage({ id }: { readonly id: string }) {
     showToast(
       `Order ${id} is cancelled${order.invoice_number === "" ? "" : `, and ${order.invoice_number} is ${numberState}`}`,
     );
-    reload();
   };
   const isOpen = mayChange && order.status !== "cancelled";
   const mayCredit = isOpen && invoice?.void === false && order.fully_credited !== true;
@@ -81,20 +80,20 @@ export function OrderPage({ id }: { readonly id: string }) {
         >
           <p>
             {invoice?.void === false && `${order.invoice_number} is voided permanently, with your reason. `}
-            Returned to stock: {describeItems(order)}
+            Returned to stock: <Items order={order} />
             {hasCredits(order) && ", except what was credited"}. These changes are applied together or not at all.
           </p>
           <Field label="Reason" name="reason" required maxLength={500} placeholder="the customer changed their mind" />
         </DialogButton>
         <Opener label="Issue a credit note" if={mayCredit}>
-          {(close) => invoice && <CreditForm order={order} invoice={invoice} onSaved={reload} onClose={close} />}
+          {(close) => invoice && <CreditForm order={order} invoice={invoice} onClose={close} />}
         </Opener>
         {next !== undefined && !statusWrite.isLocked && (
           <button
             type="button"
             class="primary"
             disabled={statusWrite.isBusy}
-            onClick={() => void statusWrite.run(() => advance(next.status)).then(reload)}
+            onClick={() => void statusWrite.run(() => advance(next.status))}
           >
             {next.action}
           </button>
@@ -107,10 +106,10 @@ export function OrderPage({ id }: { readonly id: string }) {
         )}
       </div>
       <WriteFailure write={statusWrite} />
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       <Steps status={order.status} />
       <Facts order={order} invoice={invoice} />
-      {invoice !== undefined && <InvoiceCard order={order} invoice={invoice} onSaved={reload} />}
+      {invoice !== undefined && <InvoiceCard order={order} invoice={invoice} />}
       <div class="columns">
         <History order={order} />
         {order.invoice_number !== "" && <NumberHistory key={invoice?.void} order={order} />}
@@ -149,7 +148,8 @@ function Steps({ status }: { readonly status: OrderStatus }) {
 }
 
 function Facts({ order, invoice }: { readonly order: Order; readonly invoice: Invoice | undefined }) {
-  const { user, invoice_number: number, currency } = order;
+  const { invoice_number: number, currency } = order;
+  const nameOf = useCustomerNames([order]);
   const notes = invoice?.credit_notes.filter((note) => !note.void) ?? [];
   const refunded = notes.reduce((sum, note) => sum + note.total_price, 0);
   return (
@@ -163,11 +163,13 @@ function Facts({ order, invoice }: { readonly order: Order; readonly invoice: In
       </div>
       <div>
         <dt>Customer</dt>
-        <dd>{user?.name ?? `Customer ${order.user_id}`}</dd>
+        <dd>{nameOf(order)}</dd>
       </div>
       <div>
         <dt>Product</dt>
-        <dd>{describeItems(order)}</dd>
+        <dd>
+          <Items order={order} />
+        </dd>
       </div>
       <div>
         <dt>Total</dt>
@@ -189,14 +191,14 @@ interface Change {
 function History({ order: { id, updated_at: version } }: { readonly order: Order }) {
   const { connection } = useShared();
   const query = { resource_type: "order", resource_id: id, page_size: CHANGES_MAX };
-  const { value, error, reload } = useLoaded<List<Change>>(
+  const { value, error } = useLoaded<List<Change>>(
     (signal) => connection.get("api/v1/audit-logs", { query, signal }),
     `${id} ${version}`,
   );
   return (
     <section class="card">
       <h2>What happened</h2>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       <ol class="log">
         {[...(value?.data ?? [])].reverse().map((change) => (
           <li key={change.id}>
@@ -214,7 +216,7 @@ function History({ order: { id, updated_at: version } }: { readonly order: Order
 /** Shows the history of the order's invoice number. */
 function NumberHistory({ order: { id, invoice_number: invoice, updated_at: version } }: { readonly order: Order }) {
   const { connection, patterns } = useShared();
-  const { value, error, reload } = useLoaded(
+  const { value, error } = useLoaded(
     (signal) => findNumbers(connection, { term: invoice, patterns }, signal),
     `${invoice} ${version}`,
   );
@@ -238,7 +240,7 @@ function NumberHistory({ order: { id, invoice_number: invoice, updated_at: versi
       <h2>
         Invoice <a href={linkTo(["numbers"], { q: invoice, prefix: numbers?.[0]?.prefix })}>{invoice}</a>
       </h2>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       <Records records={records ?? []} />
     </section>
   );
@@ -257,7 +259,7 @@ function Stock({ order }: { readonly order: Order }) {
     }
   };
   // Each product takes a request, so a long order is polled less often.
-  const { value, error, reload } = useLoaded(
+  const { value, error } = useLoaded(
     (signal) => Promise.all(ids.map((id) => read(id, signal))),
     `${order.id} ${order.updated_at}`,
     EVERY_MS * ids.length,
@@ -265,7 +267,7 @@ function Stock({ order }: { readonly order: Order }) {
   return (
     <section class="card">
       <h2>Stock</h2>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       {value?.map(({ id, product }) =>
         product === undefined ? (
           <p key={id} class="aside">

@@ -2,11 +2,12 @@ import { Empty, Failure } from "../../../console/components/feedback.js";
 import { ChoiceField, Field } from "../../../console/components/field.js";
 import { type Column, Table } from "../../../console/components/table.js";
 import { count, instant } from "../../../console/format.js";
-import { linkTo } from "../../../console/router.js";
+import { linkTo, showResults } from "../../../console/router.js";
 import { useLoaded, useShared } from "../../../console/state.js";
+import { Items, useCustomerNames } from "../parts/order-names.js";
 import { Pager } from "../parts/pager.js";
 import { Status } from "../parts/status.js";
-import { describeItems, type List, type Order, priceText, useNames } from "../shop.js";
+import { type List, type Order, priceText } from "../shop.js";
 
 const PAGE = 20;
 const EVERY_MS = 3000;
@@ -21,15 +22,19 @@ export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
   const { connection, may } = useShared();
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query.get(name) ?? ""]));
   const params = { ...filters, cursor: query.get("cursor") ?? "", page_size: PAGE };
-  const { value, error, reload } = useLoaded<List<Order>>(
-    (signal) => connection.get("api/v1/orders", { query: params, signal }),
-    JSON.stringify(params),
-    EVERY_MS,
-  );
+  const load = async (signal: AbortSignal) => {
+    const find = (number: string) =>
+      connection.get<List<Order>>("api/v1/orders", { query: { ...params, invoice_number: number }, signal });
+    const typed = filters["invoice_number"] ?? "";
+    const found = await find(typed);
+    // Most invoice numbers are uppercase, but few people type them that way.
+    return found.data.length > 0 || typed === typed.toUpperCase() ? found : find(typed.toUpperCase());
+  };
+  const { value, error } = useLoaded(load, JSON.stringify(params), EVERY_MS);
   const choose = (event: SubmitEvent): void => {
     event.preventDefault();
     const given = new FormData(event.currentTarget as HTMLFormElement);
-    location.hash = linkTo(["orders"], Object.fromEntries(FILTERS.map((name) => [name, readField(given, name)])));
+    showResults(linkTo(["orders"], Object.fromEntries(FILTERS.map((name) => [name, readField(given, name)]))));
   };
   const isFiltered = FILTERS.some((name) => filters[name] !== "");
   return (
@@ -69,7 +74,7 @@ export function OrdersPage({ query }: { readonly query: URLSearchParams }) {
         </label>
         <button type="submit">Show</button>
       </form>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       {value !== undefined && (
         <>
           <OrderTable orders={value.data} isFiltered={isFiltered} />
@@ -85,8 +90,7 @@ function readField(form: FormData, name: string): string {
 }
 
 function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[]; readonly isFiltered: boolean }) {
-  // Orders only have their customers' ids, so the names are loaded separately.
-  const names = useNames(orders.map((order) => order.user_id));
+  const nameOf = useCustomerNames(orders);
   if (orders.length === 0) {
     return <Empty>{isFiltered ? "No orders match." : "No orders yet."}</Empty>;
   }
@@ -96,7 +100,9 @@ function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[];
       cell: (order) => (
         <>
           <a href={linkTo(["orders", String(order.id)])}>{order.id}</a>
-          <span class="aside">{describeItems(order)}</span>
+          <span class="aside">
+            <Items order={order} />
+          </span>
         </>
       ),
       sortKey: ({ id }) => id,
@@ -107,11 +113,7 @@ function OrderTable({ orders, isFiltered }: { readonly orders: readonly Order[];
       sortKey: ({ invoice_number: number }) => number,
       class: "full-number",
     },
-    {
-      title: "Customer",
-      cell: ({ user_id: id }) => names.get(id) ?? "…",
-      sortKey: ({ user_id: id }) => names.get(id) ?? "",
-    },
+    { title: "Customer", cell: nameOf, sortKey: nameOf },
     {
       title: "Total",
       cell: ({ total_price: total, currency }) => priceText(total, currency),

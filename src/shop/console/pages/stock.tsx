@@ -45,7 +45,7 @@ function AllProducts({ query }: { readonly query: URLSearchParams }) {
   const search = useDebounced(text.trim());
   // A new search starts at its first page.
   const cursor = search === linked.search ? linked.cursor : "";
-  const { value, error, reload } = useProducts({ search, cursor });
+  const { value, error } = useProducts({ search, cursor });
   const next = value?.meta.next_cursor;
   return (
     <>
@@ -54,21 +54,26 @@ function AllProducts({ query }: { readonly query: URLSearchParams }) {
         <span class="aside">{value !== undefined && count(value.meta.total_count)}</span>
         <ProductSearch text={text} onText={setText} />
         <Opener label="Import a list" if={may("operator", "everything")}>
-          {(close) => <ImportProducts onClose={close} onSaved={reload} />}
+          {(close) => <ImportProducts onClose={close} />}
         </Opener>
         <Opener label="New product" class="primary" if={may("operator", "everything")}>
-          {(close) => <ProductForm onClose={close} onSaved={reload} />}
+          {(close) => <ProductForm onClose={close} />}
         </Opener>
       </div>
-      <Failure error={error} onRetry={reload} />
-      {value?.meta.total_count === 0 &&
-        (search === "" ? <NoProducts onAdded={reload} /> : <Empty>No product matches.</Empty>)}
-      <ProductTable products={value?.data ?? []} place={{ search, cursor }} onSaved={reload} />
+      <Failure error={error} />
+      {value?.meta.total_count === 0 && (search === "" ? <NoProducts /> : <Empty>No product matches.</Empty>)}
+      <ProductTable products={value?.data ?? []} place={{ search, cursor }} />
       {(cursor !== "" || next !== undefined) && (
         <nav class="pager" aria-label="Pages of products">
           {cursor !== "" && <a href={linkTo(["stock"], { search })}>First products</a>}
           {next !== undefined && <a href={linkTo(["stock"], { search, cursor: next })}>More products</a>}
         </nav>
+      )}
+      {may("operator", "everything") && value !== undefined && value.data.length > 0 && (
+        <p class="hint">
+          A store can only sell offline what is set aside for it. To give it such a share, run{" "}
+          <code>folio stock allot STORE PRODUCT QUANTITY</code> at an inventory port.
+        </p>
       )}
     </>
   );
@@ -76,15 +81,15 @@ function AllProducts({ query }: { readonly query: URLSearchParams }) {
 
 function OneProduct({ id, query }: { readonly id: string; readonly query: URLSearchParams }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded((signal) => readProduct(connection, id, signal), id, EVERY_MS);
+  const { value, error } = useLoaded((signal) => readProduct(connection, id, signal), id, EVERY_MS);
   return (
     <>
       <div class="title">
         <h1>{value?.name ?? id}</h1>
         <a href={linkTo(["stock"], placeIn(query))}>Back to the products</a>
       </div>
-      <Failure error={error} onRetry={reload} />
-      <ProductTable products={value === undefined ? [] : [value]} place={placeIn(query)} onSaved={reload} />
+      <Failure error={error} />
+      <ProductTable products={value === undefined ? [] : [value]} place={placeIn(query)} />
     </>
   );
 }
@@ -92,10 +97,9 @@ function OneProduct({ id, query }: { readonly id: string; readonly query: URLSea
 interface TableProps {
   readonly products: readonly Product[];
   readonly place: ReturnType<typeof placeIn>;
-  readonly onSaved: () => void;
 }
 
-function ProductTable({ products, place, onSaved }: TableProps) {
+function ProductTable({ products, place }: TableProps) {
   const { cluster, may } = useShared();
   const [changing, setChanging] = useState<Product>();
   const [task, setTask] = useState<StockTask>();
@@ -156,10 +160,8 @@ function ProductTable({ products, place, onSaved }: TableProps) {
       {products.length > 0 && (
         <Table label="Products" rows={products} columns={columns} keyOf={(product) => product.product_id} />
       )}
-      {changing !== undefined && (
-        <ProductForm product={changing} onClose={() => setChanging(undefined)} onSaved={onSaved} />
-      )}
-      {task !== undefined && <StockForm task={task} onClose={() => setTask(undefined)} onSaved={onSaved} />}
+      {changing !== undefined && <ProductForm product={changing} onClose={() => setChanging(undefined)} />}
+      {task !== undefined && <StockForm task={task} onClose={() => setTask(undefined)} />}
     </>
   );
 }
@@ -168,7 +170,7 @@ function History({ query }: { readonly query: URLSearchParams }) {
   const { connection } = useShared();
   const [productId, before] = [query.get("product_id") ?? "", query.get("before") ?? ""];
   const params = { product_id: productId, cursor: before, page_size: PAGE };
-  const { value, error, reload } = useLoaded<List<StockChange>>(
+  const { value, error } = useLoaded<List<StockChange>>(
     (signal) => connection.get("api/v1/stock/changes", { query: params, signal }),
     `${productId} ${before}`,
     EVERY_MS,
@@ -177,7 +179,7 @@ function History({ query }: { readonly query: URLSearchParams }) {
   return (
     <section class="card">
       <h2>Stock history{productId !== "" && `: ${productId}`}</h2>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       {value?.data.length === 0 && <Empty>Nothing has changed yet.</Empty>}
       <ol class="log">
         {value?.data.map((change) => (
@@ -211,7 +213,8 @@ function describePieces({ kind, pieces, set_aside, available, sold, sold_at, mis
   if (kind === "settled") {
     // Below level 15, the history only has the pieces that were in stock.
     const quantity = sold ?? Math.abs((pieces ?? 0) + (set_aside ?? 0));
-    const sale = sold_at === undefined ? "for an offline sale" : `sold offline on ${instant(sold_at)}`;
+    // A store also sells from its share while it is connected, and the history doesn't say which it was.
+    const sale = sold_at === undefined ? "sold from a share" : `sold from a share on ${instant(sold_at)}`;
     const shortfall = missing ? `${count(missing)} missing, ` : "";
     return `−${count(quantity)} ${sale} (${shortfall}${count(available)} in central stock)`;
   }
@@ -230,11 +233,10 @@ type Changed = { readonly available: number; readonly held?: number; readonly se
 interface StockFormProps {
   readonly task: StockTask;
   readonly onClose: () => void;
-  readonly onSaved: () => void;
 }
 
 /** The form that tops up or counts a product. */
-function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps) {
+function StockForm({ task: { kind, product }, onClose }: StockFormProps) {
   const { connection, showToast } = useShared();
   const isCount = kind === "Count";
   const [{ available, set_aside: setAside }, setCurrent] = useState(product);
@@ -252,7 +254,6 @@ function StockForm({ task: { kind, product }, onClose, onSaved }: StockFormProps
     const held = data.held ? `, and ${count(data.held)} are held for orders` : "";
     const shares = data.set_aside ? `. ${sentence(sharesOnTop(Number(pieces), data.set_aside))}` : "";
     showToast(`${product.name}: ${count(data.available)} are available${held}${shares}`);
-    onSaved();
   };
   return (
     <FormDialog

@@ -25,7 +25,7 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
   // A new search starts at its first page.
   const cursor = wanted === searched ? (query.get("cursor") ?? "") : "";
   const params = { search: wanted, active, cursor, page_size: PAGE };
-  const { value, error, reload } = useLoaded<List<User>>(
+  const { value, error } = useLoaded<List<User>>(
     (signal) => connection.get("api/v1/users", { query: params, signal }),
     JSON.stringify(params),
     EVERY_MS,
@@ -54,13 +54,13 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
           <option value="false">inactive</option>
         </select>
         <Opener label="New customer" class="primary" if={may("drawer", "everything")}>
-          {(close) => <UserForm onClose={close} onSaved={reload} />}
+          {(close) => <UserForm onClose={close} />}
         </Opener>
       </div>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       {value !== undefined && (
         <>
-          <UserTable users={value.data} isFiltered={wanted !== "" || active !== ""} onChanged={reload} />
+          <UserTable users={value.data} isFiltered={wanted !== "" || active !== ""} />
           <Pager meta={value.meta} path="users" query={{ search: wanted, active }} />
         </>
       )}
@@ -71,16 +71,14 @@ export function UsersPage({ query }: { readonly query: URLSearchParams }) {
 interface TableProps {
   readonly users: readonly User[];
   readonly isFiltered: boolean;
-  readonly onChanged: () => void;
 }
 
-function UserTable({ users, isFiltered, onChanged }: TableProps) {
+function UserTable({ users, isFiltered }: TableProps) {
   const { connection, may, showToast } = useShared();
   const [changing, setChanging] = useState<User>();
   const remove = async ({ id, name }: User): Promise<void> => {
     await connection.delete(`api/v1/users/${id}`);
     showToast(`${name} was deleted`);
-    onChanged();
   };
   if (users.length === 0) {
     return (
@@ -131,9 +129,7 @@ function UserTable({ users, isFiltered, onChanged }: TableProps) {
   return (
     <>
       <Table label="Customers" rows={users} columns={columns} keyOf={({ id }) => id} />
-      {changing !== undefined && (
-        <UserForm user={changing} onClose={() => setChanging(undefined)} onSaved={onChanged} />
-      )}
+      {changing !== undefined && <UserForm user={changing} onClose={() => setChanging(undefined)} />}
     </>
   );
 }

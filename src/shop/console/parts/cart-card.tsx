@@ -1,12 +1,14 @@
 import { useRef, useState } from "preact/hooks";
 import { Field } from "../../../console/components/field.js";
 import { count } from "../../../console/format.js";
+import { ignoreEnterInFields } from "../../../console/gestures.js";
 import { linkTo } from "../../../console/router.js";
 import { useShared } from "../../../console/state.js";
 import { submitLabel, WriteFailure } from "../../../console/writes/use-write.js";
 import type { Write } from "../../../console/writes/write-state.js";
 import { cartTotals, type Line, rateOf, type Terms } from "../cart.js";
 import { describeTax, type One, type Order, priceText } from "../shop.js";
+import { CORRECT_QUANTITY, isInvalid, QUANTITY_RULE, QuantityInput } from "./quantity.js";
 import type { Buyer } from "./user-choice.js";
 
 /** Kept until the page is reloaded. There is no default tax rate, because a wrong one would spoil the invoice. */
@@ -28,10 +30,11 @@ export function CartCard({ lines, user, write, onLines }: CartCardProps) {
   const [address, setAddress] = useState("");
   const terms = { ...typed, currency: cluster?.orders_currency ?? typed.currency };
   const { total, taxes } = cartTotals(lines, terms);
+  const obstacle = obstacleOf(lines, user);
   const sentLines = useRef(lines);
   const order = (event: SubmitEvent): void => {
     event.preventDefault();
-    if (user === undefined) return;
+    if (user === undefined || obstacle !== undefined) return;
     const body = {
       user_id: user.id,
       currency: terms.currency,
@@ -66,7 +69,7 @@ export function CartCard({ lines, user, write, onLines }: CartCardProps) {
       {lines.length === 0 ? (
         <p class="aside">The cart is empty.</p>
       ) : (
-        <form onSubmit={order}>
+        <form onKeyDown={ignoreEnterInFields} onSubmit={order}>
           <fieldset class="fields" disabled={write.isLocked || write.isBusy}>
             <ul class="cart">
               {lines.map((line) => (
@@ -99,10 +102,8 @@ export function CartCard({ lines, user, write, onLines }: CartCardProps) {
           ) : (
             <WriteFailure write={write} />
           )}
-          <button type="submit" class="primary whole" disabled={write.isBusy || user === undefined}>
-            {user === undefined
-              ? "Choose a customer"
-              : submitLabel(write, `Order for ${priceText(total, terms.currency)}`)}
+          <button type="submit" class="primary whole" disabled={write.isBusy || obstacle !== undefined}>
+            {obstacle ?? submitLabel(write, `Order for ${priceText(total, terms.currency)}`)}
           </button>
           {write.isLocked && (
             <p>
@@ -115,6 +116,12 @@ export function CartCard({ lines, user, write, onLines }: CartCardProps) {
       )}
     </section>
   );
+}
+
+/** The step that is missing before an order. The button shows it instead of the total. */
+function obstacleOf(lines: readonly Line[], user: Buyer | undefined): string | undefined {
+  if (lines.some(isInvalid)) return CORRECT_QUANTITY;
+  return user === undefined ? "Choose a customer" : undefined;
 }
 
 interface TermsProps {
@@ -168,26 +175,13 @@ interface CartLineProps {
 
 function CartLine({ line, terms: { currency, taxRate }, onChange }: CartLineProps) {
   const { product, quantity, firstPrice } = line;
-  // The input's text, which may not be a valid quantity yet.
-  const [typed, setTyped] = useState<string>();
-  const type = (text: string): void => {
-    setTyped(text);
-    if (/^[1-9][0-9]{0,8}$/.test(text)) onChange({ ...line, quantity: Number(text) });
-  };
   return (
     <li>
       <strong>{product.name}</strong>
+      {/* biome-ignore lint/a11y/noLabelWithoutControl: QuantityInput is its control */}
       <label>
         How many
-        <input
-          type="number"
-          min={1}
-          required
-          aria-label={`How many: ${product.name}`}
-          value={typed ?? quantity}
-          onInput={({ currentTarget }) => type(currentTarget.value)}
-          onBlur={() => setTyped(undefined)}
-        />
+        <QuantityInput line={line} name={product.name} onChange={(typed) => onChange({ ...line, ...typed })} />
       </label>
       <label>
         Tax (%)
@@ -208,6 +202,11 @@ function CartLine({ line, terms: { currency, taxRate }, onChange }: CartLineProp
       >
         ×
       </button>
+      {isInvalid(line) && (
+        <p class="bad-text" role="alert">
+          {QUANTITY_RULE}
+        </p>
+      )}
       {product.price !== firstPrice && (
         <p class="bad-text">
           The price changed from {priceText(firstPrice, currency)} to {priceText(product.price, currency)}.

@@ -5,24 +5,19 @@ import { FormDialog, type FormDialogProps } from "../../../console/components/fo
 import { count } from "../../../console/format.js";
 import { useShared } from "../../../console/state.js";
 import { creditableLines, refundTotal } from "../refund.js";
-import { describeItems, type Invoice, type One, type Order, priceText } from "../shop.js";
+import { type Invoice, type One, type Order, priceText } from "../shop.js";
+import { Items } from "./order-names.js";
 import { SaveDocument } from "./save-document.js";
 
 export interface InvoiceProps {
   readonly order: Order;
   readonly invoice: Invoice;
-  readonly onSaved: () => void;
 }
 
 type Note = Invoice["credit_notes"][number];
 
 /** Issues a credit note for the chosen pieces. */
-export function CreditForm({
-  order,
-  invoice: current,
-  onSaved,
-  onClose,
-}: InvoiceProps & { readonly onClose: () => void }) {
+export function CreditForm({ order, invoice: current, onClose }: InvoiceProps & { readonly onClose: () => void }) {
   const { connection, showToast } = useShared();
   // After a lost response, the invoice may include the new note. The form must still show what it would send again.
   const [sent, setSent] = useState<Invoice>();
@@ -39,10 +34,9 @@ export function CreditForm({
     if (lines.length === 0) throw new Error("Enter how many pieces to refund.");
     setSent(invoice);
     const body = { lines, reason, restock: restock === "yes" };
-    const subject = `${order.user?.name ?? `customer ${order.user_id}`} (${total}, invoice ${order.invoice_number})`;
+    const subject = `${order.user?.name ?? invoice.customer?.name ?? `customer ${order.user_id}`} (${total}, invoice ${order.invoice_number})`;
     const { data } = await connection.post<One<Note>>(`api/v1/orders/${order.id}/credit-notes`, { body, key, subject });
     showToast(`${data.number} credits ${order.invoice_number} with ${priceText(data.total_price, invoice.currency)}`);
-    onSaved();
   };
   const chooseAll = () => setTyped(Object.fromEntries(open.map(({ line, left }) => [line, String(left)])));
   return (
@@ -53,6 +47,7 @@ export function CreditForm({
       reload={() => setSent(undefined)}
       onClose={onClose}
       isRepeatable
+      issuesDocument
     >
       {isByLine ? (
         <div class="refund-lines">
@@ -75,7 +70,9 @@ export function CreditForm({
           </button>
         </div>
       ) : (
-        <p>This order was placed without lines, so it can only be refunded in full: {describeItems(order)}.</p>
+        <p>
+          This order was placed without lines, so it can only be refunded in full: <Items order={order} />.
+        </p>
       )}
       <Field label="Reason" name="reason" required maxLength={500} placeholder="the goods were returned" />
       <ChoiceField label="Can be sold again" name="restock" choices={["yes", "no"].map((word) => [word, word])} />
@@ -84,7 +81,7 @@ export function CreditForm({
 }
 
 /** Such as "2 × Lamp (restocked), 1 × Mug (not restocked)". */
-function describePieces({ lines }: Invoice, { pieces = [] }: Note): string {
+function describePieces({ lines }: Invoice, { pieces }: Note): string {
   const described = pieces.map(({ line, quantity, restocked }) => {
     const name = lines.find((one) => one.line === line)?.name;
     return `${count(quantity)} × ${name} (${restocked ? "restocked" : "not restocked"})`;
@@ -93,7 +90,7 @@ function describePieces({ lines }: Invoice, { pieces = [] }: Note): string {
 }
 
 /** A credit note on its order's page, with the buttons that save and void it. */
-export function CreditNoteItem({ order, invoice, note, onSaved }: InvoiceProps & { readonly note: Note }) {
+export function CreditNoteItem({ order, invoice, note }: InvoiceProps & { readonly note: Note }) {
   const { connection, may, showToast } = useShared();
   const amount = priceText(note.total_price, invoice.currency);
   const isCounted = order.voided_credit_notes?.includes(note.id) !== true;
@@ -102,7 +99,6 @@ export function CreditNoteItem({ order, invoice, note, onSaved }: InvoiceProps &
   const save: FormDialogProps["save"] = async ({ reason }) => {
     await connection.post(`api/v1/orders/${order.id}/credit-notes/${note.id}/void`, { body: { reason } });
     showToast(`${note.number} is void`);
-    onSaved();
   };
   return (
     <li>

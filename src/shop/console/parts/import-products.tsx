@@ -21,7 +21,7 @@ const MARK_CHOICES = [
 ] as const;
 
 /** Previews a product list, then imports it. */
-export function ImportProducts({ onClose, onSaved }: { readonly onClose: () => void; readonly onSaved: () => void }) {
+export function ImportProducts({ onClose }: { readonly onClose: () => void }) {
   const { connection, showToast } = useShared();
   const [file, setFile] = useState<File>();
   // Each new round discards the preview, without which nothing can be imported.
@@ -37,6 +37,7 @@ export function ImportProducts({ onClose, onSaved }: { readonly onClose: () => v
   const preview = useLoaded(
     async () => file && (await loadLists()).prepareProducts(connection, file, choices),
     JSON.stringify([round, choices]),
+    "once",
   );
   const choose = ([chosen, other]: readonly File[]): void => {
     if (other !== undefined) showToast("Drop one file at a time.", "bad");
@@ -46,8 +47,9 @@ export function ImportProducts({ onClose, onSaved }: { readonly onClose: () => v
     startRound();
   };
   const save: FormDialogProps["save"] = async ({ reason }, { isRetry }) => {
-    if (preview.value === undefined) throw new Error("Choose a file, and check its preview first.");
-    const { summary, rejected } = await preview.value.write(reason || undefined).finally(onSaved);
+    if (preview.value === undefined || typedEncoding.trim() !== (encoding ?? ""))
+      throw new Error("Choose a file, and check its preview first.");
+    const { summary, rejected } = await preview.value.write(reason || undefined);
     if (rejected === undefined) return showToast(summary);
     // A new preview would offer to overwrite what was sold since the first attempt.
     if (isRetry) return showToast(`${summary}. ${rejected}. The first attempt may already have updated these.`, "bad");
@@ -85,6 +87,11 @@ export function ImportProducts({ onClose, onSaved }: { readonly onClose: () => v
       </details>
       {file !== undefined && <LoadState of={preview} text="Reading" />}
       {preview.value !== undefined && <Preview {...preview.value} />}
+      {preview.value?.hasShares && (
+        <label class="check">
+          <input type="checkbox" required /> My quantities leave out the stores' shares
+        </label>
+      )}
       <Field label="Reason" name="reason" maxLength={200} placeholder="optional" />
     </FormDialog>
   );
@@ -106,7 +113,11 @@ interface ColumnChoicesProps extends Pick<ImportChoices, "named" | "encoding"> {
 
 function ColumnChoices({ file, encoding, named, onNamed }: ColumnChoicesProps) {
   // If this fails, so does the preview, which shows the error.
-  const offered = useLoaded(async () => file && (await loadLists()).readChoices(file, encoding), `${encoding}`).value;
+  const offered = useLoaded(
+    async () => file && (await loadLists()).readChoices(file, encoding),
+    `${encoding}`,
+    "once",
+  ).value;
   return (
     <>
       {offered?.fields.map(({ name, label }) => (

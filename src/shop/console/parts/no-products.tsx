@@ -11,13 +11,12 @@ const SAMPLES = [
 ] as const;
 
 /** The empty state of the stock page, with a button that adds samples. */
-export function NoProducts({ onAdded }: { readonly onAdded: () => void }) {
+export function NoProducts() {
   const { connection, may, showToast } = useShared();
   // Products that already exist are left as they are.
   const write = useWrite({ isRepeatable: true });
   const add = async (): Promise<void> => {
     await connection.put("api/v1/products", { products: SAMPLES });
-    onAdded();
     showToast(`${SAMPLES.length} products are in stock`);
   };
   // Creating products needs an operator's key that isn't restricted to some sites or prefixes.

@@ -6,13 +6,13 @@ import type { List, Order } from "../shop.js";
 /** Links to the order whose invoice or credit note has this number. A reused number can have several. */
 export function OrderLinks({ number }: { readonly number: string }) {
   const { connection } = useShared();
-  const { value, error, reload } = useLoaded<List<Order>>(
+  const { value, error } = useLoaded<List<Order>>(
     (signal) => connection.get("api/v1/orders", { query: { invoice_number: number }, signal }),
     number,
   );
   return (
     <>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       {value?.data.map(({ id, invoice_number: invoice }) => (
         <p key={id}>
           {invoice === number ? "The invoice" : "A credit note"} of{" "}

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { Field } from "../../../console/components/field.js";
 import { FormDialog } from "../../../console/components/form-dialog.js";
+import { readAgain } from "../../../console/read-again.js";
 import { useShared } from "../../../console/state.js";
 import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
 import { decimalOf } from "../../domain/orders/money.js";
@@ -10,8 +11,6 @@ interface ProductFormProps {
   /** undefined to create a product. */
   readonly product?: Product;
   readonly onClose: () => void;
-  /** Reloads the products. It is also called if the product may have been saved. */
-  readonly onSaved: () => void;
 }
 
 interface Saved {
@@ -29,7 +28,7 @@ const inputsFor = (currency = "") =>
 const PRESETS: Partial<Product> = { available: 10 };
 
 /** The form that creates or edits a product. */
-export function ProductForm({ product: opened, onClose, onSaved }: ProductFormProps) {
+export function ProductForm({ product: opened, onClose }: ProductFormProps) {
   const { connection, cluster, showToast } = useShared();
   // After a reload, the inputs that the user hasn't edited follow their new default values.
   const [product, setProduct] = useState(opened);
@@ -38,7 +37,7 @@ export function ProductForm({ product: opened, onClose, onSaved }: ProductFormPr
   // An existing product's quantity isn't editable here. "Top up" and "Count" change it, and record why in the history.
   const editable = PRODUCT_FIELDS.filter(({ name }) => isNew || (name !== "product_id" && name !== "available"));
   const save = async (fields: Readonly<Record<string, string>>): Promise<void> => {
-    // Send only the edited fields. During a rolling upgrade, the cluster rejects fields that older nodes don't know.
+    // Send only the edited fields.
     const typed = editable.filter(({ name }) => fields[name] !== String(product?.[name] ?? ""));
     const body = Object.fromEntries(
       typed.map(({ name, kind }) => [name, kind === "text" ? fields[name] : Number(fields[name])]),
@@ -57,7 +56,6 @@ export function ProductForm({ product: opened, onClose, onSaved }: ProductFormPr
     // "kept" means that the server left an existing product unchanged, so a new product's id was already taken.
     if ((isNew && result === "kept") || result === "refused") throw new Error(message);
     showToast(isNew ? `${fields["name"]} is in stock` : `${fields["name"]} was updated`);
-    onSaved();
   };
   return (
     <FormDialog
@@ -65,7 +63,7 @@ export function ProductForm({ product: opened, onClose, onSaved }: ProductFormPr
       action={isNew ? "Add product" : "Save"}
       save={save}
       reload={reload}
-      showState={onSaved}
+      showState={readAgain}
       onClose={onClose}
     >
       <div class="columns">

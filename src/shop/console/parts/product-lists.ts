@@ -12,6 +12,7 @@ import {
   type ProductResult,
   planImport,
   sendPreviewed,
+  shareWarnings,
 } from "../../lists/product-import.js";
 import { type ListedProduct, readColumnNames, readProductList } from "../../lists/product-list.js";
 import type { List, One, Product } from "../shop.js";
@@ -61,6 +62,7 @@ export async function prepareProducts(connection: Connection, file: File, choice
   const preview = { update, skipBadRows, optionOf, isPreview: true };
   const plan = await planImport(list.rows, eachProduct(connection), preview);
   const { products, expected, notes } = plan;
+  const shares = shareWarnings(plan);
   const faults = [...list.faults, ...plan.faults];
   const error = badRowsError(list, skipBadRows, "tick “Leave out bad rows”", optionOf);
   const summarise = (results: readonly ProductResult[], isPreview: boolean): string => {
@@ -84,12 +86,13 @@ export async function prepareProducts(connection: Connection, file: File, choice
         : `Nothing can be imported yet: the list has ${countBadRows(faults)}`,
     badRows: groupFaults(faults),
     examples: products.filter((_, index) => expected[index]?.result !== "kept").slice(0, EXAMPLES_MAX),
-    warnings: [...list.warnings, ...missingValueWarnings(products, expected), ...notes].concat(
+    warnings: [...list.warnings, ...missingValueWarnings(products, expected), ...notes, ...shares].concat(
       describeRejected(expected, true) ?? [],
       missingNameAdvice(products, expected, optionOf),
       repeatedIdAdvice(list, optionOf),
     ),
     notes: list.notes,
+    hasShares: shares.length > 0,
     write,
   };
 }

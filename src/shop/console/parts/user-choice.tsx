@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { Opener } from "../../../console/components/dialog-button.js";
 import { Failure } from "../../../console/components/feedback.js";
+import { readAgain } from "../../../console/read-again.js";
 import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
 import type { List, User } from "../shop.js";
 import { UserForm } from "./user-form.js";
@@ -34,7 +35,7 @@ export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
   const { connection, may } = useShared();
   const [search, setSearch] = useState("");
   const wanted = useDebounced(search.trim());
-  const { value, error, reload } = useLoaded<List<User>>(
+  const { value, error } = useLoaded<List<User>>(
     (signal) => connection.get("api/v1/users", { query: { search: wanted, active: "true", page_size: SHOWN }, signal }),
     wanted,
   );
@@ -52,10 +53,10 @@ export function UserChoice({ chosen, onChoose }: UserChoiceProps) {
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
         <Opener label="New customer" if={may("drawer", "everything")}>
-          {(close) => <UserForm showState={reload} onClose={close} onSaved={onChoose} />}
+          {(close) => <UserForm showState={readAgain} onClose={close} onSaved={onChoose} />}
         </Opener>
       </div>
-      <Failure error={error} onRetry={reload} />
+      <Failure error={error} />
       {value !== undefined && shown.length === 0 && (
         <p class="aside">{wanted === "" ? "There are no customers yet: add one." : "No customer matches."}</p>
       )}

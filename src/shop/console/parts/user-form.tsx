@@ -7,7 +7,7 @@ interface UserFormProps extends Pick<FormDialogProps, "showState"> {
   /** Absent to create a user. */
   readonly user?: User;
   readonly onClose: () => void;
-  readonly onSaved: (user: User) => void;
+  readonly onSaved?: (user: User) => void;
 }
 
 const STATES = [
@@ -26,7 +26,7 @@ export function UserForm({ user, showState, onClose, onSaved }: UserFormProps) {
             changedFields(user, { name, age: Number(age), active: state === "active" }),
           );
     showToast(user === undefined ? `${data.name} was added` : `${data.name} was updated`);
-    onSaved(data);
+    onSaved?.(data);
   };
   const title = user === undefined ? "New customer" : `Change ${user.name}`;
   return (

@@ -1,5 +1,7 @@
 import { RestError, sendJson } from "../../../client/rest/core.js";
-import { pageFetch } from "../../../console/api/connection.js";
+import { isAboutAddress, isSendableKey, pageFetch } from "../../../console/api/connection.js";
+import { sentence } from "../../../console/format.js";
+import { tabList } from "../../../console/writes/tab-storage.js";
 import { propertiesOf } from "../../../lib/properties.js";
 
 /** The responses of src/shop/api/store/routes.ts. */
@@ -34,14 +36,16 @@ export interface SaleResponse {
 }
 
 const TIMEOUT_MS = 10_000;
+const SAVED_KEY = tabList<string>("folio-till-key");
+const INVALID_KEY = "This key isn't valid. It may be mistyped, expired or revoked. Enter another:";
 
 /** The store requires an API key. */
 export class KeyNeeded extends Error {}
 
 export class StoreCalls {
   readonly #base: string;
-  /** The API key. It is never stored outside the page's memory. */
-  #key = "demo";
+  /** The key that the clerk entered; undefined until the store has asked for one. */
+  #key = SAVED_KEY.read()[0];
 
   constructor(base: string) {
     this.#base = base;
@@ -49,6 +53,7 @@ export class StoreCalls {
 
   setKey(key: string): void {
     this.#key = key;
+    SAVED_KEY.write([key]);
   }
 
   products(search: string, offset: number, limit: number): Promise<ProductList> {
@@ -81,14 +86,23 @@ export class StoreCalls {
   /** Returns the body of a response, even for a rejected sale. @throws KeyNeeded, or Error for any other failure */
   async #call<Result>(path: string, body?: object): Promise<Result> {
     const method = body === undefined ? "GET" : "POST";
-    const request = { method, body, headers: { "x-api-key": this.#key }, timeoutMs: TIMEOUT_MS };
+    const key = this.#key;
+    if (key !== undefined && !isSendableKey(key)) throw new KeyNeeded(INVALID_KEY);
+    const request = { method, body, headers: { "x-api-key": key ?? "demo" }, timeoutMs: TIMEOUT_MS };
     try {
       return (await sendJson(new URL(this.#base), { ...request, path, fetch: pageFetch(undefined) })).body as Result;
     } catch (error) {
       if (!(error instanceof RestError)) throw error;
-      if (error.status === 401) throw new KeyNeeded("This store requires a different API key.");
+      if (error.status === 401 || (error.status === 403 && body === undefined))
+        throw new KeyNeeded(whyKeyIsNeeded(error, key));
       if (body === undefined || propertiesOf(error.body)["errorType"] === undefined) throw error;
       return error.body as Result;
     }
   }
+}
+
+function whyKeyIsNeeded({ body }: RestError, key: string | undefined): string {
+  const { error: reason } = propertiesOf(body);
+  if (typeof reason === "string" && isAboutAddress(reason)) return sentence(reason);
+  return key === undefined ? "This store requires a different API key." : INVALID_KEY;
 }

@@ -1,5 +1,6 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { count, pluralize, sentence } from "../../../console/format.js";
+import { CORRECT_QUANTITY, isInvalid, QUANTITY_RULE, QuantityInput } from "../parts/quantity.js";
 import type { Product } from "./calls.js";
 import { type Sale, totalOf } from "./sale.js";
 import type { Till } from "./till.js";
@@ -18,6 +19,7 @@ export function CartPanel({ till, leftOf, onSell }: CartProps) {
   const { cart, sold, isBusy } = till;
   const open = cart.filter(({ isInDoubt }) => !isInDoubt);
   const doubted = isBusy ? [] : cart.filter(({ isInDoubt }) => isInDoubt);
+  const obstacle = obstacleOf(till);
   const pieces = cart.reduce((sum, { line }) => sum + line.quantity, 0);
   return (
     <aside class="panel">
@@ -43,31 +45,36 @@ export function CartPanel({ till, leftOf, onSell }: CartProps) {
       {doubted.length > 0 && (
         <div class="notice" role="alert">
           <p>This may have gone through. Sending it again never sells it twice.</p>
-          <button type="button" onClick={() => onSell(doubted)}>
+          <button type="button" disabled={till.isAdding} onClick={() => onSell(doubted)}>
             Send again
           </button>
         </div>
       )}
       {(isBusy || open.length > 0) && (
-        // The second half of a double click must not accept a new price that the first has brought up.
         <button
           type="button"
           id={SELL_ID}
           class="primary"
-          disabled={isBusy}
-          onClick={({ detail }) => detail <= 1 && onSell(open)}
+          disabled={obstacle !== undefined}
+          onClick={() => onSell(open)}
         >
-          {isBusy ? "Selling …" : `Sell for ${totalOf(open)}`}
+          {obstacle ?? `Sell for ${totalOf(open)}`}
         </button>
       )}
       {!isBusy && open.length === 0 && sold.length > 0 && (
-        // It takes the place of Sell, and the second half of a double click must not dismiss the summary.
-        <button type="button" onClick={({ detail }) => detail <= 1 && till.nextCustomer()}>
+        <button type="button" onClick={till.nextCustomer}>
           Next customer
         </button>
       )}
     </aside>
   );
+}
+
+/** Why the cart can't be sold right now, which the button says in place of the total. */
+function obstacleOf({ cart, isBusy, isAdding }: Till): string | undefined {
+  if (isBusy) return "Selling …";
+  if (isAdding) return "Adding …";
+  return cart.some(({ line }) => isInvalid(line)) ? CORRECT_QUANTITY : undefined;
 }
 
 /** Takes a keyboard's user past the buttons of a whole page of products. It is only visible while it has the focus. */
@@ -86,28 +93,17 @@ function CartLine({ sale, left, till }: { readonly sale: Sale; readonly left: nu
   const isLocked = till.isBusy || isInDoubt;
   // A line in doubt may have used up the stock itself, and a rejected line already has its reason.
   const isShort = line.quantity > left && !isInDoubt && refusal === undefined;
-  // While it is being typed, the text may be empty or invalid. The line then has its quantity from before the edit.
-  const [edit, setEdit] = useState<{ readonly text: string; readonly before: number }>();
-  const type = (text: string): void => {
-    const before = edit?.before ?? line.quantity;
-    setEdit({ text, before });
-    till.setQuantity(sale, /^[1-9]\d{0,5}$/.test(text) ? Number(text) : before);
-  };
   // A long cart scrolls, and the clerk has to see the line that has just changed.
   const element = useRef<HTMLLIElement>(null);
   useEffect(() => void element.current?.scrollIntoView({ block: "nearest" }), [line.quantity, isInDoubt, refusal]);
   return (
     <li ref={element} class="line">
       <span class="name">{name}</span>
-      <input
-        type="number"
-        inputMode="numeric"
-        min={1}
-        aria-label={`How many: ${name}`}
-        value={edit?.text ?? line.quantity}
-        disabled={isLocked}
-        onInput={({ currentTarget }) => type(currentTarget.value)}
-        onBlur={() => setEdit(undefined)}
+      <QuantityInput
+        line={line}
+        name={name}
+        isDisabled={isLocked}
+        onChange={(typed) => till.setQuantity(sale, typed)}
       />
       <span class="amount">{totalOf([sale])}</span>
       <button
@@ -120,6 +116,11 @@ function CartLine({ sale, left, till }: { readonly sale: Sale; readonly left: nu
       >
         ×
       </button>
+      {isInvalid(line) && (
+        <p class="refused" role="alert">
+          {QUANTITY_RULE}
+        </p>
+      )}
       {isShort && <p class="short">{left === 0 ? "None left" : `Only ${count(left)} left`}</p>}
       {isInDoubt && <p class="waiting">{till.isBusy ? "Waiting for the store …" : "Not confirmed."}</p>}
       {refusal !== undefined && (

@@ -1,7 +1,8 @@
 import { render } from "preact";
 import { escapeInvisibleText } from "../../../console/escape-invisible.js";
-import { ignoreHeldEnter } from "../../../console/held-enter.js";
+import { countGesturesOnce } from "../../../console/gestures.js";
 import { keepFocus } from "../../../console/keep-focus.js";
+import { readAgainOnReturn } from "../../../console/read-again.js";
 import { StoreCalls } from "./calls.js";
 import { StoreApp } from "./store-app.js";
 import "../../../console/style/base.css";
@@ -10,5 +11,6 @@ import "./store.css";
 /** The entry point of a store's till. This call makes invisible characters in users' text visible. */
 escapeInvisibleText();
 keepFocus();
-ignoreHeldEnter();
+countGesturesOnce();
+readAgainOnReturn();
 render(<StoreApp calls={new StoreCalls(new URL("api/", location.href).href)} />, document.body);

@@ -1,5 +1,6 @@
 import { isOutcomeUnknown } from "../../../console/writes/write-state.js";
-import type { Product, SaleResponse, StoreCalls } from "./calls.js";
+import type { Quantity } from "../parts/quantity.js";
+import { KeyNeeded, type Product, type SaleResponse, type StoreCalls } from "./calls.js";
 import { money } from "./money.js";
 
 const ATTEMPTS = 6;
@@ -7,7 +8,7 @@ const PAUSE_MS = 200;
 
 /** A line of the cart, with the request that sells it. */
 export interface Sale {
-  readonly line: { readonly product: Product; readonly quantity: number };
+  readonly line: Quantity & { readonly product: Product };
   /** Identifies the line too. */
   readonly key: string;
   readonly version: number;
@@ -68,8 +69,9 @@ function afterResponse(sale: Sale, { applied, newVersion, errorType, errorMessag
  */
 async function withCurrentProduct(calls: StoreCalls, sale: Sale): Promise<Sale> {
   const { productId, price } = sale.line.product;
-  const product = await calls.product(productId).catch(() => null);
-  if (product === null) return { ...sale, refusal: "the store didn't return its price, so try again" };
+  const product = await calls.product(productId).catch((error: Error) => error);
+  if (product instanceof KeyNeeded) return { ...sale, refusal: "the till needs a valid API key" };
+  if (product instanceof Error) return { ...sale, refusal: "the store didn't return its price, so try again" };
   if (product === undefined) return { ...sale, refusal: "this product no longer exists" };
   const change = `the price changed from ${money(price)} to ${money(product.price)}. Press Sell to accept it`;
   const refusal = product.price === price ? undefined : change;

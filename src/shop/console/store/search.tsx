@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Product, StoreCalls } from "./calls.js";
+import { readAgain } from "../../../console/read-again.js";
+import { KeyNeeded, type Product, type StoreCalls } from "./calls.js";
 import { SkipToSell } from "./cart-panel.js";
 import { type Burst, listenForScans } from "./scanner.js";
 import type { Till } from "./till.js";
@@ -40,7 +41,7 @@ function useAdding(calls: StoreCalls, till: Till) {
    * @param maySearch if the text is no id but matches products, it is a search, and needs no message
    * @returns the id of the product that was found
    */
-  const add = async (id: string, { otherwise = id, maySearch = false } = {}): Promise<string | undefined> => {
+  const lookUp = async (id: string, { otherwise = id, maySearch = false } = {}): Promise<string | undefined> => {
     const hasOther = otherwise !== id;
     try {
       const product = (await calls.product(id)) ?? (hasOther ? await calls.product(otherwise) : undefined);
@@ -49,11 +50,13 @@ function useAdding(calls: StoreCalls, till: Till) {
       else if (!maySearch || (await calls.products(id, 0, 1)).products.length === 0)
         report(id, `${id} wasn't added, because no product has this ID.`);
       return product?.productId;
-    } catch {
-      report(id, `${id} wasn't added, because the store didn't return it.`);
+    } catch (error) {
+      const cause = error instanceof KeyNeeded ? "the till needs a valid API key" : "the store didn't return it";
+      report(id, `${id} wasn't added, because ${cause}.`);
       return undefined;
     }
   };
+  const add: typeof lookUp = (...what) => till.whileAdding(() => lookUp(...what));
   return { add, added, misses, dismiss: () => setMisses([]) };
 }
 
@@ -70,17 +73,19 @@ export function Search({ text, setText, calls, till }: SearchProps) {
     // A scanner that types with Alt and the keypad presses other keys than the characters that the field gets.
     const scanned = scan !== undefined && typed.includes(scan.text) ? scan.text.trim() : undefined;
     const found = await add(whole, { otherwise: scanned ?? whole, maySearch: scan === undefined });
+    if (found === undefined) readAgain();
     const isUntouched = field.value === typed && field.selectionStart === 0;
     if (!isUntouched || (found === undefined && scanned !== whole)) return;
     // The next key may come before the next render.
     field.value = found === whole || scanned === whole ? "" : (scan?.before ?? "");
     setText(field.value);
   };
+  const input = useRef<HTMLInputElement>(null);
   const latest = useRef({ add, enter });
   latest.current = { add, enter };
   useLayoutEffect(
     () =>
-      listenForScans({
+      listenForScans(input.current as HTMLInputElement, {
         onScan: (id) => void latest.current.add(id),
         onSearch: (field, scan) => void latest.current.enter(field, scan),
       }),
@@ -89,6 +94,7 @@ export function Search({ text, setText, calls, till }: SearchProps) {
   return (
     <div class="search">
       <input
+        ref={input}
         type="search"
         aria-label="Search products"
         placeholder="Search by name, or scan an ID"

@@ -1,5 +1,6 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { count, pluralize } from "../../../console/format.js";
+import { readAgain, useReadAgain } from "../../../console/read-again.js";
 import { useDebounced } from "../../../console/state.js";
 import { KeyNeeded, type Product, type ProductList, type StoreCalls, type SyncStatus } from "./calls.js";
 import { CartPanel } from "./cart-panel.js";
@@ -8,6 +9,8 @@ import { Search } from "./search.js";
 import { type Till, useTill } from "./till.js";
 
 const EVERY_MS = 1000;
+/** A search reads all products on the node, so it is repeated less often than the other calls. */
+const SEARCH_EVERY_MS = 5000;
 const PAGE = 50;
 const NO_PRODUCTS =
   'There are no products yet. Add some on the Stock page of the Folio console, or with "npx folio-numbers stock import".';
@@ -29,15 +32,21 @@ interface Live {
  */
 function useLive(calls: StoreCalls, { search, offset }: Place, isSelling: boolean): Live {
   const [live, setLive] = useState<Live>({});
+  const [round, setRound] = useState(0);
+  useReadAgain(() => setRound((before) => before + 1));
   useEffect(() => {
     let timer = 0;
     let isOver = false;
     let last: Live = {};
+    let listedAt = 0;
     const read = async (): Promise<Live> => {
       const syncStatus = await calls.syncStatus();
-      // A search reads all products on the node, so it is only repeated when the store goes offline or online.
-      const isKept = search !== "" && syncStatus.lastSyncSuccess === last.syncStatus?.lastSyncSuccess;
-      return { syncStatus, list: (isKept && last.list) || (await calls.products(search, offset, PAGE)) };
+      const isRecent = search !== "" && performance.now() - listedAt < SEARCH_EVERY_MS;
+      // An offline store lists its share instead of the central stock.
+      if (isRecent && last.list && syncStatus.lastSyncSuccess === last.syncStatus?.lastSyncSuccess)
+        return { ...last, syncStatus };
+      listedAt = performance.now();
+      return { syncStatus, list: await calls.products(search, offset, PAGE) };
     };
     const again = async () => {
       if (!document.hidden) {
@@ -51,7 +60,7 @@ function useLive(calls: StoreCalls, { search, offset }: Place, isSelling: boolea
       isOver = true;
       window.clearTimeout(timer);
     };
-  }, [calls, search, offset, isSelling]);
+  }, [calls, search, offset, isSelling, round]);
   return live;
 }
 
@@ -71,11 +80,15 @@ export function StoreApp({ calls }: { readonly calls: StoreCalls }) {
   // A product that isn't in the current list keeps the stock that it had when it was added to the cart.
   const leftNow = (added: Product) =>
     leftOf(list?.products.find(({ productId }) => productId === added.productId) ?? added, isOffline);
+  const enterKey = (key: string): void => {
+    calls.setKey(key.trim());
+    readAgain();
+  };
   return (
     <>
       <header>
         <h1>Store {syncStatus?.storeId}</h1>
-        {error !== undefined && <ErrorNotice error={error} onKey={(key) => calls.setKey(key)} />}
+        {error !== undefined && <ErrorNotice error={error} onKey={enterKey} />}
         {error === undefined && syncStatus !== undefined && <SyncStatusLine syncStatus={syncStatus} />}
       </header>
       <main>
@@ -115,7 +128,7 @@ function ErrorNotice({ error, onKey }: { readonly error: Error; readonly onKey: 
     return <p class="standing refused">Can't reach the store, so stock and prices aren't being updated. Retrying …</p>;
   return (
     <label class="refused">
-      {error.message}{" "}
+      <span aria-live="polite">{error.message}</span>{" "}
       <input type="password" autocomplete="off" onChange={({ currentTarget }) => onKey(currentTarget.value)} />
     </label>
   );
@@ -151,6 +164,7 @@ function ProductRow({ product, isOffline, till }: RowProps) {
         type="button"
         disabled={till.isBusy || inCart?.isInDoubt === true || taken >= left}
         aria-label={`Add ${name} to the cart`}
+        data-repeats
         data-taken={taken > 0 ? count(taken) : undefined}
         onClick={() => till.add(product)}
       >
@@ -165,11 +179,11 @@ function Pages({ list, onPage }: { readonly list: ProductList; readonly onPage: 
   if (offset === 0 && total <= PAGE) return null;
   return (
     <nav aria-label="Pages of products">
-      <button type="button" disabled={offset === 0} onClick={() => onPage(Math.max(0, offset - PAGE))}>
+      <button type="button" data-repeats disabled={offset === 0} onClick={() => onPage(Math.max(0, offset - PAGE))}>
         Back
       </button>
       {count(offset + 1)} to {count(offset + list.products.length)} of {count(total)}
-      <button type="button" disabled={offset + PAGE >= total} onClick={() => onPage(offset + PAGE)}>
+      <button type="button" data-repeats disabled={offset + PAGE >= total} onClick={() => onPage(offset + PAGE)}>
         Next
       </button>
     </nav>

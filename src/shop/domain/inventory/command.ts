@@ -13,20 +13,14 @@ import { allot, openStore, settle } from "./stores.js";
 
 export type StockCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
-/** The lowest level that supports this command. */
-export function levelOf({ reference, reason, generatedBy, body }: StockCommand): number {
+/**
+ * The lowest level that supports this command. Only rules above OLDEST_LIVE_LEVEL must be listed, because nothing is
+ * proposed below it.
+ */
+export function levelOf({ body }: StockCommand): number {
   const products: readonly ProductChange[] = "products" in body.value ? body.value.products : [];
   const fields = PRODUCT_FIELDS.filter(({ key }) => products.some((product) => product[key] !== undefined));
-  const changes = body.$case === "update" ? body.value.changes : [];
-  const countsOrMoves = changes.some(({ counted, transfer }) => (counted ?? transfer) !== undefined);
-  // `levelFor` returns the highest level among the named rules (levels.ts) that the command relies on.
-  const hasCause = (reference ?? reason ?? generatedBy) !== undefined;
-  return levelFor([
-    "stock",
-    hasCause || countsOrMoves ? "history" : undefined,
-    changes.some(({ held }) => held !== undefined) ? "shelves" : undefined,
-    ...fields.map(({ needs }) => needs),
-  ]);
+  return levelFor(fields.map(({ needs }) => needs));
 }
 
 /**

@@ -2,11 +2,10 @@ import { defineLevels } from "../../../lib/levels.js";
 
 /**
  * The level that introduced each rule for stock (src/raft/state-machine/feature-levels.ts). Every rule is on in an
- * up-to-date cluster. A rule is only off while some members run an older version, or an old log is replayed.
+ * up-to-date cluster. A rule up to OLDEST_LIVE_LEVEL is only off while an old log is replayed.
+ * A later one is also off while some members run an older version.
  */
 const SINCE = {
-  stock: 3,
-
   /** An idempotency key belongs to one request, and is remembered for a day. */
   keysMatchRequests: 4,
   /** A deleted product is distinguished from one that never existed. */
@@ -16,10 +15,6 @@ const SINCE = {
 
   /** Each change records who made it and why, and stock can be counted and transferred. */
   history: 5,
-  /** Products have a location, a supplier and a reorder level. */
-  productDetails: 5,
-  /** An order can take several products, and stock records which order took them. */
-  namesOrders: 5,
 
   /** A stock count subtracts the units of unshipped orders. Transfers are validated, and record both stores. */
   shelves: 6,

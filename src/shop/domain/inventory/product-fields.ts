@@ -88,7 +88,6 @@ const DETAILS = {
     purpose: "where the product is stored",
     label: "Location",
     columns: [/^(?:location|shelf|bin|place)$/, /^(?:lagerort|lagerplatz|regal|ubicacion|emplacement)$/],
-    needs: "productDetails",
   },
   supplier: {
     name: "supplier",
@@ -97,7 +96,6 @@ const DETAILS = {
     purpose: "the product's supplier",
     label: "Supplier",
     columns: [/^(?:supplier|vendor|lieferant|proveedor|fournisseur|fornitore|leverancier)$/],
-    needs: "productDetails",
   },
   reorderLevel: {
     name: "reorder_level",
@@ -106,7 +104,6 @@ const DETAILS = {
     label: "Reorder level",
     columns: [/^(?:reorderlevel|reorderpoint|minimumstock|minstock|meldebestand|mindestbestand|stockminimo)$/],
     columnsForNew: [/^lowstock(?:amount|level)$/],
-    needs: "productDetails",
   },
 } as const satisfies Record<keyof ProductDetails, FieldRule>;
 

@@ -105,11 +105,13 @@ export interface ProductWindow {
   readonly limit: number;
   /** The page starts after this product id; undefined to start at the first. */
   readonly behind?: string | undefined;
+  /** Only lists the products whose id or name has each of these words, ignoring case and accents. */
+  readonly search?: string | undefined;
 }
 
 export interface ProductPage {
   readonly products: readonly Product[];
-  /** The number of all products. */
+  /** The number of all products, or of all that a search finds. */
   readonly total: number;
 }
 

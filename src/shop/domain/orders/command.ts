@@ -8,22 +8,12 @@ import { planChangeUser, planCreateUser, planDeleteUser, planRestoreUser } from 
 
 export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
-/** The lowest level that supports this command. */
-export function levelOf({ body }: OrdersCommand): number {
-  const { $case: kind, value } = body;
-  const isConditional =
-    (kind === "changeUser" || kind === "deleteUser" || kind === "deleteOrder") && value.revision !== undefined;
-  const isInvoice = kind === "creditOrder" || (kind === "createOrder" && value.cart !== undefined);
-  const isForVoiding = kind === "voidCreditNote" || (kind === "creditOrder" && value.notRestocked.length > 0);
-  return levelFor([
-    "orders",
-    isConditional ? "conditionalChanges" : undefined,
-    kind === "restoreUser" ? "restoresUsers" : undefined,
-    kind === "skipIds" ? "skipsIds" : undefined,
-    isInvoice ? "invoices" : undefined,
-    isForVoiding ? "voidsCreditNotes" : undefined,
-    kind === "changeOrder" && value.invoiceVoid !== undefined ? "cancelsVoidInvoices" : undefined,
-  ]);
+/**
+ * The lowest level that supports this command. Only rules above OLDEST_LIVE_LEVEL must be listed, because nothing is
+ * proposed below it.
+ */
+export function levelOf(_command: OrdersCommand): number {
+  return levelFor([]);
 }
 
 /** The part of the context that comes from the log entry. */

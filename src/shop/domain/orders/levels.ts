@@ -2,17 +2,12 @@ import { defineLevels } from "../../../lib/levels.js";
 
 /**
  * The level that introduced each rule for users and orders (src/raft/state-machine/feature-levels.ts). Every rule is on
- * in an up-to-date cluster. A rule is only off while some members run an older version, or an old log is replayed.
+ * in an up-to-date cluster. A rule up to OLDEST_LIVE_LEVEL is only off while an old log is replayed.
+ * A later one is also off while some members run an older version.
  */
 const SINCE = {
-  orders: 3,
-
   /** Users have a revision, which each change increments. */
   userRevisions: 4,
-  /** Changes of users and deletions can depend on the version that the caller saw. */
-  conditionalChanges: 4,
-  /** An order's product id is matched ignoring case, spaces and hyphens. */
-  productSpellings: 4,
 
   /** Deleted users can be restored. */
   restoresUsers: 5,
@@ -34,8 +29,6 @@ const SINCE = {
   voidsCreditNotes: 15,
   /** An order whose invoice number is void can be cancelled, even if it was delivered or partly credited. */
   cancelsVoidInvoices: 15,
-  /** A restore or recovery skips the user and order ids that the lost data may have used. */
-  skipsIds: 15,
 } as const;
 
 export type Rule = keyof typeof SINCE;

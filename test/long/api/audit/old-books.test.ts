@@ -4,12 +4,12 @@ import { type Book, BOOK as prefix, writeBook } from "../../../../bench/enduranc
 import { readFormats } from "../../../../src/api-calls/format-history.js";
 import { collect, items } from "../../../../src/api-calls/pages.js";
 import { readUnsettled, SHOWN } from "../../../../src/api-calls/unconfirmed.js";
-import { readListFiles } from "../../../../src/imports/read-files.js";
-import { compareList } from "../../../../src/imports/reconciling/compare.js";
-import { issuedNumbers } from "../../../../src/imports/reconciling/issued-numbers.js";
-import { prepareList } from "../../../../src/imports/reconciling/prepare-list.js";
-import { reconcile } from "../../../../src/imports/reconciling/reconcile.js";
-import { openTrail } from "../../../../src/imports/reconciling/trail.js";
+import { readListFiles } from "../../../../src/lists/read-files.js";
+import { compareList } from "../../../../src/lists/reconciling/compare.js";
+import { issuedNumbers } from "../../../../src/lists/reconciling/issued-numbers.js";
+import { prepareList } from "../../../../src/lists/reconciling/prepare-list.js";
+import { reconcile } from "../../../../src/lists/reconciling/reconcile.js";
+import { openTrail } from "../../../../src/lists/reconciling/trail.js";
 import { sealText } from "../../../../src/sequence/checkpoint-text.js";
 import { RestDriver } from "../../../sequence/model/rest.js";
 import { batch, confirm, DAY_MS, draw, NOWHERE, NumberingWorld, release, voided } from "../../../sequence/world.js";

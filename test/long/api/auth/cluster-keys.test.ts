@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { decodeKeyRing } from "../../../../src/sequence/machine/codec/rows.js";
 import { type KeyHolder, KeyRing, keyIdOf, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
 import { call } from "../../../api/harness/rest.js";
@@ -209,7 +210,7 @@ t.test("an API key restricted to specific sites can't modify other sites' number
 });
 
 t.test("a key restriction that can't be enforced is rejected", async (t) => {
-  const { world, callRest: request, make } = await startServerWithKeys(t);
+  const { callRest: request, make } = await startServerWithKeys(t);
   await make("boss", "administrator", { calls_per_minute: 100 });
   await make("shop", "drawer", { prefixes: ["INV"], sites: ["HQ"] });
   for (const [url, payload, field] of [
@@ -226,13 +227,6 @@ t.test("a key restriction that can't be enforced is rejected", async (t) => {
   // A key can become an administrator's if the same request removes its restrictions.
   const free = { role: "administrator", prefixes: [], sites: [] };
   t.match(await request("POST", "/keys/shop", free), { status: 200 });
-  // Restrictions are only checked against the key's role from level 4 on.
-  world.level = 3;
-  t.match(
-    await request("POST", "/keys/boss", { prefixes: ["INV"] }),
-    { status: 200 },
-    "level 3 still accepts a restriction on an administrator's key",
-  );
 });
 
 t.test(
@@ -243,7 +237,8 @@ t.test(
     const digest = createHash("sha256").update(key).digest("hex");
     // Level 3 still allows restricting an administrator's key. From level 4 on, that is rejected.
     world.level = 3;
-    await request("POST", "/keys/boss", { prefixes: ["INV"] });
+    t.match(await request("POST", "/keys/boss", { prefixes: ["INV"] }), { status: 200 });
+    world.level = NEWEST_LEVEL;
     const made = { name: "more", role: "administrator" };
     for (const [method, url, payload] of [
       ["GET", "/cluster/backup", undefined],
@@ -258,12 +253,11 @@ t.test(
     }
     t.match(await request("POST", "/config/INV", { description: "invoices" }, key), { status: 200 });
     t.match(await request("POST", "/config/ZETA", { description: "others" }, key), { status: 403 });
-    // A node on the earlier version would still accept this key and propose its command, so apply must reject it.
+    // Apply rejects such a command too.
     const provenance = { ...NOBODY, principal: "boss", keyId: keyIdOf(digest) };
     const more = { digest: "1".repeat(64), overlapMs: 0 };
     const applyWithKey = () => world.apply({ kind: "changeKey", action: "make", ...made, ...more, provenance });
-    world.level = 4;
-    t.match(applyWithKey(), { kind: "refused", code: "FORBIDDEN", detail: /changes nothing of the cluster itself/ });
+    t.match(applyWithKey(), { kind: "refused", code: "FORBIDDEN", detail: /can't change the cluster itself/ });
     t.match(await request("POST", "/keys/boss/rotate", {}), { status: 200 });
     t.match(await request("DELETE", "/keys/boss"), { status: 200 });
   },
@@ -333,7 +327,7 @@ t.test("the audit trail can be filtered for key changes and clock resets", async
   world.level = 2;
   world.aheadMs = 60_000;
   await request("POST", "/cluster/clock", { reason: "all clocks were ahead" });
-  world.level = 3;
+  world.level = NEWEST_LEVEL;
   for (let entry = 0; entry < 100; entry++) world.apply(draw("SG", { provenance: { ...NOBODY, principal: "erp" } }));
   await request("POST", "/keys/erp", { new_name: "erp-emea", role: "reader" });
   await request("POST", "/keys/erp-emea", { role: "no role" });

@@ -5,6 +5,7 @@ import { exportJWK, generateKeyPair, type JWK, type JWTPayload, SignJWT } from "
 import t, { type Test } from "tap";
 import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { Tokens } from "../../../../src/api/auth/jwt.js";
+import { ROLES } from "../../../../src/api/auth/roles.js";
 import { GetNextRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
 import { call, startTestServer } from "../../../api/harness/rest.js";
@@ -67,7 +68,8 @@ async function provider(t: Test) {
     server.closeAllConnections();
   });
   const keysUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys`;
-  const settings = { issuer: ISSUER, audience: AUDIENCE, keysUrl, rolesClaim: "roles" };
+  const roles = new Map(ROLES.map((role) => [role, role]));
+  const settings = { issuer: ISSUER, audience: AUDIENCE, keysUrl, rolesClaim: "roles", roles };
   const problems: object[] = [];
   const timers: (() => Promise<void>)[] = [];
   const tokens = new Tokens(settings, {
@@ -94,7 +96,7 @@ t.test("only unexpired access tokens that the identity provider issued for Folio
     [{ header: { alg: "ES256", kid: "k0", typ: "logout+jwt" } }, /not an access token/],
     [{ key: stranger.privateKey }, /signature/],
     [{ key: new Uint8Array(32), header: { alg: "HS256", kid: "k0" } }, /alg/i],
-    [{ claims: { roles: ["king"] } }, /roles claim contains none of the roles reader, drawer/],
+    [{ claims: { roles: ["king"] } }, /roles claim contains none of the names in JWT_ROLES/],
   ];
   for (const [wanted, fault] of faults) t.match(await tokens.bearer(await token(wanted)), { fault }, String(fault));
   for (const text of ["", "a.b.c", "x".repeat(9000)]) t.match(await tokens.bearer(text), { fault: String });

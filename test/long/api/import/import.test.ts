@@ -3,6 +3,7 @@ import t from "tap";
 import type { Backend } from "../../../../src/api/backend.js";
 import { FolioClient } from "../../../../src/client/folio-client.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
@@ -89,7 +90,7 @@ t.test("a large import is sent in sequential chunks and stops at the first failu
 t.test(
   "after an import, new document dates are validated against the imported dates rather than the time of the import",
   async (t) => {
-    for (const level of [3, 4]) {
+    for (const level of [3, NEWEST_LEVEL]) {
       const world = new NumberingWorld();
       world.level = level;
       const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
@@ -113,6 +114,7 @@ t.test(
       t.equal(await next("INV", "2026-11-09"), 409);
       await importNumbers("INV2026-0002");
       await importNumbers("PLAIN0001");
+      world.level = NEWEST_LEVEL;
       // The import ran on 20 November. Level 3 dates undated imported numbers on that day, so these chronological
       // sequences reject earlier documents. Level 4 no longer does that.
       t.equal(await next("INV", "2026-11-12"), level === 3 ? 409 : "INV2026-0003");

@@ -1,5 +1,6 @@
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { reset } from "../../../sequence/world.js";
 
@@ -63,10 +64,18 @@ t.test("a list end in a hard-closed period is ignored, because a reset couldn't 
 
 t.test("an import without concurrent draws leaves the same gaps, totals and response as at level 10", async (t) => {
   const play = async (level: number) => {
-    const { send, world, callRest } = await startWithInvoices(t);
+    const { send, world, callRest, backend } = await startWithInvoices(t);
     world.level = level;
+    // Level 10's imports had no list ends.
+    const { propose } = backend;
+    backend.propose = (command) => {
+      if (command.kind !== "takeOver" || level > 10) return propose(command);
+      const { ends: _, ...older } = command;
+      return propose(older);
+    };
     const first = await send(["2025-3 a", "2025-7 b"], { last_numbers: ["2025-9", "2026-4"] });
     const second = await send(["2025-9", "2026-2 c", "2026-4"]);
+    world.level = NEWEST_LEVEL;
     const reads = ["/gaps/INV", "/validate", "/summary/INV", "/status/INV"].map((path) => callRest("GET", path));
     const bodies = [first, second, ...(await Promise.all(reads))].map(({ body }) => body);
     // The stored list ends and series.
@@ -74,7 +83,7 @@ t.test("an import without concurrent draws leaves the same gaps, totals and resp
     return JSON.stringify([bodies, rows], (name, value) => (name === "request_id" ? undefined : value));
   };
   // Level 10 has no list ends. Level 11 introduced them, and level 12 added their audit records.
-  for (const level of [11, 12]) t.equal(await play(level), await play(10), `level ${level}`);
+  for (const level of [11, 12, NEWEST_LEVEL]) t.equal(await play(level), await play(10), `level ${level}`);
 });
 
 t.test("a dry run, an invalid list, or a list that conflicts with drawn numbers moves no counter", async (t) => {

@@ -1,5 +1,6 @@
 import t, { type Test } from "tap";
 import { STATUS_SERIES_MAX } from "../../../../src/api/import/unfinished.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Command } from "../../../../src/sequence/command.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { reset } from "../../../sequence/world.js";
@@ -61,7 +62,7 @@ t.test(
     // imported without a document.
     world.level = 11;
     t.match(await send(list), { status: 409 }, "level 11 rejects the list");
-    world.level = 12;
+    world.level = NEWEST_LEVEL;
     const drawnMeanwhile = {
       drawn_meanwhile: [{ document_ref: "b", listed_number: "2026-2", drawn_number: "2026-102" }],
     };
@@ -113,7 +114,7 @@ t.test("a status shows every year's list end until it is imported, whether it wa
     const { send, world, callRest, ends, giveUp } = await startWithInvoices(t);
     world.level = level;
     await send(["2025-1"], { last_numbers: ["2025-500", "2026-7", "2027-4001"] });
-    world.level = 12;
+    world.level = NEWEST_LEVEL;
     world.number("INV");
     const { body } = await callRest("GET", "/status/INV");
     t.match(body["unfinished_imports"], [
@@ -150,7 +151,7 @@ t.test("giving up a list end restores the lower one that it replaced", async (t)
     const { send, world, giveUp, ends } = await startWithInvoices(t);
     world.level = level;
     await send(["2026-1"], { last_numbers: ["2026-500", "2027-40"] });
-    world.level = 12;
+    world.level = NEWEST_LEVEL;
     await send(["2026-2"], { last_numbers: ["2026-9999", "2027-9999"] });
     await send(["2026-3"], { last_numbers: ["2026-99999"] });
     for (const typo of ["2026-99999", "2026-9999", "2027-9999"]) t.match(await giveUp(typo), { status: 200 });

@@ -1,4 +1,5 @@
 import t, { type Test } from "tap";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
 import { POOL_RANGES_MAX } from "../../../../src/sequence/slots/pool.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
@@ -100,7 +101,7 @@ t.test("releasing a number that the series never counted doesn't unblock another
     world.apply(importing("INV", 1, { documentDate: MONDAY }));
     world.apply(importing("INV", 2, { documentDate: WEDNESDAY, isDateAssumed: true }));
     t.equal(await draw(WEDNESDAY), "N3");
-    world.level = 16;
+    world.level = NEWEST_LEVEL;
     await end("release", 2);
     t.equal(await draw(TUESDAY), "CONFLICT", `drawn at level ${level}`);
   }
@@ -139,15 +140,14 @@ t.test("released numbers that no longer fit don't fill the pool for good", async
   t.equal(await draw(TUESDAY), `N${count + 1}`);
 });
 
-t.test("below level 16, released numbers block and aren't reused, and void ones keep their dates", async (t) => {
-  const { world, draw, end, correct } = await chronological(t, { profile: "gapless" }, 15);
+t.test("numbers that were released below level 16 block and aren't reused", async (t) => {
+  const { world, draw, end } = await chronological(t, { profile: "gapless" }, 15);
   t.match(world.refused(configure("INV", { gapPolicy: "reuse" })), { field: "gapPolicy", detail: /upgrade/ });
   await draw(MONDAY, TUESDAY, TUESDAY, WEDNESDAY);
   await end("void", 1);
   await end("release", 2);
-  t.has(await correct(1, OCTOBER), { code: "CONFLICT" });
 
-  world.level = 16;
+  world.level = NEWEST_LEVEL;
   world.configured("INV", { gapPolicy: "reuse" });
   await end("release", 3, 4);
   t.equal(await draw(MONDAY, TUESDAY), "CONFLICT N3", "a number that was released before the upgrade still blocks");
@@ -158,7 +158,7 @@ t.test("a series remembers 62 dates from level 17, and those that it forgot befo
     const { world, draw, end } = await chronological(t, { gapPolicy: "reuse" }, level);
     const dates = Array.from({ length }, (_, day) => addDays("2026-09-01", day));
     await draw(...dates);
-    world.level = 17;
+    world.level = NEWEST_LEVEL;
     await world.restart();
     await end("release", ...dates.map((_, place) => place + 1));
     return draw("2026-08-31");

@@ -141,7 +141,7 @@ t.test("in a chronological series, a later date waits until the earlier date's d
 
 t.test("in a chronological sequence, a list whose dates go back within a series draws nothing", async (t) => {
   const { post, number, drawn } = await startServer(t);
-  await post("/sequences/INV", { ...CHRONOLOGICAL, per_tenant: true });
+  await post("/sequences/INV", { ...CHRONOLOGICAL, per_tenant: true, tenant_required: false });
   const error = { field: "documents.2.document_date", message: /2026-11-\d\d or later, the date of documents.0/ };
   for (const prefix of ["INV", "acme:INV"]) {
     for (const first of ["2026-11-19 A", " A"]) {

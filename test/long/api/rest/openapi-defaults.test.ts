@@ -102,7 +102,7 @@ t.test("an imported entry is one number, dated on its latest possible day", asyn
 
 t.test("list endpoints return 100 entries per page by default", async (t) => {
   const { send } = await startServer(t);
-  await send("sequences/P", { per_tenant: true });
+  await send("sequences/P", { per_tenant: true, tenant_required: false });
   for (let tenant = 0; tenant <= 100; tenant++) {
     await send("reservations", { prefix: `t${tenant}:P`, ttl_seconds: 60 });
   }

@@ -2,6 +2,7 @@ import { Metadata } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import type { Backend } from "../../../../src/api/backend.js";
 import { ResetCounterRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { ExportCheck } from "../../../../src/verify/export.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
@@ -256,18 +257,6 @@ t.test("the advice for an import after an early draw works with the profile gapl
   t.equal(await next(), 4);
 });
 
-t.test("level 14 warns and has no reset keys, and its resets count after the upgrade", async (t) => {
-  const { world, define } = await start(t, 14);
-  const [early, late] = [await define("EARLY"), await define("LATE")];
-  for (const { reset } of [early, late]) await reset(4710);
-  t.match(await early.set(YEARLY), { notice: /stands at 4710, but new counters won't continue from there/ });
-  t.equal(await early.next(), 1);
-  t.has(await early.reset(50, { reset_key: "k" }), { code: "VALIDATION_ERROR", errors: [{ field: "reset_key" }] });
-  world.level = 15;
-  await late.set(YEARLY);
-  t.equal(await late.next(), 4711);
-});
-
 t.test("a reset with a key takes effect once", async (t) => {
   const { world, backend, app, define } = await start(t);
   const { set, reset, next } = await define("A");
@@ -303,3 +292,16 @@ t.test("a reset with a key takes effect once", async (t) => {
   await reset(9, { reset_key: "k" });
   t.equal(await next(), 10, "a deleted sequence's keys are free again");
 });
+
+t.test(
+  "a reset from level 14 is carried over by a change after the upgrade, but wasn't by one before it",
+  async (t) => {
+    const { world, define } = await start(t, 14);
+    const [early, late] = [await define("EARLY"), await define("LATE")];
+    for (const { reset } of [early, late]) await reset(4710);
+    world.configured("EARLY", { resetRule: "yearly" });
+    world.level = NEWEST_LEVEL;
+    await late.set(YEARLY);
+    t.same([await early.next(), await late.next()], [1, 4711]);
+  },
+);

@@ -87,12 +87,6 @@ t.test("over gRPC, an absent list keeps the ranges and an empty one removes them
   t.equal((await update({ ranges: { items: [] } }))?.ranges, undefined);
 });
 
-t.test("an empty list of ranges is accepted even below level 12, which introduced ranges", async (t) => {
-  const { world, send } = await serve(t);
-  world.level = 11;
-  t.match(await send("/config/FE", { ranges: [] }), { version: 1 });
-});
-
 t.test("a sequences file lists ranges, and an error in one names the list's line", async (t) => {
   const file = (range: string) => `sequences:\n  FE:\n    padding_length: 3\n    ranges:\n      - ${range}\n`;
   const [sequence] = parseSequences(file("{ start: 501, maximum: 600, valid_until: 2027-06-30 }")).sequences;
@@ -165,7 +159,7 @@ t.test(
     const { world, send } = await serve(t);
     const { level } = world;
     world.level = 11;
-    await send("/config/OLD", { format_template: "{SITE}-{SEQ}", scope: "site" });
+    world.configured("OLD", { template: "{SITE}-{SEQ}", scope: "site" });
     for (const [number, end] of [
       ["HQ-1", "HQ-50"],
       ["HQ-2", "HQ-99999"],

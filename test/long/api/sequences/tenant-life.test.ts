@@ -6,7 +6,6 @@ import { budgetKey } from "../../../../src/api/auth/rate-limit-key.js";
 import { DrawMetrics } from "../../../../src/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../../src/api/observability/measured-backend.js";
 import { watchTenants } from "../../../../src/node/tasks/warnings.js";
-import { levelOf } from "../../../../src/sequence/command.js";
 import { tenantFindings } from "../../../../src/sequence/tenant-typos.js";
 import { startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
@@ -118,12 +117,15 @@ t.test("adding a tenant copies every shared definition, and is safe to rerun", a
   t.match(await post("/tenants/acme"), { created: [] });
   t.match(await next("acme:INV"), { full_number: "INV2026-0002" });
   await callRest("DELETE", "/sequences/acme:INV?force=true&reason=left");
-  t.match(await post("/tenants/acme"), { created: ["acme:INV"], restarted: ["acme:INV"] });
+  t.match(await post("/tenants/acme", { restart_deleted: true }), { created: ["acme:INV"], restarted: ["acme:INV"] });
   t.match(await post("/tenants/a:b"), { errors: [{ field: "tenant" }] });
   // Adding a tenant uses `onlyCopy`, which creates a sequence only from a shared definition.
   t.match(world.refused(configure("acme:PLAIN", {}, { onlyCopy: true })), { code: "NOT_FOUND" });
   const { callRest: empty } = await startServerWithKeys(t);
-  t.match((await empty("POST", "/tenants/acme", {})).body, { code: "NOT_FOUND", detail: /set per_tenant/ });
+  t.match((await empty("POST", "/tenants/acme", {})).body, {
+    code: "NOT_FOUND",
+    detail: /define a sequence with per_tenant/,
+  });
 });
 
 t.test("an operator can add a tenant unless its key is restricted, but can't suspend one", async (t) => {
@@ -143,30 +145,26 @@ t.test("an operator can add a tenant unless its key is restricted, but can't sus
     t.match(await post(`/tenants/a/${action}`, WHY, key), { code: "FORBIDDEN" });
 });
 
-t.test(
-  "adding a tenant recreates a deleted sequence only with restart_deleted, which REST assumes for administrators",
-  async (t) => {
-    const { post, get, make, next, callRest, world } = await withShared(t);
-    const key = await make("billing", "operator");
-    await next("a:INV");
-    await callRest("DELETE", "/sequences/a:INV?force=true&reason=left");
-    const refusal = { code: "CONFLICT", detail: /a:INV was deleted/, errors: [{ field: "restart_deleted" }] };
-    t.match(await post("/tenants/a", {}, key), refusal);
-    t.match(await post("/tenants/a", { restart_deleted: false }), refusal);
-    t.match(await get("/sequences/a:CN"), { code: "NOT_FOUND" }, "nothing is created");
-    // The command that adding a tenant proposes. `keepsDeleted` forbids it to recreate a deleted sequence.
-    const command = configure(
-      "a:INV",
-      {},
-      { ifAbsent: true, onlyCopy: true, keepsDeleted: true, provenance: { ...NOBODY, principal: "billing" } },
-    );
-    t.match(world.refused(command), { code: "CONFLICT" }, "apply checks it too");
-    // Level 11 introduced `keepsDeleted`, so the command must not be sent to a cluster below that level.
-    t.equal(levelOf(command), 11);
-    t.match(await post("/tenants/a", { restart_deleted: true }, key), { restarted: ["a:INV"] });
-    t.match(await post("/tenants/a", {}, key), { existing: ["a:CN", "a:INV"] });
-  },
-);
+t.test("adding a tenant recreates a deleted sequence only with restart_deleted, whoever asks", async (t) => {
+  const { post, get, make, next, callRest, world } = await withShared(t);
+  const key = await make("billing", "operator");
+  await next("a:INV");
+  await callRest("DELETE", "/sequences/a:INV?force=true&reason=left");
+  const refusal = { code: "CONFLICT", detail: /a:INV was deleted/, errors: [{ field: "restart_deleted" }] };
+  t.match(await post("/tenants/a", {}, key), refusal);
+  t.match(await post("/tenants/a", {}), refusal, "an administrator must ask for it too");
+  t.match(await post("/tenants/a", { restart_deleted: false }), refusal);
+  t.match(await get("/sequences/a:CN"), { code: "NOT_FOUND" }, "nothing is created");
+  // The command that adding a tenant proposes. `keepsDeleted` forbids it to recreate a deleted sequence.
+  const command = configure(
+    "a:INV",
+    {},
+    { ifAbsent: true, onlyCopy: true, keepsDeleted: true, provenance: { ...NOBODY, principal: "billing" } },
+  );
+  t.match(world.refused(command), { code: "CONFLICT" }, "apply checks it too");
+  t.match(await post("/tenants/a", { restart_deleted: true }, key), { restarted: ["a:INV"] });
+  t.match(await post("/tenants/a", {}, key), { existing: ["a:CN", "a:INV"] });
+});
 
 t.test("suspending an id without sequences returns a warning", async (t) => {
   const { post, next } = await withShared(t);
@@ -275,27 +273,9 @@ t.test("reading a definition with or_shared says whether the tenant's sequence w
   await post("/tenants/gone");
   await callRest("DELETE", "/sequences/gone:INV?reason=left");
   t.same([await wasDeleted("gone:INV"), await wasDeleted("new:INV")], [true, undefined]);
-  await post("/tenants/gone");
+  await post("/tenants/gone", { restart_deleted: true });
   t.equal(await wasDeleted("gone:INV"), undefined);
 });
-
-t.test(
-  "suspending and adding tenants, tenant_required, and changes before a tenant's first draw need level 10",
-  async (t) => {
-    const { world, post, get } = await withShared(t);
-    const commands = [
-      suspend("acme"),
-      configure("INV", { tenantRequired: true }),
-      configure("acme:INV", {}, { onlyCopy: true }),
-      importing("acme:INV", 1, { sharedVersion: 1 }),
-    ];
-    t.same(commands.map(levelOf), [10, 10, 10, 10]);
-    world.level = 9;
-    t.match(await post("/tenants/acme/suspend", WHY), { code: "NOT_EXECUTED", detail: /upgrade all members/ });
-    t.match(await post("/reset/acme:INV", { new_value: 5, ...WHY }), { code: "NOT_FOUND" });
-    t.match(await get("/preview/acme:INV"), { code: "NOT_FOUND" });
-  },
-);
 
 t.test("tenants are listed in pages, and a restricted key sees only its own", async (t) => {
   const { world, get, tenants, make } = await withShared(t);

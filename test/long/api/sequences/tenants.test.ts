@@ -6,7 +6,6 @@ import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { DrawMetrics } from "../../../../src/api/observability/draw-metrics.js";
 import { watchDraws } from "../../../../src/node/tasks/warnings.js";
-import { levelOf } from "../../../../src/sequence/command.js";
 import { typosAmong } from "../../../../src/sequence/prefix-typos.js";
 import { fileStem, intersect, selects } from "../../../../src/sequence/tenants.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
@@ -75,7 +74,7 @@ t.test(
   async (t) => {
     const { next, world } = await withTenants(t);
     world.configured("CRN", { template: "C-{SEQ:4}" });
-    t.match(await next("acme:CRN"), { code: "NOT_FOUND", detail: /set per_tenant on CRN/ });
+    t.match(await next("acme:CRN"), { code: "NOT_FOUND", detail: /set per_tenant and tenant_required on CRN/ });
     t.match(await next("acme:inv"), { code: "NOT_FOUND", detail: /case-sensitive/ });
     t.match(await next("acme:OWN"), { full_number: "OWN000001" });
     t.match(await next("acme:own"), { code: "NOT_FOUND", detail: /acme:OWN/ });
@@ -83,8 +82,7 @@ t.test(
   },
 );
 
-t.test("tenants require feature level 9", async (t) => {
-  t.equal(levelOf(draw("acme:INV")), 9);
+t.test("below level 9, apply rejects a prefix with a tenant", async (t) => {
   const world = new NumberingWorld();
   world.level = 8;
   t.match(world.refused(draw("acme:INV")), { code: "VALIDATION_ERROR", field: "prefix" });

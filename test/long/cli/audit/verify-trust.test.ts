@@ -64,17 +64,18 @@ t.test("verify doesn't call an altered file signed", async (t) => {
   t.notMatch(output, "Signed with");
 });
 
-t.test("--key vouches for nothing in an unsigned file, also among signed ones", async (t) => {
+t.test("an unsigned file fails with --key, also among signed ones", async (t) => {
   const { key, report, otherExport } = await auditFiles(t);
-  const unsigned = { valid: true, signing_keys: [], key_given: true, key_vouched: false };
-  t.has(await verify(otherExport, "--key", key), { code: 0, ...unsigned });
+  const unsigned = { valid: false, signing_keys: [], key_given: true, key_vouched: false };
+  t.has(await verify(otherExport, "--key", key), { code: 4, ...unsigned });
+  t.has(await verify(otherExport), { code: 0, valid: true });
   t.match(await table(otherExport, "--key", key), "--key vouched for nothing");
   t.notMatch(await table(otherExport), "--key");
 
   const both = [report, otherExport, "--key", key];
   const files = [{ key_vouched: true }, unsigned];
-  t.has(await verify(...both), { code: 0, signing_keys: [key], key_given: true, key_vouched: false, files });
-  t.match(await table(...both), /All 2 files are valid\.\n--key vouched for nothing in 1 of them: .*CN\.ndjson\n$/);
+  t.has(await verify(...both), { code: 4, signing_keys: [key], key_given: true, key_vouched: false, files });
+  t.match(await table(...both), /1 of 2 files failed: .*CN\.ndjson\n$/);
   t.match(await table(report, otherExport), /All 2 files are valid\.\nNo --key was given/);
   t.has(await verify(report, report, "--key", key), { key_vouched: true });
   const unreadable = { code: 2, key_vouched: false, files: [{ key_vouched: true }, { key_vouched: false }] };
@@ -106,7 +107,6 @@ const ENCODINGS: Readonly<Record<string, (text: string) => Buffer>> = {
   "UTF-8 with a byte order mark": (text) => Buffer.from(`\ufeff${text}`),
   "UTF-16": (text) => utf16(`\ufeff${text}`),
   "big-endian UTF-16": (text) => utf16(`\ufeff${text}`).swap16(),
-  "UTF-16 without a byte order mark": utf16,
 };
 
 t.test("verify reads files that were saved on Windows like the originals", async (t) => {
@@ -128,6 +128,15 @@ t.test("verify reads files that were saved on Windows like the originals", async
     const truncated = save("saved", resaved(report).subarray(0, -101));
     t.match(await folio(["verify", truncated]), { code: 4, stderr: /edited or truncated/ }, name);
   }
+});
+
+t.test("verify names the cause if a file is UTF-16 without a byte order mark", async (t) => {
+  const { save, report, exported, checkpoint } = await auditFiles(t);
+  const unmarked = (path: string) => save("unmarked", utf16(readFileSync(path, "utf8")));
+  const failure = { code: 2, stderr: /UTF-16 with a byte order mark/ };
+  t.match(await folio(["verify", unmarked(exported)]), failure);
+  t.match(await folio(["verify", unmarked(report)]), failure);
+  t.match(await folio(["verify", exported, "--checkpoint", unmarked(checkpoint)]), failure);
 });
 
 t.test("a text is decoded the same way wherever its chunks end", async (t) => {

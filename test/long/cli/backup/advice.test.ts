@@ -7,6 +7,7 @@ import { shellWord } from "../../../../src/lib/shell-word.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { commandEnvironment } from "../../../cli/harness/in-process.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
+import { endPause } from "../../../cluster/harness/pause.js";
 import { fetch, once, until } from "../../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 
@@ -50,9 +51,15 @@ async function machine(t: Test) {
       });
       return Number(/(\d+)"\]/.exec(await response.text())?.[1]);
     };
-    return { ended, stop, url, get, draw, log: () => output };
+    /** Checks that the restored node is paused, and ends that with the key that its command has passed on. */
+    const resume = async () => {
+      await until(async () => (await get("/ready")).includes('"ready":true'));
+      t.match(await get("/api/v1/next/INV"), "Draws are paused");
+      await endPause(url);
+    };
+    return { ended, stop, url, get, draw, resume, log: () => output };
   };
-  const start = () => paste("folio node", 1, { DATA_DIR: dataDir, BACKUP_TO: archive });
+  const start = () => paste("folio node", 1, { DATA_DIR: dataDir, AUTO_CREATE: "true", BACKUP_TO: archive });
   const drawAndStop = async (node: ReturnType<typeof paste>, count: number) => {
     const last = await node.draw(count);
     await node.stop();
@@ -89,6 +96,7 @@ t.test("the printed commands restore a lost disk and resume archiving, twice in 
     t.equal(restored.code, 0, restored.output);
     commands = startCommands(restored.output);
     const node = paste(commands.start);
+    await node.resume();
     t.ok((await node.draw()) > last, `no number repeats after the ${time} restore`);
     // Draw more numbers than the next restore's safety distance. If they weren't archived, they would be issued again.
     last = await drawAndStop(node, 1000);
@@ -155,7 +163,9 @@ t.test(
     const { msg, message = msg } = JSON.parse(output.split("\n").find((line) => line.includes("folio restore")) ?? "");
     const restored = await paste(`${/`(folio restore .*?)`/.exec(message)?.[1]} -o table`).ended;
     t.equal(restored.code, 0, restored.output);
-    t.ok((await paste(startCommands(restored.output).start).draw()) > 155);
+    const started = paste(startCommands(restored.output).start);
+    await started.resume();
+    t.ok((await started.draw()) > 155);
   },
 );
 
@@ -163,7 +173,9 @@ t.test("a recovery's start command keeps BACKUP_TO", async (t) => {
   const { archive, dataDir, paste, start, drawAndStop } = await machine(t);
   await drawAndStop(start(), 5);
   const words = ["recover", "--new-cluster", "--data-dir", dataDir, "--node-id", "1", "--yes", "-o", "table"];
-  const node = paste(startCommands((await folio(words, { BACKUP_TO: archive })).stdout).start);
+  const node = paste(
+    startCommands((await folio([...words, "--safety-distance", "0"], { BACKUP_TO: archive })).stdout).start,
+  );
   t.equal(await node.draw(), 6);
   t.match(await node.get("/api/v1/cluster"), '"archive":{');
 });

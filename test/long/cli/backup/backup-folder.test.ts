@@ -100,7 +100,7 @@ t.test("restore picks a folder's newest backup, but fails if the backups are fro
   t.equal(readdirSync(folder).length, 2);
   // The restore must work without a usable temporary folder, as in a container with a read-only root file system.
   process.env["TMPDIR"] = join(folder, "missing");
-  const restored = await restore();
+  const restored = await restore("--safety-distance", "0");
   t.equal(restored.code, 0, restored.stderr);
   t.has(JSON.parse(restored.stdout), { backup: { file } });
 

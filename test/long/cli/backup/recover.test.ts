@@ -6,7 +6,7 @@ import { writeLog } from "../../../../src/raft/offline/stores.js";
 import { survey } from "../../../../src/raft/offline/survey.js";
 import { allMachines } from "../../../../src/recovery/state-machines.js";
 import { folio } from "../../../cli/harness/command-line.js";
-import { createDataDir, draw, soloNode } from "../../../cli/harness/single-node.js";
+import { createDataDir, draw, endSkipping, soloNode } from "../../../cli/harness/single-node.js";
 import { folioProcess } from "../../../cli/harness/subprocess.js";
 
 /** Environment variables that make a command kill itself with SIGKILL after this many LevelDB batch writes. */
@@ -24,7 +24,11 @@ t.test(
     const asked = await folio(["recover", "--new-cluster", ...place]);
     t.equal(asked.code, 2, "without a terminal, --yes is required");
     t.match(asked.stderr, /log ends at entry \d+ of term 1/);
-    t.match(asked.stderr, /nothing was changed: pass --yes to confirm/);
+    t.match(asked.stderr, /nothing was changed: pass --yes to confirm.*, and add --safety-distance/);
+    t.match(await folio(["recover", "--new-cluster", "--yes", ...place]), {
+      code: 2,
+      stderr: /What may be lost:.*nothing was changed: add --safety-distance/s,
+    });
     const before = await soloNode(dataDir);
     t.same(await draw(before.node, "SG", 1), [5], "the old cluster is unchanged");
     const { clusterId } = before.node.backend.cluster();
@@ -36,10 +40,12 @@ t.test(
     t.match(done.stdout, /SG +│ +│ +│ skipped +│ 6 +│ 15/);
     t.match(done.stdout, "JOIN=127.0.0.1:");
     const after = await soloNode(dataDir);
+    await t.rejects(draw(after.node, "SG", 1), /Draws are paused/);
+    await endSkipping(after.node);
     t.same(await draw(after.node, "SG", 1), [16]);
     t.not(after.node.backend.cluster().clusterId, clusterId);
     await after.node.stop(1000);
-    const again = ["recover", "--new-cluster", "--yes", ...place];
+    const again = ["recover", "--new-cluster", "--yes", ...place, "--safety-distance", "0"];
     const fields = Object.keys(JSON.parse((await folio([...again, "-o", "json"])).stdout));
     t.same(
       fields.filter((field) => field.endsWith("_command")),
@@ -73,6 +79,7 @@ t.test(
       /resuming an interrupted run.*skips 10 .*larger of that run's safety distance \(10\) and this run's \(3\)/,
     );
     const { node } = await soloNode(dataDir);
+    await endSkipping(node);
     const [next = 0] = await draw(node, "SG", 1);
     t.ok(next >= 15, `the next counter, ${next}, is above every number that may have been drawn`);
     await node.stop(1000);

@@ -4,8 +4,9 @@ import t, { type Test } from "tap";
 import { RESTORE_RULE } from "../../../../src/lib/restore-rule.js";
 import { shellWord } from "../../../../src/lib/shell-word.js";
 import { folio } from "../../../cli/harness/command-line.js";
-import { backUp, createDataDir, draw, soloNode } from "../../../cli/harness/single-node.js";
+import { backUp, createDataDir, draw, endSkipping, soloNode } from "../../../cli/harness/single-node.js";
 import { folioProcess } from "../../../cli/harness/subprocess.js";
+import { liftPause } from "../../../cluster/harness/pause.js";
 
 /**
  * Creates a backup of a node that has made these draws. @param caller the name of an API key to create, or "" for none
@@ -21,7 +22,7 @@ async function backupOf(t: Test, draws: Readonly<Record<string, number>>, caller
 t.test("restore creates the first node of a new cluster, which continues from where the backup ended", async (t) => {
   const { file, dataDir } = await backupOf(t, { SG: 5, INV: 2 });
   const line = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
-  const { code, stdout, stderr } = await folio(line);
+  const { code, stdout, stderr } = await folio([...line, "--safety-distance", "0"]);
   t.equal(code, 0, stderr);
   const report = JSON.parse(stdout) as {
     readonly cluster_id: string;
@@ -62,6 +63,8 @@ t.test("restore advances every counter by a safety distance, and prints it and t
     /\nThe API keys of erp were revoked\. .*\nTo regain access, choose a new admin key and start the node with ADMIN_API_KEYS=<admin-key>/,
   );
   const { node } = await soloNode(dataDir);
+  await t.rejects(draw(node, "SG", 1), /Draws are paused/);
+  await endSkipping(node);
   t.same(await draw(node, "SG", 1), [106]);
   await node.stop(1000);
 });
@@ -77,9 +80,12 @@ t.test(
     const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
     const [list, records] = [join(folder, "erp.csv"), join(folder, "SG.ndjson")];
     writeFileSync(list, "counter,order\n1,\n2,\n3,\n4,\n5,b5\n14,b14");
-    t.equal((await folio("next SG --document-ref b14 --plain", env)).stdout, "SG000014\n");
+    // A node of an earlier release has drawn before the import.
+    const restorePause = liftPause();
+    t.equal((await folio("next SG --document-ref b14 --plain", env).finally(restorePause)).stdout, "SG000014\n");
     const imported = await folio(["import", "SG", list, "--write", "--reason", "restore"], env);
     t.match(JSON.parse(imported.stdout), { taken_over: 2, repeated: 4 });
+    await endSkipping(node);
     t.equal((await folio("next SG --document-ref b5 --plain", env)).stdout, "SG000005\n");
     t.match(JSON.parse((await folio("gaps SG", env)).stdout), { gaps: [{ first_counter: 6, last_counter: 13 }] });
     await folio(["export", "SG", records], env);
@@ -87,7 +93,7 @@ t.test(
   },
 );
 
-t.test("without a safety distance, a restore or recovery says what the import needs, and that works", async (t) => {
+t.test("a restore or recovery needs a safety distance, and with 0 it says what the import needs", async (t) => {
   const { file, folder, dataDir } = await backupOf(t, { SG: 3 });
   const list = join(folder, "erp.csv");
   writeFileSync(list, "number\nSG000004\nSG000005");
@@ -97,14 +103,16 @@ t.test("without a safety distance, a restore or recovery says what the import ne
   ];
   for (const command of commands) {
     const words = [...command, "--node-id", "1", "-o", "table"];
-    const { stdout } = await folio(words);
+    t.match(await folio(words), { code: 2, stderr: /nothing was changed: add --safety-distance with more than/ });
+    const { stdout } = await folio([...words, "--safety-distance", "0"]);
     t.match(stdout, RESTORE_RULE);
-    t.match(stdout, /nothing will pause, even with PAUSE_AFTER_RESTORE=true/);
-    t.match(stdout, /needs a safety distance of at least 1: .* run this command again with --safety-distance/);
+    t.match(stdout, /nothing will pause/);
+    t.match(stdout, /needs a safety distance of at least 1: .* run this command again with a larger --safety-distance/);
     t.match(await folio([...words, "--safety-distance", "1"]), { code: 0 });
     const { node, restPort } = await soloNode(command.at(-1) ?? "", 1, "admin-key");
     const env = { FOLIO_SERVER: `http://127.0.0.1:${restPort}`, FOLIO_API_KEY: "admin-key" };
     t.match(await folio(["import", "SG", list, "--write", "--reason", "restore"], env), { code: 0 }, command[0] ?? "");
+    await endSkipping(node);
     t.same(await draw(node, "SG", 1), [6]);
     await node.stop(1000);
   }
@@ -115,7 +123,7 @@ t.test("restore rejects a non-empty folder and leaves it unchanged", async (t) =
   const dataDir = join(folder, "old");
   const before = readdirSync(dataDir);
   const line = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "a:1"];
-  const { code, stdout, stderr } = await folio(line);
+  const { code, stdout, stderr } = await folio([...line, "--safety-distance", "10"]);
   t.equal(code, 4);
   t.equal(stdout, "");
   t.match(stderr, /^folio: .*old is not empty: choose an empty or new folder, or add --replace\n$/);
@@ -125,6 +133,7 @@ t.test("restore rejects a non-empty folder and leaves it unchanged", async (t) =
 t.test("a full disk fails the restore, and a retry into the same folder works", async (t) => {
   const { file, folder, dataDir } = await backupOf(t, { SG: 5 });
   const line = ["restore", file, "--data-dir", dataDir, "--node-id", "1", "--address", "127.0.0.1:7070"];
+  line.push("--safety-distance", "10");
   // Limit files to 512 bytes, so that larger writes fail as they would on a full disk.
   const failed = await folioProcess(line, {}, { before: "unset NODE_OPTIONS; ulimit -f 1" });
   t.equal(failed.code, 1, failed.stderr);
@@ -133,10 +142,11 @@ t.test("a full disk fails the restore, and a retry into the same folder works", 
   // The failed restore cleaned up. Imitate one that was killed instead, and left data and its marker file behind.
   cpSync(join(folder, "old"), dataDir, { recursive: true });
   writeFileSync(join(dataDir, "restoring"), "");
-  const { code, stderr } = await folio([...line, "--safety-distance", "10"]);
+  const { code, stderr } = await folio(line);
   t.equal(code, 0, stderr);
   t.match(stderr, /^folio: replacing the partial data that an interrupted `folio restore` left in .*new\n$/);
   const { node } = await soloNode(dataDir);
+  await endSkipping(node);
   t.same(await draw(node, "SG", 1), [16]);
   await node.stop(1000);
 });
@@ -150,7 +160,7 @@ t.test("restore rejects a corrupt or truncated backup before writing anything", 
   for (const bytes of [flipped, sound.subarray(0, -1), Buffer.concat([sound, Buffer.from("x")]), Buffer.alloc(0)]) {
     writeFileSync(damaged, bytes);
     const line = ["restore", damaged, "--data-dir", dataDir, "--node-id", "1", "--address", "a:1"];
-    const { code, stderr } = await folio(line);
+    const { code, stderr } = await folio([...line, "--safety-distance", "10"]);
     t.equal(code, 2);
     t.match(stderr, /^folio: .*damaged\.backup is not a valid backup: [a-z].*(snapshot|file|chunk)/);
     t.notMatch(stderr, /\n {4}at /, "no stack trace is printed");

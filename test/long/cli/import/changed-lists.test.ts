@@ -38,16 +38,23 @@ const CHANGES = fc.record({
   areClonesLast: fc.boolean(),
   column: fc.constantFrom("id", "uuid", "invoice_id", "pk", "Reference", "document_ref"),
   period: fc.constantFrom("", "", "2026", ...MONTHS),
+  isPartial: fc.boolean(),
 });
 
 t.test("reconcile reports each removed, cloned or redated row, or names its series as not compared", async (t) => {
   const { file, runPlain, define, post } = await importFixture(t);
-  await define("A", "{PREFIX}{YYYY}-{MM}-{SITE}-{SEQ}", { reset_rule: "monthly", scope: "site", per_tenant: true });
+  await define("A", "{PREFIX}{YYYY}-{MM}-{SITE}-{SEQ}", {
+    reset_rule: "monthly",
+    scope: "site",
+    per_tenant: true,
+    tenant_required: false,
+  });
   for (const { tenant, site, date, id } of ROWS) {
     await post("next", { prefix: `${tenant}:A`, site, document_date: date, document_ref: id });
   }
   const seen = new Set<string>();
-  const property = fc.asyncProperty(CHANGES, async ({ losses, cloned, redated, areClonesLast, column, period }) => {
+  const property = fc.asyncProperty(CHANGES, async (changes) => {
+    const { losses, cloned, redated, areClonesLast, column, period, isPartial } = changes;
     const kept = ROWS.filter((row) => !losses.some(([like, fields]) => fields.every((by) => row[by] === like[by])));
     fc.pre(kept.length > 0);
     const line = (row: Row, id = row.id) =>
@@ -58,11 +65,11 @@ t.test("reconcile reports each removed, cloned or redated row, or names its seri
       : kept.flatMap((row) => [line(row), ...clone(row)]);
     const path = file([`${column},Company,Number,Date,Total`, ...lines].join("\n"));
     const options = ["--tenant-column", "Company", "-o", "json", ...(period ? ["--period", period] : [])];
-    const { code, stdout } = await runPlain("reconcile", "*:A", path, ...options);
+    const { code, stdout } = await runPlain("reconcile", "*:A", path, ...options, ...(isPartial ? ["--partial"] : []));
     const report: Report = JSON.parse(stdout);
 
     const expected = ROWS.flatMap((row) => {
-      if (!kept.includes(row)) return outcomeOfLoss(row, kept, period);
+      if (!kept.includes(row)) return outcomeOfLoss(row, kept, period, period !== "" && !isPartial);
       const kinds = [cloned.includes(row) && "twice", redated.includes(row) && "date"].filter(Boolean);
       return kinds.map((kind) => `${kind} ${row.tenant}:A ${row.number}`);
     });
@@ -84,10 +91,18 @@ t.test("reconcile reports each removed, cloned or redated row, or names its seri
 });
 
 /**
- * What reconcile should say about a row that was removed from the list. It is "absent" if the list still covers its
- * month and site. Otherwise its whole series or tenant is named as not compared.
+ * The finding that reconcile should report for a row that was removed from the list. It is "absent" if the list
+ * should still have its month and site. Otherwise its whole series or tenant is named as not compared.
  */
-function outcomeOfLoss({ tenant, month, site, number }: Row, kept: readonly Row[], period: string): string {
+function outcomeOfLoss(
+  { tenant, month, site, number }: Row,
+  kept: readonly Row[],
+  period: string,
+  isComplete: boolean,
+): string {
+  if (isComplete) {
+    return month.startsWith(period) ? `absent ${tenant}:A ${number}` : `series ${tenant}:A ${month} site=${site}`;
+  }
   const tenantRows = kept.filter((row) => row.tenant === tenant);
   if (tenantRows.length === 0) return `tenant ${tenant}`;
   const isBetween = tenantRows.some((row) => row.month <= month) && tenantRows.some((row) => row.month >= month);

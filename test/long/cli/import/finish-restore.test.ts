@@ -52,7 +52,7 @@ t.test("a year, sequence, tenant or site that is in no list keeps the skipping g
   });
   t.equal(await isSkipping(), true);
   const result = await finish([...incomplete, invoice(4)], "--yes", "--except", "*,globex:*");
-  t.match(result, ENDED);
+  t.match(result, { code: 0, stdout: /5 numbers weren't checked\. The skipping has ended\.\n$/ });
   t.match(result.stdout, "Imported: 1.", "the rows of an excepted sequence are imported");
   t.match(await finish([], "--except", "acme:"), { code: 2, stderr: "expected sequences or patterns" });
 });

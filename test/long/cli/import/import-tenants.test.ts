@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { WRITE } from "../../../cli/harness/import-fixture.js";
@@ -100,7 +100,7 @@ t.test("a tenant's failure names its line, and doesn't stop the others", async (
   t.same(outcomes(await script(["import", "*:INV", both, ...SPLIT, ...WRITE])), ["k1:INV done", "K1:INV done"]);
 });
 
-t.test("an import or a reset doesn't create a sequence for a misspelt tenant", async (t) => {
+t.test("no command creates a sequence for a misspelt tenant", async (t) => {
   const { script, list, world, nextNumbers } = await office(t);
   world.number("acme:CN");
   const before = await nextNumbers();
@@ -112,6 +112,9 @@ t.test("an import or a reset doesn't create a sequence for a misspelt tenant", a
   const misspelt = { code: 3, stderr: /existing tenant acme: .*folio tenants add Acme/ };
   t.match(await script(["import", "Acme:INV", file, ...WRITE]), misspelt);
   t.match(await script("reset Acme:INV 500 --reason old"), misspelt);
+  t.match(await script("config set Acme:INV --description typo"), misspelt);
+  t.match(await script("periods close Acme:INV 2025 --reason done"), misspelt);
+  t.match(await script(["close", "Acme:INV", "2025", "--yes", "--folder", dirname(file)]), misspelt);
   t.match(await script("reset null:INV 500 --reason old"), { code: 3, stderr: /looks like a missing value/ });
   t.same(await nextNumbers(), before);
 

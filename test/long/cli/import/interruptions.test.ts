@@ -1,6 +1,4 @@
 import t from "tap";
-import { FolioError } from "../../../../src/client/error.js";
-import { withLastNumbers } from "../../../../src/client/rest/last-numbers.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { WRITE } from "../../../cli/harness/import-fixture.js";
 import { CUT_OFF, LONG_DEADLINE } from "../../../cli/harness/interrupted-import.js";
@@ -44,21 +42,4 @@ t.test("numbers whose response was lost count as imported", async (t) => {
   });
   const { stdout } = await script(["import", "acme:INV", list("Number", numberAt(1)), ...WRITE, "-o", "table"]);
   t.match(stdout, /^1 numbers were imported\.$/m);
-});
-
-// `last_numbers` tells the node where the list ends in each series, so that draws during the import skip past it.
-t.test("an import resends its call without last_numbers if an older node rejects that field", async (t) => {
-  const { callRest } = await tenantOffice(t);
-  const { body } = await callRest("POST", "/import/acme:INV", {
-    numbers: [{ full_number: "X" }],
-    reason: "a",
-    unknown: 1,
-  });
-  const answers = (detail: string) => async (fields: object) => {
-    if ("last_numbers" in fields) throw new FolioError("VALIDATION_ERROR", detail);
-    return "imported";
-  };
-  const unknownField = String(body["detail"]).replace("unknown", "last_numbers");
-  t.equal(await withLastNumbers(["X"], answers(unknownField)), "imported");
-  await t.rejects(withLastNumbers(["X"], answers("last_numbers/0 must be a number in the format of INV")));
 });

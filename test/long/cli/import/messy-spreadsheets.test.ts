@@ -2,7 +2,7 @@ import { join } from "node:path";
 import t from "tap";
 import { readProductList } from "../../../../src/shop/lists/product-list.js";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
-import { workbook } from "../../../imports/number-lists/workbook.js";
+import { workbook } from "../../../lists/number-lists/workbook.js";
 
 t.test("importing messy spreadsheets", async (t) => {
   const { world, folder, file, run, define, imported, voided } = await importFixture(t);

@@ -37,7 +37,7 @@ t.test("each series is judged by its own counter, and other sequences' numbers d
   t.has(await write("Y", "Y-A-2021-0050\ny-A-2020-9"), { code: 0 });
   for (const miss of ["y-A-2020-10", "Y/B/2021/1"]) t.match(await write("Y", `Y-A-2021-0050\n${miss}`), stopped);
 
-  await define("N", "N-{SEQ:4}", { per_tenant: true });
+  await define("N", "N-{SEQ:4}", { per_tenant: true, tenant_required: false });
   for (const text of ["n-0009\nN-0001", "From,To\nN-0001,N-0002\nN-0002,n-0009"])
     t.match(await write("N", text), stopped);
   t.match(await write("*:N", "Co,No\nacme,N-0001\nacme,N/0002", "--tenant-column", "Co"), stopped);
@@ -90,7 +90,7 @@ t.test("a span of years is neither imported nor a near miss", async (t) => {
 
 t.test("a number with another format's dash is left to that format", async (t) => {
   const { define, file, run, imported, world } = await importFixture(t);
-  await define("N", "N-{SEQ:4}", { per_tenant: true });
+  await define("N", "N-{SEQ:4}", { per_tenant: true, tenant_required: false });
   await define("TWIN", "N–{SEQ:4}");
   const list = file("Number\nN-0001\nN\u20100002\nN–0007\n");
   t.match(await run("import", "N", list, ...WRITE), { code: 2, stderr: /1 number doesn't belong/ });
@@ -121,7 +121,7 @@ t.test("a comparison fails if it saw only near misses, and names the cause", asy
     ["A", "Inv-{SEQ:4}", "INV-0001"],
     ["B", "RE  {SEQ:4}", "RE 0001"],
   ] as const) {
-    await define(prefix, template, { per_tenant: true });
+    await define(prefix, template, { per_tenant: true, tenant_required: false });
     world.number(prefix);
     const list = file(`Invoice no.\n${text}\nCN-7\n`);
     const { code, stdout } = await run("reconcile", prefix, list, SKIP);

@@ -4,7 +4,7 @@ import t from "tap";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { startTestServer } from "../../../api/harness/rest.js";
 import { folio } from "../../../cli/harness/command-line.js";
-import { workbook } from "../../../imports/number-lists/workbook.js";
+import { workbook } from "../../../lists/number-lists/workbook.js";
 
 t.test("reconcile accepts a list that matches the issued numbers, and reports each difference", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });

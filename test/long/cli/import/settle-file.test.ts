@@ -7,7 +7,7 @@ import { Problem } from "../../../../src/api/schema/problem.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { folio } from "../../../cli/harness/command-line.js";
-import { workbook } from "../../../imports/number-lists/workbook.js";
+import { workbook } from "../../../lists/number-lists/workbook.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 /** A node whose sequence INV has issued INV-1 to INV-5 for the documents order-1 to order-5. */

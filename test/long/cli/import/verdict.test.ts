@@ -2,10 +2,10 @@ import { equal, match, ok } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import t, { type Test } from "tap";
-import { readNumberList } from "../../../../src/imports/number-lists/number-list.js";
-import { Tally } from "../../../../src/imports/tally.js";
+import { readNumberList } from "../../../../src/lists/number-lists/number-list.js";
+import { Tally } from "../../../../src/lists/tally.js";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
-import { workbook } from "../../../imports/number-lists/workbook.js";
+import { workbook } from "../../../lists/number-lists/workbook.js";
 
 const COUNTERS = Array.from({ length: 10 }, (_, index) => index + 1);
 const lastLine = ({ stdout }: { readonly stdout: string }) => stdout.trimEnd().split("\n").at(-1) ?? "";
@@ -191,7 +191,7 @@ t.test("the summaries of import and reconcile count every row, and say what was 
 
 t.test("the summary for several tenants counts all rows, including those of a tenant that failed", async (t) => {
   const { run, runPlain, file, define } = await importFixture(t);
-  await define("T", "{PREFIX}-{SEQ}", { per_tenant: true });
+  await define("T", "{PREFIX}-{SEQ}", { per_tenant: true, tenant_required: false });
   const rows = ["Company,Number", "a,T-1", "a,CN-1", "b,T-1", ",Total"];
   const list = (...more: string[]) => ["*:T", file([...rows, ...more].join("\n")), "--tenant-column", "Company"];
   t.match(await run("import", ...list(), "--skip-others", ...WRITE), {
@@ -238,7 +238,7 @@ t.test("an old invoice dated outside its period gets the nearest usable day, and
   t.match(await importInto("E", "2025-002,2024-12-31"), { last: "E-2025-002 2025-02-01" });
   await yearly("V", { valid_from: "2025-03-10" });
   t.match(await importInto("V", "2025-001,2024-12-31"), { last: "V-2025-001 2025-03-10" });
-  const ahead = await run("import", "E", file("Number,Date\nE-2099-001,2098-12-31"));
+  const ahead = await run("import", "E", file("Number,Date\nE-2070-001,2069-12-31"));
   t.match(ahead.stdout, /outside the number's period: lines 2 are assigned to/, "no day in the future is chosen");
 });
 

@@ -10,8 +10,9 @@ const SALES = `DROP TABLE IF EXISTS sales CASCADE; CREATE TABLE sales (
   "invoiceNo" text, issued_at timestamp DEFAULT now(), day date, updated_at timestamptz DEFAULT '2020-01-01')`;
 const COLUMNS = "id=uuid,number=invoiceNo,final_at=issued_at,dated=day,site=";
 
+/** guard-command.test.ts has these options with a guard. */
 function numberSales(books: Books, ...options: readonly string[]) {
-  return books.command("number-rows", "sales", "--once", ...options);
+  return books.command("number-rows", "sales", "--once", "--unguarded", ...options);
 }
 
 test("--columns maps the roles, and leaves the other columns alone", async (t, books) => {

@@ -1,7 +1,17 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
+import { PAUSE, refusalFields } from "../../../../src/api/schema/next-refusal.js";
+import type { Api } from "../../../../src/api-calls/calls.js";
+import { byName } from "../../../../src/cli/base/connection.js";
+import { FolioRestClient } from "../../../../src/client/rest/client.js";
+import { Database } from "../../../../src/number-rows/database.js";
+import { readDatabaseSettings } from "../../../../src/number-rows/database-settings.js";
+import { dryRun as checkTable } from "../../../../src/number-rows/dry-run.js";
+import { folio } from "../../../cli/harness/command-line.js";
 import { commitMany, tableTests } from "../../../cli/number-rows/harness.js";
+import { ADMIN_KEY } from "../../../cluster/harness/real-cluster.js";
+import { WAIT_MS } from "../../../cluster/harness/wait.js";
 import { type Books, FORMAT } from "../../../docs/afterwards/books.js";
 import { yearsAgo } from "../../../support/clock.js";
 
@@ -14,7 +24,7 @@ async function dryRun(books: Books, table = "invoices", ...options: readonly str
 }
 
 test("it counts each prefix's waiting rows, and draws and writes nothing", async (t, books) => {
-  await books.folio.updateConfig("EACH", { ...FORMAT, perTenant: true });
+  await books.folio.updateConfig("EACH", { ...FORMAT, perTenant: true, tenantRequired: false });
   await books.db.query(`CREATE TABLE changes (at timestamptz);
     CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO changes VALUES (now()); RETURN NULL; END $$;
     CREATE TRIGGER note AFTER UPDATE ON invoices EXECUTE FUNCTION note();
@@ -33,6 +43,48 @@ test("it counts each prefix's waiting rows, and draws and writes nothing", async
   t.has((await dryRun(books)).sequences, sequences, "it created no sequence");
   t.equal(await books.folio.find("INV", String(ids[0])), undefined);
   t.same((await books.db.query("SELECT FROM changes UNION ALL SELECT FROM invoices WHERE number <> ''")).rows, []);
+});
+
+test("it fails while a waiting row lacks its tenant, or that tenant was never added", async (t, books) => {
+  await books.folio.updateConfig("SHARED", { ...FORMAT, perTenant: true });
+  await books.commit("acme:SHARED");
+  const { stdout: key } = await books.command(
+    "keys",
+    "create",
+    "tenants",
+    "--role",
+    "drawer",
+    "--prefixes",
+    "*:SHARED",
+    "--yes",
+  );
+  const asDrawer = { ...books.env, FOLIO_API_KEY: JSON.parse(key).key };
+  for (const env of [books.env, asDrawer]) {
+    const { code, stdout } = await folio(["number-rows", "invoices", "--dry-run"], env);
+    t.match([code, JSON.parse(stdout).sequences], [4, [{ exists: false, problem: "folio tenants add acme" }]]);
+  }
+  t.notMatch(await notesOf(books), "Define it with folio config set,");
+  t.has(await books.command("tenants", "add", "acme"), { code: 0 });
+  t.has(await dryRun(books), { code: 0, sequences: [{ exists: true }] });
+  await books.commit("SHARED");
+  t.match((await dryRun(books)).sequences[0], { prefix: "SHARED", exists: true, problem: "acme:SHARED" });
+});
+
+test("it doesn't pass while the pause after a restore hides the next numbers", async (t, books) => {
+  await goLive(books, "PAUSED", { template: "P-{SEQ:1}" });
+  await insertOlder(books, "PAUSED", "P-2");
+  const database = new Database(() => readDatabaseSettings(process.env), WAIT_MS);
+  t.teardown(() => database.close());
+  const running = byName(new FolioRestClient({ servers: [books.cluster.rest(1)], apiKey: ADMIN_KEY }));
+  const paused: Api = {
+    call: async (name, request, options) => {
+      const response = await running.call(name, request, options);
+      if (name !== "previewNumbers") return response;
+      return Object.assign(response as never, { count: 0, full_numbers: [], ...refusalFields(PAUSE) });
+    },
+  };
+  t.has(await checkTable(database, running, { name: "invoices" }), { sequences: [{ could_repeat: ["P-2"] }] });
+  await t.rejects(checkTable(database, paused, { name: "invoices" }), { exitCode: 6, message: /can't be checked yet/ });
 });
 
 test("it shows a sequence that would stop, even if no row is waiting yet", async (t, books) => {
@@ -96,6 +148,16 @@ test("it passes an old format on a final row, and never advises clearing that nu
 
   await books.db.query("INSERT INTO invoices (prefix, number) VALUES ('INV', 'DRAFT-3')");
   t.match(await notesOf(books), /^DRAFT-3 is on a row that isn't final\. Clear provisional numbers of drafts/m);
+});
+
+test("it counts the numbers that Folio doesn't know, and not the known ones of the same shape", async (t, books) => {
+  await goLive(books, "COUNT", { template: "C-{SEQ:4}" });
+  await commitMany(books, 150, "COUNT");
+  await books.numberOnce();
+  await insertOlder(books, "COUNT", "C-0900", ...Array.from({ length: 101 }, (_, place) => `R-${1000 + place}`));
+  const notes = await notesOf(books);
+  t.match(notes, "doesn't know C-0900 (rows with such a number: 1)");
+  t.match(notes, "doesn't know R-1100 (rows with such a number: at least 100)");
 });
 
 test("it doesn't advise clearing a number that Folio knows, on a row that isn't final", async (t, books) => {
@@ -198,7 +260,7 @@ test("it reports a prefix that can't be numbered, and fails like a start", async
 
 const SALES = `DROP TABLE IF EXISTS sales CASCADE;
   CREATE TABLE sales (uuid uuid, series varchar(9), "invoiceNo" varchar(30), final_at timestamptz, dated date)`;
-const NAMES = ["--columns", "id=uuid,prefix=series,number=invoiceNo"];
+const NAMES = ["--unguarded", "--columns", "id=uuid,prefix=series,number=invoiceNo"];
 const [BY_ID, UNIQUE, WAITING, LATEST] = [
   "CREATE UNIQUE INDEX ON sales (uuid);",
   `CREATE UNIQUE INDEX ON sales (series, "invoiceNo") WHERE "invoiceNo" <> '';`,
@@ -253,7 +315,7 @@ test("an index counts if PostgreSQL can use it, however it is written and whatev
 });
 
 test("the statements also work with --prefix, and on a partitioned table", async (t, books) => {
-  const options = ["--prefix", "INV", "--columns", "id=uuid,number=invoiceNo"];
+  const options = ["--unguarded", "--prefix", "INV", "--columns", "id=uuid,number=invoiceNo"];
   const partitioned = `${SALES} PARTITION BY RANGE (dated); CREATE TABLE sales_rest PARTITION OF sales DEFAULT;
     CREATE TABLE sales_old PARTITION OF sales FOR VALUES FROM (MINVALUE) TO ('2000-01-01')`;
   for (const [table, count] of [

@@ -1,10 +1,10 @@
-import { chmodSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { folio as commandLine } from "../../../cli/harness/command-line.js";
 import { outputOf } from "../../../clients/language.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
-import { inProcessCluster } from "../../../cluster/harness/real-cluster.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { until } from "../../../cluster/harness/wait.js";
 import { Books } from "../../../docs/afterwards/books.js";
 import * as existing from "../../../docs/afterwards/existing-table.js";
@@ -17,16 +17,15 @@ import { withoutPostgres } from "../../../support/postgres.js";
 
 const PAGE = "docs/number-rows.md";
 const YEAR = yearsAgo(1);
-const [tryIt = [], ...firstStart] = commandBlocksOf(PAGE);
+const [tryIt = [], runOnce = []] = commandBlocksOf(PAGE);
 const [newUser = ""] = blocksOf(PAGE, "sql");
 const { SALES, NOT_FINAL: notFinal, ISSUE: issue } = existing;
-const migration = existing.MIGRATION + existing.TRIGGERS;
 const [, view = "", notify = ""] = blocksOf("docs/reference/number-rows.md", "sql");
 const skip = withoutPostgres();
 
-/** A database without tables, and a shell in which `folio` and `psql "$DATABASE_URL"` work. */
+/** A database without tables, and a shell in which `folio` and `psql -d "$DATABASE_URL"` work. */
 async function openDesk(t: Test) {
-  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1 }));
+  const books = await Books.open(t, await inProcessCluster(t, { nodes: 1, env: DEFAULT_CREATION }));
   const { db, folder, server } = books;
   await db.query("DROP TABLE invoices");
   writeFileSync(join(folder, "folio"), `#!/bin/sh\nexec '${process.execPath}' '${cliEntry}' "$@"\n`);
@@ -35,6 +34,9 @@ async function openDesk(t: Test) {
     ...books.env,
     PATH: `${folder}:${process.env["PATH"]}`,
     DATABASE_URL: `postgres:///${server.database}`,
+    NAMES: existing.NAMES,
+    // psql then ignores the options that follow a database's name.
+    POSIXLY_CORRECT: "1",
   };
   const type = (line: string, changes = {}) => {
     const parameters = ["-ec", line.replace("npx folio-numbers", "folio")];
@@ -43,10 +45,11 @@ async function openDesk(t: Test) {
   return { books, db, type };
 }
 
-/** The table `sales` after the page's migration, and a function that numbers it as the command's own user. */
+/** The table `sales` after the page's migrations, and a function that numbers it as the command's own user. */
 async function openSales(t: Test, oldRows = "") {
   const desk = await openDesk(t);
-  await desk.db.query(`${SALES}; ${oldRows}; ${migration} CREATE ROLE numbering LOGIN; ${existing.GRANT}`);
+  await desk.db.query(`${SALES}; ${oldRows}; ${existing.MIGRATION} CREATE ROLE numbering LOGIN; ${existing.GRANT}`);
+  await desk.books.guard(...(existing.GUARD.split(" ").slice(2) as [string]));
   const numberOnce = (line = existing.COMMAND) =>
     commandLine(`${line} --once`, { ...desk.books.env, PGUSER: "numbering" });
   const numbers = async () =>
@@ -68,32 +71,72 @@ t.test("the manual's first commands number an invoice in a new table", { skip },
   t.teardown(() => listener.release(true));
   await db.query("UPDATE invoices SET number = NULL");
   const id = await books.commit();
-  t.has(await books.numberOnce({ PGUSER: "numbering" }), { code: 0 });
+  t.match(await type(String(runOnce[0]?.line), { PGUSER: "numbering" }), '"numbered": 1');
   await until(() => notified.length > 0);
   t.same(notified, [id], "a listener only hears of new numbers");
 });
 
-t.test("the manual's steps number a table with drafts, quotes and old numbers", { skip }, async (t) => {
-  const { books, db, type, numbers } = await openSales(
+/** Takes the checklist's steps up to the migrations, on a table with these rows. */
+async function migrate(t: Test, rows: string) {
+  const desk = await openDesk(t);
+  await desk.books.command("config", "delete", "INV");
+  await desk.db.query(`${SALES}; ${rows}; ${existing.MIGRATION}`);
+  await desk.type(existing.script(/^folio table guard/) + existing.script(/-f guard.sql/));
+  return {
+    ...desk,
+    /** Types a block whose old year is the one before last. */
+    follow: (pattern: RegExp) =>
+      desk.type(existing.script(pattern).replace(" 2025 --hard", ` ${YEAR - 1} --hard --yes`)),
+    /** Takes the last steps, with the key in this output. @returns the dry run's report, and the numbers */
+    async start(output: string) {
+      const user = { FOLIO_API_KEY: /folio_[\w-]+/.exec(output)?.[0], PGUSER: "numbering" };
+      const dryRun = JSON.parse(await desk.type(existing.script(/--dry-run/), user));
+      await desk.type(`folio ${existing.COMMAND} --once`, user);
+      const { rows } = await desk.db.query("SELECT invoice_no FROM sales ORDER BY id");
+      return { dryRun, numbers: rows.map((row) => row.invoice_no) };
+    },
+  };
+}
+
+t.test("the checklist has at most eight steps", async (t) => {
+  const steps = readFileSync(join(root, existing.PAGE), "utf8").match(/(?<=^\*\*)\d+(?=\. )/gm);
+  t.same(steps, ["1", "2", "3", "4", "5", "6", "7", "8"]);
+});
+
+t.test("the checklist's path for tenants numbers each tenant's invoices", { skip }, async (t) => {
+  const { db, type, follow, start } = await migrate(
+    t,
+    `INSERT INTO sales (series, status, invoice_no, invoice_date) VALUES
+      ('acme:INV', 'paid', 'INV${YEAR}-0001', '${YEAR}-03-01'), ('globex:INV', 'paid', 'INV${YEAR}-0007', '${YEAR}-03-01'),
+      ('acme:INV', 'issued', NULL, '${YEAR}-03-02'), ('globex:INV', 'issued', NULL, '${YEAR}-03-02')`,
+  );
+  const output = await follow(/--per-tenant/);
+  await type(existing.script(/CREATE ROLE/).replace(/^folio keys.*/m, ""));
+  await follow(/tenants add/);
+  await db.query(
+    `INSERT INTO sales (series, status, invoice_date, final_at) VALUES ('initech:INV', 'issued', '${YEAR}-03-02', now())`,
+  );
+  t.same((await start(output)).numbers.slice(2), [`INV${YEAR}-0002`, `INV${YEAR}-0008`, `INV${YEAR}-0001`]);
+});
+
+t.test("the checklist numbers a table with drafts, quotes and old numbers", { skip }, async (t) => {
+  const { books, db, type, follow, start } = await migrate(
     t,
     `INSERT INTO sales (status, invoice_no, invoice_date) VALUES
       ('paid', 'R-1041', NULL), ('paid', 'INV${YEAR}-0001', '${YEAR}-03-01'), ('cancelled', 'INV${YEAR}-0002', '${YEAR}-03-02'),
-      ('issued', '', '${YEAR}-03-03'), ('draft', NULL, '${YEAR}-03-04'), ('quote', '', NULL), ('cancelled', NULL, NULL);
-    UPDATE sales SET created_at = now() - interval '1 year' WHERE id = 1`,
+      ('issued', '', '${YEAR}-03-03'), ('draft', 'DRAFT-5', '${YEAR}-03-04'), ('quote', '', NULL), ('cancelled', NULL, NULL),
+      ('paid', 'INV${YEAR - 1}-0001', '${YEAR - 1}-12-01');
+    UPDATE sales SET created_at = now() - interval '1 year' WHERE id IN (1, 8)`,
   );
-  await books.command("config", "delete", "INV");
   await db.query(issue, [5]);
-  writeFileSync(join(books.folder, "export.sql"), existing.EXPORT);
-
-  let user = {};
-  for (const { line } of firstStart.flat()) {
-    const output = await type(line.replace("number-rows invoices", existing.COMMAND), user);
-    if (line.includes("keys create")) user = { FOLIO_API_KEY: /folio_[\w-]+/.exec(output)?.[0], PGUSER: "numbering" };
-    if (line.includes("--dry-run")) t.has(JSON.parse(output), { missing_indexes: [], sequences: [{ waiting: 2 }] });
-  }
-  t.same((await numbers()).slice(3), [`INV${YEAR}-0003`, `INV${YEAR}-0004`, "", null]);
+  for (const step of [/config set/, /folio import/, /folio close/]) await follow(step);
+  t.match(await books.command("periods", "list", "INV"), { stdout: '"mode": "hard"' });
+  const { dryRun, numbers } = await start(await follow(/CREATE ROLE/));
+  t.has(dryRun, { missing_indexes: [], guard_problem: null, sequences: [{ waiting: 2 }] });
+  t.same(numbers.slice(3, 7), [`INV${YEAR}-0003`, `INV${YEAR}-0004`, "", null]);
 
   const monthEnd = String(blocksOf(PAGE, "text")[0])
+    .replace("table list invoices", existing.LIST)
     .replaceAll("2026-12", `${YEAR}-03`)
     .replace(/close .*/, "$& --yes");
   await t.resolves(type(monthEnd), "the month closes");
@@ -112,25 +155,6 @@ t.test("the manual's line numbers a billing run in its order", { skip }, async (
   t.has(await numberOnce(), { code: 0 });
   const drawn = await numbers();
   t.same(drawn, drawn.toSorted());
-});
-
-t.test("an erased void number is replaced, unless the table has keep_final", { skip }, async (t) => {
-  const { books, db, numberOnce, numbers } = await openSales(t, "INSERT INTO sales (status) VALUES ('issued')");
-  const voidAndErase = async () => {
-    await numberOnce();
-    const [number] = await numbers();
-    t.has(await books.command("void", "INV", number, "--reason", "cancelled"), { code: 0 });
-    await db.query("UPDATE sales SET invoice_no = NULL, invoice_date = NULL");
-    await numberOnce();
-    return number;
-  };
-  await voidAndErase();
-  t.match(await numbers(), [/-0002$/]);
-  await db.query(existing.KEEP_FINAL);
-  t.same([await voidAndErase()], await numbers());
-  for (const change of ["UPDATE sales SET uuid = gen_random_uuid()", "UPDATE sales SET series = 'CN'"]) {
-    await t.rejects(db.query(change), /is final/, change);
-  }
 });
 
 t.test("the command reads a table with policies, and its view gives no other role access", { skip }, async (t) => {
@@ -160,6 +184,7 @@ t.test("a table that is partitioned by date is numbered if its invoices have the
   await db.query(`CREATE TABLE invoices (id uuid DEFAULT gen_random_uuid(), prefix text, final_at timestamptz,
       dated date, number text) PARTITION BY RANGE (dated);
     CREATE TABLE last_year PARTITION OF invoices FOR VALUES FROM ('${YEAR}-01-01') TO ('${YEAR + 1}-01-01')`);
+  await books.guard("invoices", "--free", "");
   await books.commit("INV", `${YEAR}-03-01`);
   t.has(await books.numberOnce(), { code: 0 });
   t.match(await books.invoices(), [{ number: `INV${YEAR}-0001` }]);

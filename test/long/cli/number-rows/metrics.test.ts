@@ -1,12 +1,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../../../cluster/free-ports.js";
-import { serveMetrics } from "../../../../src/cli/number-rows/metrics.js";
 import { parseSamples } from "../../../../src/doctor/diagnose.js";
+import { serveMetrics } from "../../../../src/number-rows/metrics.js";
 import { gateway, signOnPage } from "../../../cli/harness/gateway.js";
 import { commitMany, SteppedCopy, startCopy, tableTests } from "../../../cli/number-rows/harness.js";
 import { fetch, until } from "../../../cluster/harness/wait.js";
 import { MONITORING, noPrometheus, startPrometheus } from "../../../deploy/monitoring/prometheus.js";
+import { TRUNCATE_INVOICES } from "../../../docs/afterwards/books.js";
 
 const test = tableTests("the command reports on itself");
 const AN_HOUR_AGO = "now() - interval '1 hour'";
@@ -114,7 +115,7 @@ test(
     await untilFiring("FolioInvoiceWaiting,FolioSequenceStopped", "a sequence has stopped");
     await first.stop();
     await untilFiring("FolioNumberRowsDown", "the command has stopped");
-    await books.db.query("TRUNCATE invoices");
+    await books.db.query(TRUNCATE_INVOICES);
     startCopy(t, books, {}, option);
     await untilFiring("", "it works again");
   },

@@ -211,8 +211,6 @@ test("--once exits with the usual codes in an outage, and takes no gateway for F
   const notFound = await through((_, url) => url.includes("/numbers") && new Response("", { status: 404 }));
   t.notMatch(notFound.stderr, "doesn't know", "a gateway's 404 doesn't stop the sequence");
   t.not(notFound.code, 0);
-  const older = await through((method) => method === "POST" && Response.json({ results: [{ full_number: "INV-1" }] }));
-  t.match(older, { code: 3, stderr: "needs version 0.20.0" });
   t.has(await books.numberOnce({ PGPORT: "1" }), { code: 6 });
   t.equal((await waitingIds(books)).length, 1);
 });

@@ -1,15 +1,15 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Database, type Query } from "../../../../src/cli/number-rows/database.js";
-import { readDatabaseSettings } from "../../../../src/cli/number-rows/database-settings.js";
-import { readPage } from "../../../../src/cli/number-rows/read.js";
-import { savePage } from "../../../../src/cli/number-rows/save.js";
-import { findTable } from "../../../../src/cli/number-rows/table.js";
-import { Waits } from "../../../../src/cli/number-rows/waits.js";
+import { Database, type Query } from "../../../../src/number-rows/database.js";
+import { readDatabaseSettings } from "../../../../src/number-rows/database-settings.js";
+import { readPage } from "../../../../src/number-rows/read.js";
+import { savePage } from "../../../../src/number-rows/save.js";
+import { findTable } from "../../../../src/number-rows/table.js";
+import { Waits } from "../../../../src/number-rows/waits.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { commitMany, SteppedCopy, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
 import { WAIT_MS } from "../../../cluster/harness/wait.js";
-import { type Books, FORMAT } from "../../../docs/afterwards/books.js";
+import { type Books, FORMAT, TRUNCATE_INVOICES } from "../../../docs/afterwards/books.js";
 import { yearsAgo } from "../../../support/clock.js";
 
 const YEAR = yearsAgo(1);
@@ -63,6 +63,12 @@ const FAULTS = {
   "the view has a UNION": [viewOf("* FROM invoices UNION SELECT *"), "a command for each table of a UNION"],
 } as const;
 
+test("each command says how to write a table's name that isn't valid SQL", async (t, books) => {
+  for (const command of ["number-rows", "table guard", "table list"]) {
+    t.match(await books.command(...command.split(" "), "My Invoices"), { code: 2, stderr: "Write it as in SQL" });
+  }
+});
+
 for (const [name, [statements, stderr]] of Object.entries(FAULTS)) {
   test(`the command exits with 2 before its first draw if ${name}`, async (t, books) => {
     const id = await books.commit();
@@ -94,7 +100,8 @@ test("names and ids stay text, an empty number is none, and the optional columns
   await books.db.query(`CREATE SCHEMA "my app"; CREATE TABLE ${table} (
     id text, prefix varchar(9), final_at timestamp, dated date, number varchar(9) NOT NULL DEFAULT '',
     site varchar, partition text, document_type text)`);
-  const ids = ["it's", '{"a",\\b}', "__proto__", "NULL", "0"];
+  await books.guard(table, "--free", "");
+  const ids = ["it's", '{"a",\\b}', "constructor", "NULL, 1", "0"];
   await books.db.query(
     `INSERT INTO ${table} (id, prefix, final_at, site, document_type) SELECT unnest($1::text[]), 'SITE', now(), 'SG', 'sale'`,
     [ids],
@@ -186,7 +193,7 @@ test("Folio still knows a latest number that is void, and an idle copy makes no 
 });
 
 test("an outage in one of many sequences doesn't discard the others' draws", async (t, books) => {
-  await books.folio.updateConfig("EACH", { ...FORMAT, perTenant: true });
+  await books.folio.updateConfig("EACH", { ...FORMAT, perTenant: true, tenantRequired: false });
   await books.db.query(`INSERT INTO invoices (prefix, final_at)
     SELECT 't' || n || ':EACH', now() + n * interval '1 microsecond' FROM generate_series(1, 40) n`);
   const copy = new SteppedCopy(t, books);
@@ -201,7 +208,7 @@ const NUMBERED = `INSERT INTO invoices (prefix, final_at, number) SELECT 'INV', 
 const STATISTICS = {
   "no statistics": "",
   "the statistics of an empty table": "ANALYZE invoices",
-  "the statistics of a table without waiting rows": `${NUMBERED}; ANALYZE invoices; TRUNCATE invoices`,
+  "the statistics of a table without waiting rows": `${NUMBERED}; ANALYZE invoices; ${TRUNCATE_INVOICES}`,
 };
 
 for (const [name, analyse] of Object.entries(STATISTICS)) {

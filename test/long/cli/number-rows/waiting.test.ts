@@ -8,6 +8,7 @@ const MINUTE_MS = 60_000;
 const YEAR = yearsAgo(1);
 const test = tableTests("rows that have to wait hold up no others", { AUTO_CREATE: "false" });
 
+const ALLOW_SITE = "SET LOCAL folio.allow = site";
 const CUSTOMERS = `CREATE TABLE IF NOT EXISTS customers AS SELECT id, 0 AS invoices FROM generate_series(0, 1) id;
   ALTER TABLE invoices ADD customer int DEFAULT 0;
   CREATE OR REPLACE FUNCTION count_invoice() RETURNS trigger LANGUAGE plpgsql AS
@@ -41,7 +42,7 @@ test("a row is numbered while an open transaction adds a payment for it", async 
 test("if a trigger needs a locked row of another table, only that invoice waits", async (t, books) => {
   await books.db.query(CUSTOMERS);
   const ids = await commitMany(books, 5);
-  await books.db.query("UPDATE invoices SET customer = 1 WHERE id = $1", [ids[2]]);
+  await books.db.query(`SET LOCAL folio.allow = customer; UPDATE invoices SET customer = 1 WHERE id = '${ids[2]}'`);
   const unlock = await holdOpen(t, "SELECT FROM customers WHERE id = 1 FOR UPDATE");
   const copy = new SteppedCopy(t, books);
   t.match(await copy.catchUp(), [`1 row is waiting, ${ids[2]}: it drew INV`]);
@@ -81,7 +82,7 @@ test("rejected rows wait alone, with a line for each cause, until they are repai
   const tooOld = [...(await commitMany(books, 3, "INV", "1999-01-01")), await books.commit("INV", "1999-01-02")];
   const endless = await books.commit("INV", "infinity");
   const [badSite] = await commitMany(books, 3);
-  await books.db.query("UPDATE invoices SET site = repeat('x', 2000000) WHERE id = $1", [badSite]);
+  await books.db.query(`${ALLOW_SITE}; UPDATE invoices SET site = repeat('x', 2000000) WHERE id = '${badSite}'`);
   const mistyped = await books.commit("IVN");
   await books.commit("INV", `${YEAR}-05-01`);
   const copy = new SteppedCopy(t, books);
@@ -98,9 +99,7 @@ test("rejected rows wait alone, with a line for each cause, until they are repai
 
   const repair = blocksOf("docs/reference/documents.md", "sql").join("");
   await books.db.query(repair.replace(/(?<=id = ')[^']+/, mistyped));
-  await books.db.query("UPDATE invoices SET dated = NULL, site = NULL WHERE number IS NULL");
-  const disabled = "SELECT FROM pg_trigger WHERE tgenabled = 'D'";
-  t.same((await books.db.query(disabled)).rows, [], "the repair turns the triggers on again");
+  await books.db.query(`${ALLOW_SITE}; UPDATE invoices SET dated = NULL, site = NULL WHERE number IS NULL`);
   t.same([await copy.after(MINUTE_MS), await waitingIds(books)], [[], []]);
 });
 
@@ -188,11 +187,11 @@ test("the log names a number that was drawn for a stale row", async (t, books) =
 
 test("a row that is deleted or moved after it was read doesn't get the number", async (t, books) => {
   await books.folio.updateConfig("CN", FORMAT);
-  await books.db.query("ALTER TABLE invoices DISABLE TRIGGER USER");
   const [deleted, moved = ""] = await commitMany(books, 2);
   const copy = new SteppedCopy(t, books);
   copy.beforeFirstDraw(() =>
-    books.db.query(`DELETE FROM invoices WHERE id = '${deleted}'; UPDATE invoices SET prefix = 'CN'`),
+    books.db.query(`SET LOCAL folio.allow = 'DELETE, prefix';
+      DELETE FROM invoices WHERE id = '${deleted}'; UPDATE invoices SET prefix = 'CN'`),
   );
   t.match(await copy.catchUp(), [/^2 numbers are unused, such as INV/]);
   await copy.catchUp();
@@ -204,7 +203,9 @@ for (const role of ["site", "partition", "document_type"]) {
     await books.db.query(`ALTER TABLE invoices ADD ${role} text DEFAULT 'A'`);
     const [changed] = await commitMany(books, 2);
     const copy = new SteppedCopy(t, books);
-    copy.beforeFirstDraw(() => books.db.query(`UPDATE invoices SET ${role} = 'B' WHERE id = $1`, [changed]));
+    copy.beforeFirstDraw(() =>
+      books.db.query(`SET LOCAL folio.allow = '${role}'; UPDATE invoices SET ${role} = 'B' WHERE id = '${changed}'`),
+    );
     t.match(await copy.catchUp(), [`1 row is waiting, ${changed}: it was changed after it drew INV`]);
     t.same(await waitingIds(books), [changed]);
   });
@@ -246,9 +247,7 @@ test("rows that are rejected for many different dates take only a few calls", as
 });
 
 test("a text id that is another row's UUID in capitals waits, since Folio takes them for one", async (t, books) => {
-  await books.db.query(
-    "DROP TRIGGER keep_contents ON invoices; ALTER TABLE invoices ALTER id TYPE text; DROP INDEX invoices_numbered",
-  );
+  await books.db.query("ALTER TABLE invoices ALTER id TYPE text; DROP INDEX invoices_numbered");
   await books.commit();
   await books.numberOnce();
   await books.db.query("INSERT INTO invoices (id, prefix, final_at) SELECT upper(id), prefix, now() FROM invoices");
@@ -261,4 +260,11 @@ test("--once leaves the rows that come after its start", async (t, books) => {
   copy.beforeFirstDraw(() => books.commit());
   t.equal(await copy.numbering.runOnce(), 0);
   t.same([copy.numbering.numbered, (await waitingIds(books)).length], [1001, 1]);
+});
+
+test("the dry run fails while a waiting row's sequence isn't defined", async (t, books) => {
+  await books.commit("INVOCE");
+  const { code, stdout } = await books.command("number-rows", "invoices", "--dry-run");
+  t.equal(code, 4);
+  t.match(JSON.parse(stdout).sequences, [{ prefix: "INVOCE", exists: false, problem: /folio config set INVOCE/ }]);
 });

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import type { Backend } from "../../../../src/api/backend.js";
 import { FutureDateAdvice } from "../../../../src/api/sequences/future-date.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { folio } from "../../../cli/harness/command-line.js";
@@ -92,7 +93,7 @@ for (const undo of ["release", "void", "correct"] as const) {
     t.test(`today's draws work again after a run with the wrong year at level ${level} (${undo})`, async (t) => {
       const { world, get, number, settle, correct, follow } = await billing(t, level);
       const wrong = await number(datesFrom("2027-12-01", 31));
-      world.level = 17;
+      world.level = NEWEST_LEVEL;
       t.match(await number([""]), /N31 is dated 2027-12-31.*void it or correct its date/);
       await (undo === "correct" ? correct(wrong, "2026-12-31") : settle(undo));
       if (level === 16) {
@@ -112,13 +113,14 @@ for (const [level, length] of [
   [17, 70],
 ] as const) {
   t.test(`the error has a way out if a released run of ${length} dates exceeds level ${level}'s limit`, async (t) => {
-    const { run, get, number, settle, follow } = await billing(t, level);
+    const { world, run, get, number, settle, follow } = await billing(t, level);
     await number(datesFrom("2026-09-01", 2));
     await run("release INV N1 --reason unused");
     await settle("confirm");
     const dates = datesFrom("2026-10-01", length);
     await number(dates);
     await settle("release");
+    world.level = NEWEST_LEVEL;
     const error = await number(dates);
     t.match(error, LIMIT);
     t.same(await get("warnings"), [], "today's draws aren't blocked");

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { GET_STATUS } from "../../../../src/api/numbers/status.js";
-import { openSheets } from "../../../../src/imports/spreadsheet/open-sheets.js";
+import { openSheets } from "../../../../src/lists/spreadsheet/open-sheets.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { DEFINITION, DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "../../../cli/harness/csv-headers.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
@@ -142,11 +142,16 @@ t.test("every CSV and workbook keeps its columns in place", async (t) => {
   }
 });
 
-/** Starts a server that answers every request with `body`, and returns the environment for calling it. */
-async function serve(t: Test, body: object) {
-  const server = createServer((_, response) =>
-    response.setHeader("content-type", "application/json").end(JSON.stringify(body)),
-  ).listen(0, "127.0.0.1");
+/**
+ * Starts a server that answers with `body`, and returns the environment for calling it.
+ * @param onlyMethod requests with any other method get a 404
+ */
+async function serve(t: Test, body: object, onlyMethod?: string) {
+  const server = createServer(({ method }, response) => {
+    const isServed = (onlyMethod ?? method) === method;
+    response.writeHead(isServed ? 200 : 404, { "content-type": "application/json" });
+    response.end(JSON.stringify(isServed ? body : { code: "NOT_FOUND", detail: "no such sequence" }));
+  }).listen(0, "127.0.0.1");
   t.teardown(() => void server.close().closeAllConnections());
   await once(server, "listening");
   return { FOLIO_SERVER: `127.0.0.1:${(server.address() as AddressInfo).port}` };
@@ -154,7 +159,7 @@ async function serve(t: Test, body: object) {
 
 t.test("a response's order of fields doesn't move a column, and unknown fields come last", async (t) => {
   const body = { newer: 1, reset_id: "r", new_value: 5, old_value: 2, message: "done", success: true };
-  const { stdout } = await folio("reset CSV 5 --reason skip -o csv", await serve(t, body));
+  const { stdout } = await folio("reset CSV 5 --reason skip -o csv", await serve(t, body, "POST"));
   t.equal(
     stdout,
     "\ufeffsuccess,message,old_value,new_value,reset_id,next_full_number,newer\r\ntrue,done,2,5,r,,1\r\n",

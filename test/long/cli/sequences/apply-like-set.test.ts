@@ -3,10 +3,13 @@ import { fileKeeper } from "../../../cli/harness/sequences-file.js";
 
 t.test("a file's counters may be texts, in its own format or the cluster's", async (t) => {
   const { apply, next, definition } = await fileKeeper(t);
-  const digits = ['H: { format_template: "H-{SEQ:0000..FFFF}", start: 0151, per_tenant: true }'];
+  const digits = [
+    'H: { format_template: "H-{SEQ:0000..FFFF}", start: 0151, per_tenant: true, tenant_required: false }',
+  ];
   const stderr = /line 2: H: start 0151 is read as the counter 151 \(H-0097\), .* 337 \(H-0151\)/;
   t.match(await apply(digits, "", "n\n"), { code: 2, stderr });
-  t.match(await apply(digits, "-o table"), { code: 0, stderr, stdout: /created .* H-0097/ });
+  t.match(await apply(digits), { code: 2, stderr });
+  t.match(await apply(digits, "-o table --yes"), { code: 0, stderr, stdout: /created .* H-0097/ });
   t.has(await apply(["acme:H: { maximum: 0FFF }", "H: { start: H-0151 }"]), {
     code: 0,
     stderr: "Warning: this change moves the next number of H from H-0097 to H-0151\n",
@@ -16,24 +19,28 @@ t.test("a file's counters may be texts, in its own format or the cluster's", asy
   t.match(await apply(["H:", "  start: G-1"]), { code: 2, stderr: /line 3: H: start must be an integer/ });
 });
 
-t.test("creating a deleted sequence again asks at a terminal, and warns a script and a dry run", async (t) => {
-  const { apply, run, next } = await fileKeeper(t);
-  const file = ['D: { format_template: "D-{SEQ:4}" }'];
-  await apply(file);
-  await run("config delete D --reason unused");
-  t.has(await apply(file), { code: 0, stderr: "" });
-  await next("D");
-  await run("config delete D --reason old --force");
-  const stderr = /D was deleted, and can repeat its earlier numbers.*folio reset D 1 /;
-  t.match(await apply(file, "--dry-run", ""), { code: 0, stderr });
-  t.match(await apply(file, "", "n\n"), { code: 2, stderr });
-  t.match(await run("config set D --description again", "n\n"), { code: 2, stderr });
-  t.has(await run("config get D"), { code: 3 });
-  t.match(await apply(file), { code: 0, stderr });
-  t.has(await apply(file), { code: 0, stderr: "" });
-  await run("config delete D --reason unused");
-  t.match(await run("config set D --description again"), { code: 0, stderr: /D was deleted/ });
-});
+t.test(
+  "creating a deleted sequence again asks at a terminal, needs --yes in a script, and warns a dry run",
+  async (t) => {
+    const { apply, run, next } = await fileKeeper(t);
+    const file = ['D: { format_template: "D-{SEQ:4}" }'];
+    await apply(file);
+    await run("config delete D --reason unused");
+    t.has(await apply(file), { code: 0, stderr: "" });
+    await next("D");
+    await run("config delete D --reason old --force");
+    const stderr = /D was deleted, and can repeat its earlier numbers.*folio reset D 1 /;
+    t.match(await apply(file, "--dry-run", ""), { code: 0, stderr });
+    t.match(await apply(file, "", "n\n"), { code: 2, stderr });
+    t.match(await run("config set D --description again", "n\n"), { code: 2, stderr });
+    t.match(await apply(file), { code: 2, stderr });
+    t.has(await run("config get D"), { code: 3 });
+    t.match(await apply(file, "--yes"), { code: 0, stderr });
+    t.has(await apply(file), { code: 0, stderr: "" });
+    await run("config delete D --reason unused");
+    t.match(await run("config set D --description again --yes"), { code: 0, stderr: /D was deleted/ });
+  },
+);
 
 t.test("apply says when start or null has no effect", async (t) => {
   const { apply, run, next, definition } = await fileKeeper(t);
@@ -47,7 +54,7 @@ t.test("apply says when start or null has no effect", async (t) => {
   t.has(await apply(["A: { start: 4711, description: null }"]), { code: 0, stderr: "" });
   const { stderr } = await apply(["A: { maximum: null }"]);
   t.match(stderr, /line 2: A: null leaves maximum unchanged/);
-  await apply([`A: { ${/write (.*)/.exec(stderr)?.[1]} }`]);
+  await apply([`A: { ${/write (.*)/.exec(stderr)?.[1]} }`], "--yes");
   t.has(await definition("A"), { maximum: Number.MAX_SAFE_INTEGER });
 });
 
@@ -142,7 +149,7 @@ t.test("a notice about a typo or a deleted sequence moves no CSV column", async 
   t.match(await run("config set E --template E%Y{SEQ} -o csv"), { stdout, stderr: /the text %Y/ });
   await next("E");
   await run("config delete E --reason old --force");
-  t.match(await run("config set E --description again -o csv"), { stdout, stderr: /E was deleted/ });
+  t.match(await run("config set E --description again -o csv --yes"), { stdout, stderr: /E was deleted/ });
 });
 
 t.test("an entry that contradicts its shared definition only works above it, with its own format", async (t) => {
@@ -154,4 +161,12 @@ t.test("an entry that contradicts its shared definition only works above it, wit
   t.match(await apply([own, shared]), { code: 0, stderr: /acme:CN doesn't get the settings that the file gives CN/ });
   t.has(await apply([own, shared], "--check"), { code: 0, stderr: "" });
   t.equal(await next("acme:CN"), "A-0001");
+});
+
+t.test("apply - updates the copies without a question, because a typed file has used up the terminal", async (t) => {
+  const { apply, run, definition } = await fileKeeper(t);
+  await apply(["CN: { per_tenant: true }", "a:CN:"]);
+  const typed = "sequences:\n  CN: { per_tenant: true, description: notes }\n";
+  t.has(await run("apply - --update-copies", typed), { code: 0 });
+  t.has(await definition("a:CN"), { description: "notes" });
 });

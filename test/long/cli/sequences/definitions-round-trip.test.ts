@@ -68,7 +68,7 @@ for (let seed = 1; seed <= 8; seed++) {
     for (const files of [...orders.map((order) => [order]), parts]) {
       const production = await fileKeeper(t);
       for (const file of files) {
-        const { code, stderr } = await production.apply(file);
+        const { code, stderr } = await production.apply(file, "--yes");
         t.equal(code, 0, stderr);
         t.notMatch(stderr, /is read as/);
       }

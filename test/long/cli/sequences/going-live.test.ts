@@ -6,36 +6,40 @@ const RANGES = "ranges: [{ start: 1, maximum: 9 }, { start: 50, maximum: 60 }]";
 const X = 'format_template: "X-{SEQ:4}"';
 const YEARLY = 'format_template: "{PREFIX}{YYYY}-{SEQ:4}", reset_rule: yearly, time_zone: UTC';
 
-t.test("a removed protection asks a terminal, warns a script, and stops with --keep-protections", async (t) => {
-  const { apply, run, definition } = await fileKeeper(t);
-  await apply([`OLD: { ${X} }`]);
-  for (const [prefix, before, after, flags, kind, stderr] of [
-    ["A", "start: 4711", "start: 1", "--start 1", "start", /lowers the start of A from 4711 to 1/],
-    ["B", RANGES, "ranges: []", "--ranges []", "ranges", /removes the granted ranges of B/],
-    ["C", RANGES, "ranges: [{ start: 1, maximum: 9 }]", '--ranges [{"start":1,"maximum":9}]', "ranges", /50 to 60/],
-    ["D", "maximum: 9", `maximum: ${2 ** 53 - 1}`, `--maximum ${2 ** 53 - 1}`, "ranges", /removes the maximum/],
-    ["E", "is_active: false", "is_active: true", "--active", "inactive", /makes E active again/],
-    ["F", "", `${X}, allow_overlap: true`, "--template X-{SEQ:4} --allow-overlap", "overlap", /F and OLD could/],
-  ] as const) {
-    await apply([`${prefix}: { ${before} }`]);
-    const [file, set] = [["NEW:", `${prefix}: { ${after} }`], `config set ${prefix} ${flags}`];
-    for (const [options, code, answer] of [
-      ["", 2, "n\n"],
-      [" --dry-run", 0],
-      [" --keep-protections --yes", 4],
-      [" --keep-protections --dry-run", 4],
+t.test(
+  "a removed protection asks a terminal, needs --yes in a script, and stops with --keep-protections",
+  async (t) => {
+    const { apply, run, definition } = await fileKeeper(t);
+    await apply([`OLD: { ${X} }`]);
+    for (const [prefix, before, after, flags, kind, stderr] of [
+      ["A", "start: 4711", "start: 1", "--start 1", "start", /lowers the start of A from 4711 to 1/],
+      ["B", RANGES, "ranges: []", "--ranges []", "ranges", /removes the granted ranges of B/],
+      ["C", RANGES, "ranges: [{ start: 1, maximum: 9 }]", '--ranges [{"start":1,"maximum":9}]', "ranges", /50 to 60/],
+      ["D", "maximum: 9", `maximum: ${2 ** 53 - 1}`, `--maximum ${2 ** 53 - 1}`, "ranges", /removes the maximum/],
+      ["E", "is_active: false", "is_active: true", "--active", "inactive", /makes E active again/],
+      ["F", "", `${X}, allow_overlap: true`, "--template X-{SEQ:4} --allow-overlap", "overlap", /F and OLD could/],
     ] as const) {
-      t.match(await apply(file, options, answer), { code, stderr });
-      t.match(await run(set + options, answer), { code, stderr });
+      await apply([`${prefix}: { ${before} }`]);
+      const [file, set] = [["NEW:", `${prefix}: { ${after} }`], `config set ${prefix} ${flags}`];
+      for (const [options, code, answer] of [
+        ["", 2, "n\n"],
+        ["", 2],
+        [" --dry-run", 0],
+        [" --keep-protections --yes", 4],
+        [" --keep-protections --dry-run", 4],
+      ] as const) {
+        t.match(await apply(file, options, answer), { code, stderr });
+        t.match(await run(set + options, answer), { code, stderr });
+      }
+      t.has(await definition(prefix), { version: 1 });
+      const done = await run(`${set} --yes`);
+      t.match(done, { code: 0, stderr });
+      t.match(JSON.parse(done.stdout), { message: stderr, removed_protections: [{ kind }] });
+      t.has(await run(`${set} --keep-protections`), { code: 0, stderr: "" });
     }
-    t.has(await definition(prefix), { version: 1 });
-    const done = await run(set);
-    t.match(done, { code: 0, stderr });
-    t.match(JSON.parse(done.stdout), { message: stderr, removed_protections: [{ kind }] });
-    t.has(await run(`${set} --keep-protections`), { code: 0, stderr: "" });
-  }
-  t.has(await run("config get NEW"), { code: 3 });
-});
+    t.has(await run("config get NEW"), { code: 3 });
+  },
+);
 
 t.test("a lower start only counts if a series hasn't passed the old one", async (t) => {
   const { apply, run } = await fileKeeper(t);
@@ -46,7 +50,7 @@ t.test("a lower start only counts if a series hasn't passed the old one", async 
     ["D", "", ["next D", "config set D --start 9000"], 0],
     ["E", "is_active: false", [], 4],
     ["F", 'format_template: "F-{SITE}-{SEQ}", scope: site', ["next F --site HQ"], 4],
-    ["G", "per_tenant: true", ["next G"], 4],
+    ["G", "per_tenant: true, tenant_required: false", ["next G"], 4],
   ] as const) {
     await apply([`${prefix}: { start: 4711, ${settings} }`]);
     for (const command of commands) t.has(await run(command), { code: 0 });

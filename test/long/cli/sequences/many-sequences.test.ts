@@ -93,3 +93,25 @@ t.test("the summary counts what is done, failed, unknown and not reached", async
   const shared = await script("config set INV --description new --update-copies --yes");
   t.match(shared.stderr, /5 done, 0 failed, 1 unknown, 0 not reached\. Check INV/);
 });
+
+t.test("--update-copies plans all copies in one call, and shows each its own plan", async (t) => {
+  const { script, world } = await tenantOffice(t);
+  for (const tenant of ["a", "b", "c", "d"]) world.number(`${tenant}:INV`);
+  world.configured("b:INV", { description: "its own" });
+  world.configured("c:INV", { description: "new" });
+  const plans: string[][] = [];
+  const query = world.query.bind(world);
+  world.query = (asked) => {
+    if ("commands" in asked) plans.push((asked.commands as readonly { prefix: string }[]).map(({ prefix }) => prefix));
+    return query(asked);
+  };
+  const { stdout } = await script("config set INV --description new --update-copies --dry-run -o json");
+  t.match(JSON.parse(stdout).sequences, [
+    { prefix: "a:INV", outcome: "planned" },
+    { prefix: "b:INV", outcome: "skipped", detail: /^left alone/ },
+    { prefix: "c:INV", outcome: "skipped", detail: "unchanged" },
+    { prefix: "d:INV", outcome: "planned" },
+    { prefix: "INV", outcome: "planned" },
+  ]);
+  t.same(plans, [["INV"], ["a:INV", "c:INV", "d:INV"], ["INV"]]);
+});

@@ -17,7 +17,7 @@ t.test("add-range keeps start and maximum as the first range, and remove-range r
   t.match(await script("config remove-range FE 101"), { code: 0 });
   t.match(await script("config remove-range FE 101"), { code: 3, stderr: /no range that starts at 101/ });
   t.match(await script("config remove-range FE 501"), { code: 4, stderr: /only range/ });
-  t.match(await script(["config", "set", "FE", "--ranges", '[{"start":501,"maximum":510}]']), {
+  t.match(await script(["config", "set", "FE", "--ranges", '[{"start":501,"maximum":510}]', "--yes"]), {
     stdout: /"maximum": ?510/,
   });
   t.match(await script("config set FE --ranges 1-5"), { code: 2, stderr: /expected a JSON list/ });
@@ -75,7 +75,7 @@ t.test("apply and every dry run warn before they drop a range", async (t) => {
     ["config", "set", "*:FE", "--ranges", ranges, "--dry-run"],
     ["config", "set", "acme:FE", "--ranges", ranges, "--dry-run"],
     ["apply", file, "--dry-run"],
-    ["apply", file],
+    ["apply", file, "--yes"],
   ]) {
     t.match(await script([...words, "-o", "table"]), { code: 0, stderr: /removes the unused numbers 501 to 600/ });
   }
@@ -106,7 +106,7 @@ t.test("a range below the counter gets a warning, even in a dry run, and a promp
   for (const line of [set, "config add-range CHQ 1001 1050"])
     t.match(await atTerminal(line, "n\n"), { code: 2, stderr: warning }, line);
   t.equal(await gaps(), 0);
-  t.match(await script("config add-range CHQ 1001 1050"), { code: 0, stderr: warning });
+  t.match(await script("config add-range CHQ 1001 1050 --yes"), { code: 0, stderr: warning });
   t.match(await atTerminal("config add-range CHQ 2001 2050", "y\n"), { code: 0, stderr: /Add it anyway\?/ });
   t.equal(await gaps(), 2);
   t.has(await atTerminal("config add-range CHQ 6001 6050"), { code: 0, stderr: "" });

@@ -14,17 +14,18 @@ async function threeInvoices(t: Test) {
   return { ...user, draw };
 }
 
-t.test("a terminal asks before a reset outgrows the width, and a script gets a warning", async (t) => {
+t.test("a terminal asks before a reset outgrows the width, and a script needs --yes", async (t) => {
   const { script, atTerminal } = await threeInvoices(t);
   const counter = async () => JSON.parse((await script("status A")).stdout).current_counter;
   const line = "reset A 260120 --reason old";
   t.match(await atTerminal(line, "n\n"), { code: 2, stderr: TOO_WIDE });
+  t.match(await script(line), { code: 2, stderr: TOO_WIDE });
   t.equal(await counter(), 3);
   for (const run of [
     () => atTerminal(line, "y\n"),
     () => atTerminal(`${line} --yes`),
     () => atTerminal(`${line} --force`, "y\n"),
-    () => script(line),
+    () => script(`${line} --yes`),
   ]) {
     t.match(await run(), { code: 0, stderr: TOO_WIDE });
     t.equal(await counter(), 260120);
@@ -39,7 +40,7 @@ t.test("the width is judged for the counter that is reset", async (t) => {
   world.configured("FREE", { template: "F{SEQ}" });
   world.configured("FULL", { template: "M{SEQ:2}", maximum: 99 });
   world.configured("S", { template: "{SITE}-{SEQ:2}", scope: "site", perTenant: true });
-  for (const move of ["A 10000", "S 500 --site big"]) await script(`reset ${move} --reason grown`);
+  for (const move of ["A 10000", "S 500 --site big"]) await script(`reset ${move} --reason grown --yes`);
   for (const move of ["INV 9998", "A 20000", "FREE 260120", "FULL 99", "S 600 --site big", "INV 9998 --force"])
     t.has(await atTerminal(`reset ${move} --reason old`), { code: 0, stderr: "" }, move);
   for (const move of ["INV 9999", "A 260120", "A 20000 --period 2025", "S 600 --site small", "acme:S 600 --site big"])
@@ -48,7 +49,7 @@ t.test("the width is judged for the counter that is reset", async (t) => {
 
 async function afterMistypedReset(t: Test) {
   const user = await threeInvoices(t);
-  await user.script("reset A 260120 --reason old");
+  await user.script("reset A 260120 --reason old --yes");
   await user.script(`void A ${await user.draw("d")} --reason typo`);
   return user;
 }
@@ -76,14 +77,11 @@ t.test("a forced deletion warns that the numbers can repeat, if there are any", 
   t.has(await script("config delete INV --force --reason typo"), { code: 0, stderr: "" });
 });
 
-t.test("a reset that is run again with its key changes nothing, and an older cluster gets no key", async (t) => {
-  const { world, script, draw } = await threeInvoices(t);
+t.test("a reset that is run again with its key changes nothing", async (t) => {
+  const { script, draw } = await threeInvoices(t);
   const line = "reset A 0 --force --reason test";
   for (const [document, number] of Object.entries({ d: "260001", e: "260002" })) {
     t.match(await script(`${line} --reset-key k`), { code: 0, stdout: /from 3 to 0/ });
     t.equal(await draw(document), number);
   }
-  world.level = 14;
-  t.match(await script(`${line} --reset-key other`), { code: 2, stderr: /reset_key .*level 15/ });
-  t.match(await script(line), { code: 0, stdout: /from 2 to 0/ });
 });

@@ -26,7 +26,7 @@ const SETUP = [
   "config set S --template '{SITE}-S{SEQ}' --scope site --maximum 100 --allow-overlap",
   `batch S 100 --site ${SITE}`,
   "next S --site B",
-  "config set FT --per-tenant --maximum 100 --allow-overlap",
+  "config set FT --per-tenant --no-tenant-required --maximum 100 --allow-overlap",
   "batch acme:FT 100",
   "batch globex:FT 99",
   "batch -- -dash:FT 95",

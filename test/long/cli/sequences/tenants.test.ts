@@ -145,7 +145,10 @@ t.test("the export of a pattern includes deleted sequences", async (t) => {
   t.match(await script(["export", "bob:*", folder]), { code: 0 });
   t.same(readdirSync(folder), ["bob@INV.ndjson"]);
   t.match(await script(["verify", join(folder, "bob@INV.ndjson")]), { code: 0 });
-  t.match(await script("tenants add bob"), { code: 0, stderr: /^Warning: bob:INV was deleted.*bob:INV starts again/s });
+  t.match(await script("tenants add bob --yes"), {
+    code: 0,
+    stderr: /^Warning: bob:INV was deleted.*bob:INV starts again/s,
+  });
 });
 
 t.test("doctor has notes, not findings, for suspicious tenant ids and explained trial data", async (t) => {
@@ -189,7 +192,7 @@ t.test("an operator restarts a deleted tenant only by answering yes or with --re
   const add = `tenants add acme --api-key ${key}`;
   const remove = () => callRest("DELETE", "/sequences/acme:INV?force=true&reason=left");
   await remove();
-  t.match(await script(add), { code: 4, stderr: /restart_deleted/ });
+  t.match(await script(add), { code: 2, stderr: /pass --yes/ });
   t.match(await atTerminal(add, "y\n"), { code: 0, stderr: /acme:INV starts again/ });
   await remove();
   t.match(await script(`${add} --restart-deleted`), { code: 0, stderr: /acme:INV starts again/ });

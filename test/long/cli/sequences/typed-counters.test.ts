@@ -55,7 +55,7 @@ t.test("a text of another period, scope or format is rejected", async (t) => {
   t.has(await script("void INV --counter INV2026-0001 --period 2025 --reason typo"), { code: 4 });
 });
 
-t.test("digits with two readings stay an integer: a terminal asks, and a script is warned", async (t) => {
+t.test("digits with two readings stay an integer: a terminal asks, and a script needs --yes", async (t) => {
   for (const line of [
     "reset H 0150 --force --reason old",
     "config set H --start 0150",
@@ -66,8 +66,13 @@ t.test("digits with two readings stay an integer: a terminal asks, and a script 
     const records = async () => (await json("audit H")).records.length;
     const before = await records();
     t.match(await atTerminal(line, "n\n"), { code: 2, stderr: BOTH_READINGS }, line);
+    t.match(await script(line), { code: 2, stderr: BOTH_READINGS }, line);
     t.equal(await records(), before);
-    t.match(await script(line), { code: 0, stderr: BOTH_READINGS, stdout: /"(new_value|start|counter)": 150,/ });
+    t.match(await script(`${line} --yes`), {
+      code: 0,
+      stderr: BOTH_READINGS,
+      stdout: /"(new_value|start|counter)": 150,/,
+    });
     t.has(await atTerminal(line.replace("0150", "0151"), "y\n"), { code: 0 });
     t.has(await atTerminal(`${line.replace("0150", "0152")} --yes`), { code: 0 });
     t.has(await atTerminal(line.replace("0150", "153")), { code: 0, stderr: "" });
@@ -77,7 +82,7 @@ t.test("digits with two readings stay an integer: a terminal asks, and a script 
 t.test("both readings also explain a rejection", async (t) => {
   const { script, json } = await office(t);
   await json("batch H 200");
-  t.match(await script("reset H 0150 --reason old"), { code: 4, stderr: BOTH_READINGS });
+  t.match(await script("reset H 0150 --reason old --yes"), { code: 4, stderr: BOTH_READINGS });
 });
 
 t.test("settings and ranges are read in the format that the sequence will have", async (t) => {

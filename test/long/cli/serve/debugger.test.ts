@@ -59,7 +59,13 @@ async function startNode(t: Test, flags: readonly string[]) {
   const node = await NodeProcess.start({
     id: 1,
     command: [`--inspect=${host}:0`, ...flags, ...nodeCommand()],
-    env: { ...foreignEnvironment(), ...portVariables(ports), DATA_DIR: join(folder, "data"), FRONT_PROCESSES: "0" },
+    env: {
+      ...foreignEnvironment(),
+      ...portVariables(ports),
+      DATA_DIR: join(folder, "data"),
+      AUTO_CREATE: "true",
+      FRONT_PROCESSES: "0",
+    },
     logPath: join(folder, "node.log"),
   });
   t.teardown(async () => {

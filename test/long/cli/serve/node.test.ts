@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, renameSync } from "node:fs";
+import { readdirSync, renameSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
@@ -120,38 +120,46 @@ t.test("a node that can't start prints the reason on stderr if logging is off", 
   t.equal(told.stderr, "", "the reason isn't repeated on stderr if it was logged");
 });
 
-t.test("a key in a settings file from Notepad takes effect, also in a worker, and a wrong line is named", async (t) => {
-  const file = join(t.testdir({ "node.env": "\ufeffAPI_KEYS=a-long-secret\r\nLOG_LEVEL: debug\r\n" }), "node.env");
+t.test("a key in a settings file from Notepad takes effect, also in a worker", async (t) => {
+  const file = join(t.testdir({ "node.env": "\ufeffAPI_KEYS=a-long-secret\r\n[folio]\r\n" }), "node.env");
   const { rest } = (await freePorts(1, HOST))(1);
-  const node = await listening(t, { PORT: String(rest), FRONT_PROCESSES: "1" }, ["--env", file]);
-  t.match(readFileSync(node.logPath, "utf8").match(/line \d+ is ignored/g), ["line 2 is ignored"]);
+  await listening(t, { PORT: String(rest), FRONT_PROCESSES: "1" }, ["--env", file]);
   const draw = async (headers = {}) => (await fetch(`http://${HOST}:${rest}/api/v1/next/INV`, { headers })).status;
   await until(async () => (await draw({ "x-api-key": "a-long-secret" })) === 200);
   t.equal(await draw(), 401);
 });
 
-t.test(
-  "a node doesn't start empty if an earlier version missed the file's DATA_DIR and kept data elsewhere",
-  async (t) => {
-    const cwd = t.testdir({
-      data: { "node-1": { log: {} } },
-      moved: { log: {} },
-      "lost.env": "\ufeffDATA_DIR=new\n",
-      "moved.env": "\ufeffDATA_DIR=moved\n",
-      "clean.env": "DATA_DIR=other\n",
-    });
-    // A node that gets past the check stops at this port.
-    const ports = { ...(await freePorts(1, HOST))(1), peer: (await takenPort(t)).port };
-    const start = (file: string, env = {}) =>
-      folioProcess(["node", "--env", file], { ...portVariables(ports), ...env }, { cwd });
-    t.match(await start("lost.env"), {
-      code: 2,
-      stderr: /"new" is empty, but ".\/data\/node-1" contains a node's data/,
-    });
-    t.notOk(readdirSync(cwd).includes("new"));
-    const started = { code: 1, stdout: /this node cannot start.*EADDRINUSE/ };
-    t.match(await start("moved.env"), started, "the data was moved");
-    t.match(await start("clean.env"), started, "earlier versions read this file correctly");
-    t.match(await start("lost.env", { DATA_DIR: "new" }), started, "the operator chose the empty folder");
-  },
-);
+t.test("a node doesn't start empty in the file's DATA_DIR while its default folder has data", async (t) => {
+  const cwd = t.testdir({
+    data: { "node-1": { log: {} } },
+    moved: { log: {} },
+    "lost.env": "DATA_DIR=new\n",
+    "moved.env": "DATA_DIR=moved\n",
+    "second.env": "NODE_ID=2\nPEERS=2=127.0.0.1:1\nDATA_DIR=other\n",
+  });
+  // A node that gets past the check stops at this port.
+  const ports = { ...(await freePorts(1, HOST))(1), peer: (await takenPort(t)).port };
+  const start = (file: string, env = {}) =>
+    folioProcess(["node", "--env", file], { ...portVariables(ports), ...env }, { cwd });
+  t.match(await start("lost.env"), {
+    code: 2,
+    stderr: /"new" is empty, but ".\/data\/node-1" contains a node's data/,
+  });
+  t.notOk(readdirSync(cwd).includes("new"));
+  const started = { code: 1, stdout: /this node cannot start.*EADDRINUSE/ };
+  t.match(await start("moved.env"), started, "the data was moved");
+  const relative = { code: 2, stderr: /^DATA_DIR is "other"; expected an absolute path/ };
+  t.match(await start("second.env"), relative, "the data belongs to another node");
+  t.match(await start("lost.env", { DATA_DIR: join(cwd, "new") }), started, "the operator chose the empty folder");
+});
+
+t.test("without DATA_DIR, a node in an empty working directory exits with 2 and creates nothing", async (t) => {
+  const cwd = t.testdir();
+  // A node that gets past the check stops at this port.
+  const ports = { ...(await freePorts(1, HOST))(1), peer: (await takenPort(t)).port };
+  t.match(await folioProcess("node", portVariables(ports), { cwd }), {
+    code: 2,
+    stderr: /^DATA_DIR is empty; expected an absolute path/,
+  });
+  t.same(readdirSync(cwd), []);
+});

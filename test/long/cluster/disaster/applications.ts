@@ -3,9 +3,9 @@ import { join } from "node:path";
 import pg from "pg";
 import type { Test } from "tap";
 import type { PostgresqlAddress } from "../../../../bench/systems/postgresql-server.js";
-import { outputOf } from "../../../clients/language.js";
+import { folio } from "../../../cli/harness/command-line.js";
 import { until } from "../../../cluster/harness/wait.js";
-import { exampleOf, root } from "../../../docs/page.js";
+import { exampleOf } from "../../../docs/page.js";
 import { environmentOf } from "../../../support/postgres.js";
 import { type Caller, type Endpoints, startCallers } from "./callers.js";
 
@@ -82,9 +82,9 @@ export class Applications {
 
   /** Writes the table's list to billing.csv, as the manual does, and that of the callers to callers.csv. */
   async exportLists(folder: string): Promise<void> {
-    const query = join(root, "docs/examples/export.sql");
-    const parameters = ["-X", "--csv", "-f", query, "-o", join(folder, "billing.csv")];
-    await outputOf({ program: "psql", parameters, env: environmentOf(this.#database) });
+    const { code, stdout, stderr } = await folio("table list invoices", environmentOf(this.#database));
+    if (code !== 0) throw new Error(stderr);
+    writeFileSync(join(folder, "billing.csv"), stdout);
     const saved = this.callers.flatMap((caller) => [...caller.saved]);
     const rows = saved.map(([documentRef, { number, dated }]) => `${number},${dated},${documentRef},valid,INV,\n`);
     writeFileSync(join(folder, "callers.csv"), `${COLUMNS}\n${rows.join("")}`);

@@ -10,10 +10,10 @@ import { environmentOf, postgres, withoutPostgres } from "../../../support/postg
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { Applications } from "./applications.js";
 
-// Nobody stops a client here, or takes its key away: only PAUSE_AFTER_RESTORE keeps numbers from being drawn.
+// Nobody stops a client here, or takes its key away: only the pause keeps numbers from being drawn.
 
 const CLIENT_KEY = "a-clients-key";
-const SETTINGS = { PAUSE_AFTER_RESTORE: "true", AUTO_REJOIN: "true", API_KEYS: CLIENT_KEY, ORDERS_ENABLED: "true" };
+const SETTINGS = { AUTO_REJOIN: "true", API_KEYS: CLIENT_KEY, ORDERS_ENABLED: "true" };
 const skip = withoutPostgres();
 
 /** Starts three nodes, the applications and `folio number-rows`, and waits until all of them have numbers. */

@@ -7,7 +7,15 @@ import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
 import { FolioClient } from "../../../../src/client/folio-client.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { THINK_MS } from "../../../cluster/harness/load.js";
-import { agreedLeader, getJson, HOST, realClusterIn, TestCluster } from "../../../cluster/harness/real-cluster.js";
+import { endPause } from "../../../cluster/harness/pause.js";
+import {
+  ADMIN_KEY,
+  agreedLeader,
+  getJson,
+  HOST,
+  realClusterIn,
+  TestCluster,
+} from "../../../cluster/harness/real-cluster.js";
 import { until } from "../../../cluster/harness/wait.js";
 import { openClient } from "../../../support/client.js";
 
@@ -96,10 +104,17 @@ export async function loseEveryDisk(t: Test, store: Store): Promise<void> {
   const place = ["--data-dir", join(dataDir, "node-1"), "--node-id", "1", "--address", `${HOST}:${ports(1).peer}`];
   const restore = await folio(["restore", env.BACKUP_TO, ...place, "--safety-distance", "auto"], store.env);
   t.equal(restore.code, 0, restore.stderr);
-  const restored = new TestCluster({ nodes: 1, dataDir, ports, env, readyMs: 60_000 });
+  const restored = new TestCluster({
+    nodes: 1,
+    dataDir,
+    ports,
+    env: { ...env, ADMIN_API_KEYS: ADMIN_KEY },
+    readyMs: 60_000,
+  });
   t.teardown(() => restored.stop());
   await restored.start();
   await restored.addNode();
+  await endPause(restored.rest(1));
   const client = openClient(t, { addresses: [restored.grpc(2)] });
   const issued = new Set(load.documents.map(({ number }) => number));
   t.equal(issued.size, load.documents.length);

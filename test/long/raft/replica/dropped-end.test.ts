@@ -14,17 +14,7 @@ import {
   untilUnflagged,
   warningOf,
 } from "../../../raft/replica/harness/dropped-end.js";
-import { readyCluster, type VirtualCluster, type VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
-
-/** Removes `lastTerm` from all status messages, because version 0.11.0 doesn't send it. */
-function omitLastTerm({ network }: VirtualCluster): void {
-  network.filter = (_from, _to, messages) =>
-    messages.map((message): PeerMessage => {
-      if (message.type !== "status") return message;
-      const { lastTerm: _, ...older } = message;
-      return older;
-    });
-}
+import { readyCluster, type VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
 
 for (const end of ENDS) {
   for (const size of [3, 5]) {
@@ -326,23 +316,6 @@ for (const end of ENDS) {
     t.match(warningOf(node), /has no other voter to compare logs with.*can repeat/);
   });
 }
-
-t.test("a flagged node compares logs with older versions, which don't report their last entry's term", async (t) => {
-  const { cluster, flagged, lagging, holder } = await loseLastDraw("damaged");
-  omitLastTerm(cluster);
-  // The holder needs the flagged node's vote. The lagging node reports term 9, although its last entry is much older,
-  // so a comparison that used that term would mistake its log for the newest.
-  const [behind] = lagging as [VirtualNode];
-  cluster.network.cut(holder.id, behind.id);
-  await start(behind);
-  behind.replica?.core?.learnTerm(9, behind.time.monotonic());
-  await start(flagged);
-  cluster.time.advance(5000);
-  t.notOk(hasLeader(cluster));
-  await start(holder);
-  cluster.time.until(() => hasLeader(cluster), 5000);
-  t.equal(cluster.leader, holder);
-});
 
 const LATENCY_MS = 20;
 

@@ -134,21 +134,6 @@ t.test(
   },
 );
 
-t.test("links that older versions don't report count as up", async (t) => {
-  const cluster = await ledBy(1);
-  cluster.network.filter = (_from, _to, messages) =>
-    messages.map((message) => {
-      if (message.type !== "status") return message;
-      const { vitals: _, ...older } = message;
-      return older;
-    });
-  cluster.network.cut(2, 3);
-  await cluster.node(1).restart();
-  cluster.time.advance(5000);
-  t.same([memberOf(cluster, 2)?.reachable, memberOf(cluster, 2)?.links], [true, undefined]);
-  t.same(replicaOf(cluster, 1).bridgedPairs, []);
-});
-
 t.test("voters that can't reach each other advise no recovery until DNS caches have had time to expire", async (t) => {
   const cluster = await ledBy(1);
   cluster.lostMajorityAdvice = () => reasonWith("majorityLost", "Recover.");

@@ -134,14 +134,19 @@ t.test("a new value or token passes once it needs the new level, also beside old
   t.same(reported(notToday(contents)), []);
 });
 
-// A command's `fieldsNeed` lists the features, and so the level, that its fields require. The patch drops one of them.
-t.test("the fields of level 11 pass as additions to level 10, but not if `fieldsNeed` forgets one", async (t) => {
-  const ofLevel11 = (contents: readonly Content[]) =>
-    contents.filter(({ name }) => /\.(take_over\.ends|explain\.number|configure\.keeps_deleted)\b/.test(name));
-  t.ok(ofLevel11(today).length > 10);
-  t.same(reported(ofLevel11(today), 10), []);
-  const forgetful = await contentsWith([
-    { file: "src/sequence/commands/configure.js", find: '? "keepsDeleted" :', replace: "? undefined :" },
+// A command's `fieldsNeed` lists the features, and so the level, that its fields require.
+t.test("a field passes as an addition only if `fieldsNeed` gives it the new level", async (t) => {
+  const resetKeys = (contents: readonly Content[]) => contents.filter(({ name }) => /\.reset\.reset_key\b/.test(name));
+  t.ok(resetKeys(today).length > 0);
+  t.equal(reported(resetKeys(today)).length, resetKeys(today).length);
+  const declared = await contentsWith([
+    insertAfter(
+      "sequence/commands/reset",
+      "export const RESET = {",
+      'fieldsNeed: ({ resetKey }) => (resetKey === undefined ? [] : ["planted"]),',
+    ),
+    insertAfter("sequence/levels", "const SINCE = {", `planted: ${level + 1},`),
   ]);
-  t.same(reported(ofLevel11(forgetful), 10), ["sequence.Command.configure.keeps_deleted = true"]);
+  t.equal(resetKeys(declared).length, resetKeys(today).length);
+  t.same(reported(resetKeys(declared)), []);
 });

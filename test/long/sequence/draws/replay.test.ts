@@ -1,8 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
 import type { Draw } from "../../../../src/sequence/command.js";
-import { drawForOlderMembers } from "../../../../src/sequence/compat/keys.js";
-import { rulesAt } from "../../../../src/sequence/levels.js";
 import { holds } from "../../../sequence/holds.js";
 import {
   batch,
@@ -401,12 +399,9 @@ t.test("before feature level 3, an idempotency key is scoped to the API key that
   const world = new NumberingWorld();
   world.level = 2;
   const key = { idempotencyKey: "k" };
-  // Since level 3, a caller has a name ("erp"). Before, it was known by its API key ("key:1"), so `drawForOlderMembers`
-  // puts that back while the cluster is at level 2.
+  // Since level 3, a caller has a name ("erp"). Before, it was known by its API key ("key:1").
   const named = draw("SG", { ...key, provenance: { ...NOBODY, principal: "erp" }, earlierPrincipals: ["key:1"] });
-  t.same(drawForOlderMembers(named, rulesAt(2)), draw("SG", { ...key, provenance: { ...NOBODY, principal: "key:1" } }));
-  t.equal(drawForOlderMembers(named, rulesAt(3)), named);
-  world.drawn(drawForOlderMembers(named, rulesAt(2)));
+  world.drawn(draw("SG", { ...key, provenance: { ...NOBODY, principal: "key:1" } }));
   t.match(world.drawn(named), { replayed: false }, "level 2 doesn't match the key to the caller's name");
   t.end();
 });

@@ -6,7 +6,7 @@ import t, { type Test } from "tap";
 import type { ProductResponse } from "../../../../src/shop/domain/inventory/product-fields.js";
 import { type ListOptions, readProductList } from "../../../../src/shop/lists/product-list.js";
 import { folio } from "../../../cli/harness/command-line.js";
-import { workbook } from "../../../imports/number-lists/workbook.js";
+import { workbook } from "../../../lists/number-lists/workbook.js";
 import { startStockServer } from "../../../shop/api/inventory/stock-edge.js";
 import { PRESTASHOP, SHOPIFY, WOOCOMMERCE } from "../../../shop/product-exports.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";

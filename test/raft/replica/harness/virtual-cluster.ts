@@ -264,6 +264,21 @@ export class VirtualCluster {
     }
   }
 
+  /** Gives the founders the first configuration of a cluster from before level 9, which has no history. */
+  createWithoutHistory(): void {
+    const randomId = () => this.random.id();
+    const defer = (callback: () => void) => void this.time.schedule(0, "input", this.node(1).time, callback);
+    const logs = this.founders.map(({ id, address }) => {
+      const log = openMemoryLogStore({ disk: this.node(id).logDisk, nodeId: id, randomId, defer });
+      return { log, member: { id, kind: "voter", storeId: log.storeId, address } as const };
+    });
+    const configuration = { clusterId: "", members: logs.map(({ member }) => member) };
+    let written = 0;
+    for (const { log } of logs) log.bootstrap(configuration, () => written++);
+    this.time.until(() => written === logs.length);
+    for (const { id } of this.founders) this.node(id).logDisk.crash("durable");
+  }
+
   async start(): Promise<this> {
     for (const node of this.nodes) await node.start();
     return this;

@@ -54,7 +54,7 @@ function identitiesOf(
   const self = { nodeId: 1, storeId, address: "node-1:7070", version: "test", level: 1 };
   const identities = new Identities({
     self,
-    levelInForce: () => 1,
+    requiredLevel: () => 1,
     wall: () => 0,
     founders: [],
     configuration: own,
@@ -224,7 +224,7 @@ t.test(
   async (t) => {
     const identities = new Identities({
       self: { nodeId: 1, storeId: "store-1", address: "node-1:7070", version: "test", level: 1 },
-      levelInForce: () => 1,
+      requiredLevel: () => 1,
       wall: () => 0,
       founders: [],
       configuration: THREE,
@@ -255,7 +255,7 @@ t.test("founders that have seen different stores of a node disagree, and create 
   const founders = [1, 2, 3].map((id) => ({ id, address: `node-${id}:7070` }));
   const identities = new Identities({
     self: { nodeId: 1, storeId: "a", address: "node-1:7070", version: "1", level: 1 },
-    levelInForce: () => 1,
+    requiredLevel: () => 1,
     wall: () => 0,
     founders,
     configuration: undefined,

@@ -16,6 +16,8 @@ POST cluster/settings {"idempotency_keys_max":6000,"reason":"tills"}
 folio audit --all --kind settingsChanged -o *
 GET events?kind=settingsChanged
 GET cluster/skipping
+! folio finish-restore billing.csv --yes
+folio finish-restore billing.csv --except *,*:* --dry-run -o csv
 folio end-skipping --reason imported --yes -o *
 ! folio end-skipping --reason imported --yes --api-key ${keyOf("erp")}
 POST cluster/end-skipping {"reason":"imported"}

@@ -38,7 +38,7 @@ folio next FE -o json
 ! folio next FE --document-date 2026-04-01
 GET preview/FE?document_date=2026-04-01
 folio preview FE --document-date 2026-03-01 -o json
-folio config add-range FE 201 205 -o json
+folio config add-range FE 201 205 --yes -o json
 ! POST import/FE {"numbers":[{"full_number":"FE150"}],"reason":"old"}
 ! folio config remove-range FE 501
 folio config remove-range FE 101 -o json
@@ -77,6 +77,7 @@ folio config set WB --template WB-{SEQ:AA001..ZZ999} --start 998 -o json
 folio next WB --yes -o *
 folio batch WB 3 --yes -o json
 folio find WB-AB001 -o json
+folio find 1 --by-counter --in INV -o json
 POST void {"prefix":"WB","full_number":"WB-AB001","reason":"torn"}
 folio gaps WB -o *
 folio reset WB 2000 --reason reprint --yes -o *

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { zipSync } from "fflate";
 import { ROOT } from "../../../runner/files.js";
 
-const SAMPLES = join(ROOT, "test/imports/number-lists/samples");
+const SAMPLES = join(ROOT, "test/lists/number-lists/samples");
 const EXPORT = readFileSync(join(ROOT, "test/verify/unsealed/INV.ndjson"));
 const EDITED_EXPORT = Buffer.from(EXPORT.toString().replace('"kind":"drawn"', '"kind":"voided"'));
 
@@ -23,6 +23,10 @@ export const FILES = {
   "ambiguous-dates.csv": list("01-12-25", "15-12-25", "28-12-25"),
   "ambiguous-wrong-date.csv": list("01-12-25", "15-12-25", "20-12-25"),
   "unreadable-dates.csv": list("2025-12-01", "2025-13-45", "2025-12-28"),
+  "billing.csv": `full_number,document_date,document_ref,status,sequence,tenant
+RE-1,2025-12-01,,valid,RE,
+RE-2,2025-12-15,,valid,RE,
+`,
   "strangers.csv": "Invoice\nRE-1\nRE-2\nRE-2\nRE-9\nCN-1\n",
   "two-columns.csv": "A,B\nRE-4,RE-6\nRE-5,RE-7\n",
   "cancelled.csv": "Invoice,Date,Status\nRE-4,2026-01-05,paid\nRE-5,2026-01-06,cancelled\nRE-7,2026-01-07,paid\n",

@@ -23,6 +23,7 @@ folio import RE ambiguous-dates.csv -o json
 folio reconcile INV invoices.csv -o *
 folio reconcile INV invoices.csv --period 2025 -o json
 folio reconcile DN delivery-notes.csv -o json
+folio reconcile DN delivery-notes.csv --complete -o json
 folio reconcile DN one-site.csv -o *
 folio reconcile PO orders.ndjson -o json
 folio reconcile RE dates.csv -o json

@@ -3,7 +3,7 @@ import { keyOf } from "../scenario.js";
 // Tenants, and their copies of a shared definition.
 
 export const TENANTS = `
-folio config set SALE --template {PREFIX}-{SEQ:4} --per-tenant -o json
+folio config set SALE --template {PREFIX}-{SEQ:4} --per-tenant --no-tenant-required -o json
 GET sequences/acme:SALE?or_shared=true
 GET config/acme:SALE?or_shared=true
 GET status/acme:SALE?or_shared=true
@@ -49,7 +49,8 @@ POST tenants/wayne/resume {"reason":"paid"}
 folio config delete wayne:SALE --reason mistake -o json
 GET sequences/wayne:SALE?or_shared=true
 ! POST tenants/wayne {"restart_deleted":false}
-POST tenants/wayne {}
+! POST tenants/wayne {"client_id":"signup"}
+POST tenants/wayne {"client_id":"signup","restart_deleted":true}
 folio tenants add stark oscorp -o json
 folio batch stark:SALE 3 -o json
 folio config delete stark:SALE --reason left --force -o json
@@ -75,4 +76,10 @@ folio next acme:SALE --document-ref 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10 -o json
 folio next acme:SALE --document-ref 0B9C6F1E-7A52-4D3B-9E41-5C8F2A7D6B10 -o json
 folio find 0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10 -o json
 GET audit?document_ref=0B9C6F1E-7A52-4D3B-9E41-5C8F2A7D6B10
+`;
+
+/** The default of `tenant_required`. */
+export const NEW_SHARED = `
+POST sequences/STRICT {"per_tenant":true,"allow_overlap":true}
+! POST next {"prefix":"Acme:STRICT"}
 `;

@@ -18,6 +18,7 @@ import {
 } from "./definitions.js";
 import { lacksCentury, lacksScope, localName, NO_SCOPE, numberFormat, shareText, tenantPart } from "./formats.js";
 import { planImport } from "./imports.js";
+import { judgeHasCounter, judgeKeysInUse, judgeScopeSpellings } from "./in-use.js";
 import { judgeIndexedReads } from "./indexed-reads.js";
 import { textsOf } from "./numbers.js";
 import { judgePendingSkips } from "./pending-skips.js";
@@ -25,7 +26,7 @@ import { judgePortalWarnings } from "./portals.js";
 import { judgeFutureDate, judgePreview, judgeStatus, judgeStops } from "./predictions.js";
 import { type Folio, type QueryJudge, read, sample } from "./reader.js";
 import { judgeAudit, judgeCheckpoints, judgeEvents, judgeExport } from "./records.js";
-import { judgeGaps, judgeReports, judgeValidation } from "./reports.js";
+import { judgeGaps, judgeReports, judgeSummary, judgeValidation } from "./reports.js";
 import { planCorrection } from "./settlements.js";
 import { judgeUnfinishedImports } from "./unfinished-imports.js";
 
@@ -34,6 +35,9 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   definition: judgeDefinition,
   definitions: judgeDefinitions,
   tenants: judgeTenants,
+  hasCounter: each(judgeHasCounter),
+  scopeSpellings: each(judgeScopeSpellings),
+  keyInUse: judgeKeysInUse,
   status: each(judgeStatus),
   preview: async (books, folio) => {
     const copied = ["acme:A", "globex:B"].filter((prefix) => !books.sequence(prefix) && books.existsOrIsCopied(prefix));
@@ -59,6 +63,7 @@ export const QUERY_JUDGES: Readonly<Record<QueryKind, QueryJudge>> = {
   gaps: each(judgeGaps),
   validation: each(judgeValidation),
   periodEntries: each(judgeIndexedReads),
+  monthCounts: each(judgeSummary),
   periodReport: each(judgeReports),
   audit: judgeAudit,
   events: judgeEvents,
@@ -161,7 +166,7 @@ function commandsOf<Kind extends Command["kind"]>({ calls }: Books, kind: Kind) 
 async function judgeDryRun(books: Books, folio: Folio): Promise<void> {
   const { level } = books;
   for (const command of sample(commandsOf(books, "configure"), 2)) {
-    const [outcome] = (await read(folio, { kind: "dryRun", commands: [command], level })).outcomes;
+    const [outcome] = (await read(folio, { kind: "dryRun", commands: [command] })).outcomes;
     insist(outcome !== undefined, "a dry run has no outcome");
     same("version before a dry run", outcome.before?.version, books.sequence(command.prefix)?.version);
     books.wasAccepted({ result: outcome.result, level }, configureReasons(books, command));
@@ -174,7 +179,7 @@ async function judgeImportDryRun(books: Books, folio: Folio): Promise<void> {
     const { prefix } = earlier;
     if (!books.existsOrIsCopied(prefix)) continue;
     const command = { ...earlier, expectedVersion: books.sequenceOrNew(prefix).version };
-    const [result] = (await read(folio, { kind: "importDryRun", prefix, commands: [command], level })).results;
+    const [result] = (await read(folio, { kind: "importDryRun", prefix, commands: [command] })).results;
     insist(result !== undefined, "a dry run has no result");
     const { must, may, added } = planImport(books, command);
     if (!books.wasAccepted({ result, level }, must, may) || result.kind === "refused") continue;

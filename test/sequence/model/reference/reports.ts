@@ -143,7 +143,10 @@ export async function judgeValidation(books: Books, folio: Folio, sequence: Sequ
 }
 
 /** GET /summary has a line for each series and month. Reservations have expired by the real clock, which it uses. */
-async function judgeSummary(folio: Folio, prefix: string, epochs: readonly Series[]): Promise<void> {
+export async function judgeSummary(books: Books, folio: Folio, { prefix }: Sequence): Promise<void> {
+  const history = books.history(prefix);
+  if (history.some(mayBeOffStep)) return;
+  const epochs = history.flatMap((item) => item.epochs);
   const expected = epochs.map(slotsOf).flatMap((slots) =>
     [...new Set(slots.map(({ date }) => date.slice(0, 7)))].map((month) => {
       const own = slots.filter(({ date }) => date.startsWith(month));
@@ -161,7 +164,6 @@ export async function judgeReports(books: Books, folio: Folio, sequence: Sequenc
   const history = books.history(prefix);
   if (history.some(mayBeOffStep)) return;
   const epochs = history.flatMap((item) => item.epochs);
-  await judgeSummary(folio, prefix, epochs);
   const ids: string[] = (await exportLines(folio, prefix)).map((line) => JSON.parse(line).message_id);
   const { calendars } = await read(folio, { kind: "period", prefix, period: "" });
   const report = async (dates: Days) => {

@@ -15,8 +15,8 @@ interface Answer {
 }
 
 /** Serves stock at the node's own REST port. */
-async function start(t: Test, level = NEWEST_LEVEL): Promise<Call> {
-  const replica = new LoneReplica(level);
+async function start(t: Test): Promise<Call> {
+  const replica = new LoneReplica(NEWEST_LEVEL);
   for (const store of ["s1", "s2"]) replica.inventory.tables.putStore(store, { journal: store, setAside: 0 });
   const access = new ApiKeys({ clients: [{ name: "till", key: "c" }], admins: [{ name: "boss", key: "a" }] });
   // The routes' timer calls `releaseHeld` every ten seconds, so even these stock tests need a stub for it.
@@ -127,16 +127,6 @@ t.test("an invalid stock change is rejected with a message that says what was ex
     t.match(await ask("GET", `stock/changes?from=${day}`), { status: 400, body: { error: { message: /from/ } } });
   }
 });
-
-t.test(
-  "before feature level 5, stock counts and newer product fields are unavailable, but basic products can be created",
-  async (t) => {
-    const ask = await start(t, 4);
-    t.match(await ask("POST", "products", LAMP), { status: 201 });
-    t.match(await ask("POST", "stock/changes", { product_id: "SKU-1", counted: 1 }), { status: 503 });
-    t.match(await ask("POST", "products", { ...LAMP, product_id: "B", supplier: "Lux" }), { status: 503 });
-  },
-);
 
 t.test(
   "products can be written in bulk and listed with pagination, on both the REST port and the stock port",

@@ -5,8 +5,10 @@ import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { isRole } from "../../../../src/api/auth/roles.js";
 import { DenialLog } from "../../../../src/api/observability/denial-log.js";
 import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { ReplicatedKeys } from "../../../../src/node/cluster-keys.js";
 import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
+import { CallLimit } from "../../../../src/shop/api/inventory/rate-limit.js";
 import { until } from "../../../cluster/harness/wait.js";
 import { startStockServer } from "./stock-edge.js";
 
@@ -134,3 +136,24 @@ t.test("a long poll checks its key again after the wait, but counts as one reque
     t.match(await Promise.all(polls), [{ status: 401 }, { status: 200 }], url);
   }
 });
+
+t.test(
+  "without a majority, an operator's key still resets this node's rate limit, but changes no product",
+  async (t) => {
+    const holder = { name: "ops", role: "operator", formerNames: [], limits: NO_LIMITS };
+    const found = { id: "1", holder, key: { digest: "" } };
+    const cutOff = {
+      roles: new Set(["operator"]),
+      isClosed: true,
+      find: () => found,
+      findById: () => found,
+      catchUp: () => Promise.reject(new OperatingFailure("NOT_EXECUTED", "no majority")),
+    };
+    const callers = new ClusterCallers(new ApiKeys({ clients: [], admins: [] }, cutOff));
+    const limit = new CallLimit({ calls: 10, administratorCalls: 10, type: "ip", windowMinutes: 1, now: () => 0 });
+    const { app } = await startStockServer(t, { callers, limit });
+    const post = async (url: string) =>
+      (await app.inject({ method: "POST", url, headers: { "x-api-key": "ops" }, payload: lamp })).statusCode;
+    t.same([await post("/v1/admin/rate-limit/reset"), await post("/v1/admin/products/create")], [200, 503]);
+  },
+);

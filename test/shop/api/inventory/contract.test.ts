@@ -1,5 +1,6 @@
 import { Registry } from "prom-client";
 import t from "tap";
+import { OLDEST_LIVE_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
 import { CallLimit } from "../../../../src/shop/api/inventory/rate-limit.js";
 import { StockMetrics } from "../../../../src/shop/api/inventory/stock-metrics.js";
@@ -404,9 +405,9 @@ t.test("updates that time out or can't be executed are reported with the legacy 
     status: 409,
     body: { errorType: "timeout", errorMessage: "nobody knows" },
   });
-  const atLevel2 = await startStockServer(t, { level: 2 });
-  t.match(await atLevel2.call("POST", UPDATES, update), { status: 409, body: { errorType: "internal_error" } });
-  t.match(await atLevel2.call("POST", "/v1/admin/products/create", { products: [{ productId: "A", name: "a" }] }), {
+  Object.defineProperty(edge.replica, "level", { value: OLDEST_LIVE_LEVEL - 1 });
+  t.match(await edge.call("POST", UPDATES, update), { status: 409, body: { errorType: "internal_error" } });
+  t.match(await edge.call("POST", "/v1/admin/products/create", { products: [{ productId: "A", name: "a" }] }), {
     status: 503,
   });
 });

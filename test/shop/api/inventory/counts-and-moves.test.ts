@@ -78,22 +78,17 @@ t.test("a stock transfer rejects unknown stores, and requires force to reduce a 
   ]);
 });
 
-t.test(
-  "before feature level 6, stock transfers aren't validated, and stock counts can't subtract unshipped units",
-  async (t) => {
-    const { change, history, place } = await openShop(t, { level: 5 });
-    t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
-    t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
-    t.match(await history(), [
-      { kind: "transferred", pieces: 4, moved: undefined },
-      { kind: "transferred", pieces: -4, moved: undefined },
-      { kind: "created" },
-    ]);
-    await place({ ...CART, hold_seconds: 60 });
-    t.match((await change({ counted: 7 })).body, { data: { available: 7 } });
-    t.match(await change({ counted: 7, subtract_unshipped: true }), { status: 503 });
-  },
-);
+t.test("transfers from before level 6 weren't validated, and their history doesn't name both stores", async (t) => {
+  const { change, history, replica } = await openShop(t, { level: 5 });
+  t.match(await change({ pieces: 4, to_store: "new" }), { status: 200 });
+  t.match(await change({ pieces: 4, from_store: "new" }), { status: 200 });
+  replica.upgrade();
+  t.match(await history(), [
+    { kind: "transferred", pieces: 4, moved: undefined },
+    { kind: "transferred", pieces: -4, moved: undefined },
+    { kind: "created" },
+  ]);
+});
 
 t.test("at feature level 6 and above, orders don't store idempotency keys in the inventory", async (t) => {
   const keysAt = async (level: number) => {

@@ -37,7 +37,7 @@ t.test("the history has each offline sale's quantity, time and shortfall", async
   t.match((await server.call("GET", "/v1/inventory/LOST")).body, { available: 5 }, "a till's retry books nothing");
 });
 
-t.test("below level 15, it has only the pieces that were deducted", async (t) => {
+t.test("for sales from before level 15, it has only the pieces that were deducted", async (t) => {
   const { changes } = await settleAt(t, 14);
   t.match(changes, [{ set_aside: -3 }, { pieces: -1 }]);
   t.notMatch(JSON.stringify(changes), /sold|missing/);

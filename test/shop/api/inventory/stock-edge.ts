@@ -4,7 +4,7 @@ import type { AdmitDraw } from "../../../../src/node/replica-calls.js";
 import { MemoryReplica } from "../../../../src/raft/offline/memory-replica.js";
 import type { Replica } from "../../../../src/raft/replica/replica.js";
 import type { ProposedCommand, Waiter } from "../../../../src/raft/replica/requests/proposals.js";
-import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import { mountMachines } from "../../../../src/recovery/state-machines.js";
 import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
@@ -52,8 +52,14 @@ export class LoneReplica {
     return this.#memory.appliedIndex;
   }
 
+  /** Never too low to serve, so that a test can write data under an old level's rules before it calls `upgrade`. */
   get level(): number {
-    return this.#memory.level;
+    return Math.max(this.#memory.level, OLDEST_LIVE_LEVEL);
+  }
+
+  upgrade(): void {
+    if (!(this.#memory instanceof MemoryReplica)) throw new Error("an existing state raises its own level");
+    this.#memory.raiseLevel(NEWEST_LEVEL);
   }
 
   read(_deadlineMs: number, waiter: { ready(): void }): void {

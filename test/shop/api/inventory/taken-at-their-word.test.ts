@@ -110,14 +110,14 @@ t.test("cross-origin browser requests can't change stock", async (t) => {
   await create(edge, ["MUG", 5]);
   const sell = async (headers: object, idempotencyKey: string) => {
     const payload = JSON.stringify({ productId: "MUG", delta: -1, version: 1, idempotencyKey });
-    const baseHeaders = { host: "shop:8081", "x-api-key": "demo", "content-type": "text/plain" };
+    const baseHeaders = { host: "localhost:8081", "x-api-key": "demo", "content-type": "text/plain" };
     return (await edge.app.inject({ method: "POST", url: UPDATES, headers: { ...baseHeaders, ...headers }, payload }))
       .statusCode;
   };
   t.equal(await sell({ origin: "https://evil.example" }, "1"), 403);
-  t.equal(await sell({ origin: "http://shop:3010" }, "1"), 403);
+  t.equal(await sell({ origin: "http://localhost:3010" }, "1"), 403);
   t.match((await edge.call("GET", "/v1/inventory/MUG")).body, { available: 5 });
   t.equal(await sell({ origin: "https://erp.example" }, "1"), 200);
-  const page = { origin: "http://shop:3010", host: "shop" };
+  const page = { origin: "http://localhost:3010", host: "localhost" };
   t.equal(await sell(page, "1"), 200, "the legacy store page is accepted although its proxy drops the port");
 });

@@ -1,5 +1,7 @@
 import t from "tap";
 import { LoginTokens } from "../../../../src/shop/api/users/token-issuer.js";
+import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";
+import { draw, NumberingWorld } from "../../../sequence/world.js";
 import { startServices, stockUp } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
@@ -23,7 +25,14 @@ t.test("the audit log lists every change to a user or an order", async (t) => {
   const all = ["Order 1 is cancelled", "Order 1 is shipped", "Order 1 was placed", "User 1 was created"];
   t.same(described(await list()), all, "rejections, retries and reads aren't logged");
   const [placed] = (await list("?action=order.create")).data as { readonly metadata: string }[];
-  t.match(placed, { id: 2, actor: "", resource_type: "order", resource_id: "1", status: "active", created_at: String });
+  t.match(placed, {
+    id: 2,
+    actor: "anonymous",
+    resource_type: "order",
+    resource_id: "1",
+    status: "active",
+    created_at: String,
+  });
   t.match(JSON.parse(placed?.metadata ?? ""), { request_id: "r-1", message_id: /^\d+-\d+$/ });
   t.match(await list("?resource_type=order&resource_id=1&page_size=1&page=2"), { meta: { total_pages: 3 } });
   t.same(described(await list("?search=SHIPPED")), ["Order 1 is shipped"]);
@@ -64,4 +73,13 @@ t.test("when token login is enabled, the audit log records the logged-in caller"
   await users("POST", "/api/v1/users", USER, headers);
   const found = await audits("GET", "/api/v1/audit-logs?actor=erp", undefined, headers);
   t.match(found.body.data, [{ actor: "erp", created_by: "erp", action: "user.create" }]);
+});
+
+t.test("the audit log's first read pauses within a few large log entries", async (t) => {
+  const world = new NumberingWorld();
+  for (let entry = 0; entry < 20; entry++) world.entry(Array.from({ length: 250 }, () => draw("INV")));
+  let pauses = 0;
+  const trail = new AuditTrail(world.state, async () => void pauses++);
+  t.equal(await trail.entry(1), undefined);
+  t.ok(pauses >= 5, `${pauses} pauses in a read of 5000 commands`);
 });

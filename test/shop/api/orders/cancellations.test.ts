@@ -1,6 +1,7 @@
 import t from "tap";
 import { formatCivilDate } from "../../../../src/sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
+import { stockPart } from "../../../../src/shop/backend/parts.js";
 import { CART, openShop, SINGLE } from "../whole-shop.js";
 
 // `openShop` starts a shop with 10 lamps, and `lamps` returns how many are available. `CART` is an order with line
@@ -84,7 +85,7 @@ t.test("the stock and order histories record why units were returned to stock", 
 });
 
 t.test(
-  "before feature level 6, a cancelled invoice can be reopened, and the cancellation reason isn't stored",
+  "below level 6, apply lets a cancelled invoice be reopened, and doesn't store the cancellation reason",
   async (t) => {
     const { place, setStatus, replica, operate, lamps } = await openShop(t, { level: 5 });
     await place();
@@ -144,24 +145,21 @@ t.test(
     await orders("POST", "/api/v1/orders/1/credit-notes", { restock: true });
     t.match(await setStatus(1, "cancelled"), { status: 409, body: { error: { message: /credited in full/ } } });
     t.equal(lamps(), 10);
-
-    const atLevel8 = await openShop(t, { level: 8 });
-    await atLevel8.place(SINGLE);
-    t.match(
-      await atLevel8.orders("POST", "/api/v1/orders/1/credit-notes", {}),
-      { status: 409 },
-      "below level 9, an order without lines can't be credited",
-    );
   },
 );
 
 t.test("cancelling voids an invoice from the first releases, whose stock part came before the order's", async (t) => {
   const { replica, place, setStatus, numbers } = await openShop(t, { level: 4 });
   const propose = replica.propose.bind(replica);
+  // The first releases didn't tell the stock about the order.
+  const change = { productId: "LAMP", delta: -SINGLE.quantity, version: 0, anyVersion: true, idempotencyKey: "k" };
+  const body = { $case: "update" as const, value: { changes: [change], keyRetentionMs: 1000 } };
+  const stock = stockPart({ author: undefined, body });
   replica.propose = (command, ...rest) =>
-    propose({ ...command, joined: [...(command.joined ?? [])].reverse() }, ...rest);
+    propose({ ...command, joined: [stock, ...(command.joined ?? []).slice(0, 1)] }, ...rest);
   await place(SINGLE);
   replica.propose = propose;
+  replica.upgrade();
   await setStatus(1, "cancelled");
   const found = await numbers.run({ kind: "number", prefix: "INV", fullNumber: "INV000001" }, 0);
   t.match(found.numbers, [{ state: "void", owner: { name: "shop" } }]);

@@ -256,17 +256,12 @@ t.test("orders can be filtered by invoice number, time and total, and deleted cu
   t.equal((await users("POST", "/api/v1/users/9/restore")).status, 404);
 });
 
-t.test(
-  "carts are rejected until all cluster members support them, while single-product orders keep working",
-  async (t) => {
-    const { orders, users, replica } = await startServices(t, { level: 4 });
-    await users("POST", "/api/v1/users", USER);
-    t.equal((await orders("POST", "/api/v1/orders", CART)).status, 503);
-    t.equal((await orders("POST", "/api/v1/orders/1/credit-notes", {})).status, 404);
-    await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 1 });
-    t.equal((await users("POST", "/api/v1/users/1/restore")).status, 503);
-    const { customer, seller, invoicedAt, invoiceNumber } = replica.orders.tables.order(1) ?? {};
-    t.strictSame([customer, seller, invoicedAt, invoiceNumber], [undefined, undefined, undefined, "INV000001"]);
-    t.match((await orders("GET", "/api/v1/orders/1/invoice")).body, { data: { customer: { name: USER.name } } });
-  },
-);
+t.test("an order from before level 5 stores no customer, so its invoice shows the user's details", async (t) => {
+  const { orders, users, replica } = await startServices(t, { level: 4 });
+  await users("POST", "/api/v1/users", USER);
+  await orders("POST", "/api/v1/orders", { user_id: 1, product_id: "LAMP", quantity: 1, total_price: 1 });
+  replica.upgrade();
+  const { customer, seller, invoicedAt, invoiceNumber } = replica.orders.tables.order(1) ?? {};
+  t.strictSame([customer, seller, invoicedAt, invoiceNumber], [undefined, undefined, undefined, "INV000001"]);
+  t.match((await orders("GET", "/api/v1/orders/1/invoice")).body, { data: { customer: { name: USER.name } } });
+});

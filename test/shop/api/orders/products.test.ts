@@ -82,11 +82,3 @@ t.test("a shop can be configured to sell only products that are in the inventory
   t.match(await order("SAUCER"), { status: 409, body: { error: { message: "stock has no product SAUCER" } } });
   t.match(await order("cup"), { status: 201 });
 });
-
-t.test("before feature level 4, products are matched by exact id only, as on older nodes", async (t) => {
-  const shop = await startShop(t, { level: 3 });
-  t.match(await shop.order("cup"), { status: 201, body: { data: { product_id: "cup" } } });
-  t.equal(shop.left("CUP"), 5);
-  await remove(shop, "PLATE");
-  t.match(await shop.order("PLATE"), { status: 201 });
-});

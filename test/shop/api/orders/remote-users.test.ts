@@ -13,13 +13,16 @@ import { startServices, stockUp } from "./services.js";
 const ADA = { id: 7, email: "ada@example.com", name: "Ada", age: 36, active: true };
 const ORDER = { user_id: 7, product_id: "P", quantity: 2, total_price: 5 };
 
-/** Starts a fake user service that knows user 7. Set `isDown` to make it return 500, or `isSilent` to make it hang. */
+/**
+ * Starts a fake user service that knows user 7. Set `isDown` to make it fail with the status `failure`, or `isSilent`
+ * to make it hang.
+ */
 async function userService(t: Test) {
-  const service = { isDown: false, isSilent: false, calls: 0 };
+  const service = { isDown: false, failure: 500, isSilent: false, calls: 0 };
   const listener: RequestListener = ({ url }, response) => {
     service.calls++;
     if (service.isSilent) return;
-    if (service.isDown) response.writeHead(500).end("{}");
+    if (service.isDown) response.writeHead(service.failure).end("{}");
     else if (url === "/api/v1/users/7") response.end(JSON.stringify({ success: true, data: ADA }));
     else response.writeHead(404).end("{}");
   };
@@ -38,41 +41,32 @@ async function untilCircuit(users: RemoteUsers, state: number): Promise<void> {
   await until(() => users.circuit === state, { what: `circuit state ${state}`, pollMs: 5 });
 }
 
-for (const level of [4, 5]) {
-  t.test(
-    `at feature level ${level}, orders are accepted while the user service is down, and their users are verified later`,
-    async (t) => {
-      const { service, url } = await userService(t);
-      const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
-      const services = await startServices(t, { directory, level });
-      const { orders, backend, replica } = services;
-      await stockUp(services, { P: 10 });
-      t.match(await orders("POST", "/api/v1/orders", ORDER), { status: 201, body: { data: { user: ADA } } });
-      t.equal((await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 })).status, 404);
-      service.isDown = true;
-      const taken = await orders("POST", "/api/v1/orders", ORDER);
-      t.equal(taken.status, 201, "the first order during the outage is accepted");
-      t.notOk("user" in Object(taken.body.data));
-      await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 });
-      await checkUsers(backend, directory);
-      t.equal((await backend.ordersToCheck()).length, 2, "both orders stay unverified during the outage");
-      service.isDown = false;
-      while ((await backend.ordersToCheck()).length > 0) {
-        await pause(5);
-        await checkUsers(backend, directory);
-      }
-      t.match((await orders("GET", "/api/v1/orders/2")).body, { data: { status: "pending", user: ADA } });
-      t.match((await orders("GET", "/api/v1/orders/3")).body, { data: { status: "cancelled" } });
-      t.equal(replica.inventory.tables.product("P")?.available, 6, "the cancelled order's stock is returned");
-      const { name, email } = ADA;
-      t.same(
-        replica.orders.tables.order(2)?.customer,
-        level < 5 ? undefined : { name, email },
-        "from level 5, the customer is stored for the invoice",
-      );
-    },
-  );
-}
+t.test("orders are accepted while the user service is down, and their users are verified later", async (t) => {
+  const { service, url } = await userService(t);
+  const directory = new RemoteUsers(url, { intervalMs: 60_000, openMs: 50 });
+  const services = await startServices(t, { directory });
+  const { orders, backend, replica } = services;
+  await stockUp(services, { P: 10 });
+  t.match(await orders("POST", "/api/v1/orders", ORDER), { status: 201, body: { data: { user: ADA } } });
+  t.equal((await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 })).status, 404);
+  service.isDown = true;
+  const taken = await orders("POST", "/api/v1/orders", ORDER);
+  t.equal(taken.status, 201, "the first order during the outage is accepted");
+  t.notOk("user" in Object(taken.body.data));
+  await orders("POST", "/api/v1/orders", { ...ORDER, user_id: 8 });
+  await checkUsers(backend, directory);
+  t.equal((await backend.ordersToCheck()).length, 2, "both orders stay unverified during the outage");
+  service.isDown = false;
+  while ((await backend.ordersToCheck()).length > 0) {
+    await pause(5);
+    await checkUsers(backend, directory);
+  }
+  t.match((await orders("GET", "/api/v1/orders/2")).body, { data: { status: "pending", user: ADA } });
+  t.match((await orders("GET", "/api/v1/orders/3")).body, { data: { status: "cancelled" } });
+  t.equal(replica.inventory.tables.product("P")?.available, 6, "the cancelled order's stock is returned");
+  const { name, email } = ADA;
+  t.same(replica.orders.tables.order(2)?.customer, { name, email }, "the customer is stored for the invoice");
+});
 
 t.test("a shipped order is kept even if its user turns out to be invalid", async (t) => {
   const { service, url } = await userService(t);
@@ -193,3 +187,18 @@ t.test(
     t.equal(users.circuit, 0);
   },
 );
+
+t.test("a user service that rejects this node is logged, because waiting won't help", async (t) => {
+  const { service, url } = await userService(t);
+  const warnings: unknown[] = [];
+  const logger = { warn: (message: unknown) => warnings.push(message) };
+  const users = new RemoteUsers(url, { intervalMs: 60_000, openMs: 60_000, logger });
+  t.teardown(() => users.close());
+  service.isDown = true;
+  for (const failure of [500, 401, 403]) {
+    service.failure = failure;
+    t.equal((await users.find(7)).kind, "unreachable");
+  }
+  t.equal(warnings.length, 2);
+  t.match(warnings, [/status 401.*AUTH_JWT_SECRET/, /status 403/]);
+});

@@ -1,4 +1,6 @@
 import type { Test } from "tap";
+import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
+import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
 import type { RestApp } from "../../../../src/api/rest/types.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
@@ -88,6 +90,7 @@ export async function startServices(
       service,
       orders: backend,
       directory: service === "order-service" ? directory : undefined,
+      callers: new ClusterCallers(new ApiKeys({ clients: [], admins: [] })),
       limit: undefined,
       version: "1.2.3",
       logger: {

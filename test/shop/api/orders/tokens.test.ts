@@ -149,3 +149,15 @@ t.test("with login enabled, records include the status fields and show who creat
   t.same([await ids(users, "users?status=deleted&search=ADA"), await ids(orders, "orders?status=deleted")], [[1], [1]]);
   t.same(await ids(orders, "orders?status=deleted&order_status=pending"), []);
 });
+
+t.test(
+  "with a login, a valid API key works too, but a node without client keys admits no anonymous caller",
+  async (t) => {
+    const callers = new ClusterCallers(new ApiKeys({ clients: [], admins: ["own"] }));
+    const { users } = await startServices(t, { tokens: new LoginTokens(SETTINGS, () => 0), callers });
+    const statusWith = async (headers: Record<string, string>) =>
+      (await users("GET", "/api/v1/users", undefined, headers)).status;
+    const sent = [{}, { "x-api-key": "made-up" }, { authorization: "Bearer made-up" }, { "x-api-key": "own" }];
+    t.same(await Promise.all(sent.map(statusWith)), [401, 401, 401, 200]);
+  },
+);

@@ -52,14 +52,6 @@ t.test("a conditional user update succeeds only if If-Match matches the current 
   t.match(await users("DELETE", "/api/v1/users/1", undefined, ifMatch(now["etag"])), { status: 200 });
 });
 
-t.test("before feature level 4, users have an ETag but conditional updates are rejected", async (t) => {
-  const { users } = await start(t, { level: 3 });
-  const { headers } = await users("GET", "/api/v1/users/1");
-  t.match(headers["etag"], /^"[1-9][0-9]+"$/);
-  t.match(await users("PUT", "/api/v1/users/1", { age: 37 }, ifMatch(headers["etag"])), { status: 503 });
-  t.match(await users("PUT", "/api/v1/users/1", { age: 37 }), { status: 200 });
-});
-
 t.test("unsupported precondition and idempotency headers are rejected instead of ignored", async (t) => {
   const { users, orders } = await start(t);
   const key = { "idempotency-key": "k" };

@@ -1,7 +1,6 @@
 import type { DiskRow } from "../../../../src/raft/storage/disk.js";
 import { rowValue } from "../../../../src/raft/storage/row-checksum.js";
 import type { Draw } from "../../../../src/sequence/command.js";
-import { rulesAt } from "../../../../src/sequence/levels.js";
 import { keyedDrawKey } from "../../../../src/sequence/machine/codec/row-keys.js";
 import { decodeIdempotencyRecord } from "../../../../src/sequence/machine/codec/rows.js";
 import type { CommandResult, Drawn } from "../../../../src/sequence/result.js";
@@ -25,8 +24,8 @@ interface Memo {
 
 /**
  * A simple model of repeated draws. A key keeps its range until it expires by entry time, a document keeps its range
- * forever, and the number of keys is limited. From level 2, a reset that starts a new epoch forgets earlier ones. From
- * level 4, single draws and batches share their keys. Expired rows that are still stored must make no difference.
+ * forever, and the number of keys is limited. A reset that starts a new epoch forgets earlier ones. Single
+ * draws and batches share their keys. Expired rows that are still stored must make no difference.
  */
 export class MemoModel {
   readonly #report: ReportViolation;
@@ -41,15 +40,13 @@ export class MemoModel {
   /** The steady time of the last command. */
   #time = 0;
   readonly #clock = new SteadyClock();
-  #level = 1;
 
   constructor(report: ReportViolation) {
     this.#report = report;
   }
 
-  applied({ command, result, attempt, index, time, level }: Effect): void {
+  applied({ command, result, attempt, index, time }: Effect): void {
     this.#time = this.#clock.at({ index, time, result });
-    this.#level = level;
     if (result.kind === "reset") this.#epochs.set(`${result.prefix} ${result.period}`, result.epoch);
     if (command.kind === "seedSettings" && result.kind === "seeded" && !this.#isSeeded) {
       this.#isSeeded = true;
@@ -62,17 +59,15 @@ export class MemoModel {
 
   #faultOf(draw: Draw, result: CommandResult): string | undefined {
     if (result.kind === "refused" && result.code === "VALIDATION_ERROR") return undefined;
-    const rows = rowsOfKey(draw, this.#level);
-    const [key = ""] = rows;
-    const keyed = rows
-      .map((row) => this.#keys.get(row))
-      .find((memo) => memo !== undefined && memo.expiresAt > this.#time && !this.#isForgotten(memo));
-    if (keyed !== undefined) return faultOfRepeat(keyed, askedUnderKey(draw), result);
+    const key = rowOfKey(draw);
+    const keyed = this.#keys.get(key);
+    if (keyed !== undefined && keyed.expiresAt > this.#time && !this.#isForgotten(keyed))
+      return faultOfRepeat(keyed, askedUnderKey(draw), result);
     const document = draw.documentRef === "" ? "" : `${draw.prefix} ${draw.documentRef}`;
     const documented = this.#documents.get(document);
     if (documented !== undefined && !this.#isForgotten(documented)) {
-      // From level 2 on, a retry for the same document may have a different date.
-      const { documentDate } = this.#level < 2 ? draw : documented.draw;
+      // A retry for the same document may have a different date.
+      const { documentDate } = documented.draw;
       const asked = askedForDocument({ ...draw, documentDate });
       const fault = faultOfRepeat(documented, asked, result);
       if (fault === undefined && result.kind === "drawn") this.#remember(key, draw, documented.drawn);
@@ -99,7 +94,7 @@ export class MemoModel {
   }
 
   #isForgotten({ drawn }: Memo): boolean {
-    return this.#level >= 2 && drawn.epoch < (this.#epochs.get(`${drawn.prefix} ${drawn.period}`) ?? 0);
+    return drawn.epoch < (this.#epochs.get(`${drawn.prefix} ${drawn.period}`) ?? 0);
   }
 
   #remember(key: string, draw: Draw, drawn: Drawn): void {
@@ -139,13 +134,9 @@ export class MemoModel {
   }
 }
 
-/** The rows that may hold the draw's key. New keys are stored under the first. */
-function rowsOfKey({ idempotencyKey: key, prefix, batch, provenance: { principal } }: Draw, level: number): string[] {
-  if (key === "") return [];
-  const [own, other] = batch ? (["batch", "draw"] as const) : (["draw", "batch"] as const);
-  const older = [own, other].map((operation) => keyedDrawKey({ principal, key, prefix, operation }));
-  if (!rulesAt(level).keyPerCall) return older.slice(0, 1);
-  return [keyedDrawKey({ principal, key, prefix, operation: "call" }), ...older];
+/** The row that holds the draw's key; "" if it has none. */
+function rowOfKey({ idempotencyKey: key, prefix, provenance: { principal } }: Draw): string {
+  return key === "" ? "" : keyedDrawKey({ principal, key, prefix, operation: "call" });
 }
 
 function faultOfRepeat({ asked, drawn }: Memo, askedNow: string, result: CommandResult): string | undefined {

@@ -1,11 +1,12 @@
-import { type Command, levelOf, type Provenance } from "../../../../src/sequence/command.js";
+import { isLiveLevel } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { Command, Provenance } from "../../../../src/sequence/command.js";
 import type { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
 import type { Gap } from "../../../../src/sequence/query-types/gaps.js";
+import { firstLevelOf } from "../../../sequence/model/first-level.js";
 import { type CommandStep, toCommand } from "../../../sequence/model/generator.js";
 import { describe, numbersIn } from "../../../sequence/model/observe.js";
-import { Books, isValid, MANUAL_LEVEL, type Series } from "../../../sequence/model/reference/books.js";
+import { Books, isValid, type Series } from "../../../sequence/model/reference/books.js";
 import { judge } from "../../../sequence/model/reference/commands.js";
-import { LANE_LEVEL } from "../../../sequence/model/reference/draws.js";
 import { countersFrom } from "../../../sequence/model/reference/numbers.js";
 import { type Folio, listGaps } from "../../../sequence/model/reference/reader.js";
 import { isLiving } from "../../operations/prefixes.js";
@@ -54,18 +55,13 @@ export class LifeModel {
     this.#report = report;
   }
 
-  /** The level of the newest command. */
-  get level(): number {
-    return this.#books.level;
-  }
-
   /**
-   * Builds a step's command. Returns undefined if the step has nothing to refer to, or below `MANUAL_LEVEL`, where
-   * known bugs can make apply throw.
+   * Builds a step's command. Returns undefined if the step has nothing to refer to, or before the cluster has
+   * applied its first command.
    */
   command(step: CommandStep, prefix: string, { clientId, correlationId }: Provenance): Command | undefined {
     const books = this.#books;
-    if (books.level < MANUAL_LEVEL) return undefined;
+    if (!isLiveLevel(books.level)) return undefined;
     const hasRoom = books.cluster.isSeeded && books.cluster.keysMax > AMPLE_KEYS;
     const fields = hasRoom ? step.fields : { ...step.fields, key: "" as const };
     const sent = this.#applied.filter((command) => "prefix" in command && command.prefix === prefix);
@@ -73,7 +69,7 @@ export class LifeModel {
       { ...step, fields, isJoined: true },
       { books, sent, prefixes: [prefix, prefix], year: YEAR },
     );
-    if (command === undefined || levelOf(command) > books.level) return undefined;
+    if (command === undefined || firstLevelOf(command) > books.level) return undefined;
     return { ...command, provenance: { ...command.provenance, clientId, correlationId } };
   }
 
@@ -81,8 +77,6 @@ export class LifeModel {
     const { command, result, place: id, time, level, attempt } = effect;
     const steadyTime = this.#clock.at(effect);
     this.#newest = { time, steadyTime };
-    // The reference doesn't see other clients' keys from before lanes, so it must assume that they never expire.
-    if (level < LANE_LEVEL) this.#books.lanelessKeysEnd = Number.POSITIVE_INFINITY;
     this.#books.level = level;
     if (this.#isAbandoned || !(isOfLife(effect) || command.kind === "seedSettings")) return;
     this.#applied.push(command);

@@ -2,7 +2,6 @@ import type { Change, Outcome } from "../../../../src/generated/folio/inventory/
 import type { CommandContext } from "../../../../src/raft/state-machine/state-machine.js";
 import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
 import { CHANGE_KEY_TTL_MS } from "../../../../src/shop/domain/inventory/keyed-request.js";
-import { rulesAt } from "../../../../src/shop/domain/inventory/levels.js";
 import type { Effect } from "../effect.js";
 import type { ReportViolation } from "../violation.js";
 
@@ -63,7 +62,7 @@ export class JointModel {
     if (body.$case === "create") this.#created(outcome, key);
     const change = body.$case === "update" ? body.value.changes[0] : undefined;
     if (body.$case !== "update" || change === undefined) return;
-    const isLong = outcome.refusal === "" && rulesAt(context.level).keysMatchRequests;
+    const isLong = outcome.refusal === "";
     const expires = context.steadyTime + (isLong ? CHANGE_KEY_TTL_MS : body.value.keyRetentionMs);
     const earlier = this.#keys.get(change.idempotencyKey);
     if (earlier === undefined || earlier.expires <= context.steadyTime) {

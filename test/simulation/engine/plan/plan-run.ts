@@ -1,5 +1,5 @@
 import { DEFAULTS } from "../../../../src/raft/replica/options.js";
-import { FIRST_LEVEL, logSupports, NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { ALL_CLOCKS_LEAP } from "../../faults/all-clocks-leap.js";
 import { FAULTS } from "../../faults/catalogue.js";
 import { END_FAULTS } from "../../faults/dropped-end.js";
@@ -17,11 +17,6 @@ import { FAST_ELECTION_MS, type FaultStep, type OperationStep, type Plan } from 
 
 /** Bytes per second. Low, so that faults hit the transfer of a small state. */
 const SNAPSHOT_RATE_MIN = 80_000;
-/**
- * The minimum rate if a node's level is too old for snapshots in small pieces. It gets 1 MiB chunks, and each must
- * arrive before the timeout even while two other transfers share the rate.
- */
-const WHOLE_CHUNKS_RATE_MIN = 220_000;
 /** Some runs have a node's default, at which `shortTimeoutMs` differs from the election timeout. */
 const DEFAULT_ELECTION = { timeoutMs: 1000, share: 0.1 };
 const CLIENTS = 6;
@@ -91,7 +86,7 @@ export function planRun({ seed, nodeCount: wanted, electionTimeoutMs = planElect
       offsetMs: Math.round(random.between(-800, 800)),
     })),
     levels,
-    log: planLog(random, levels),
+    log: planLog(random),
     silence: planSilence(new Random(seed, "silence")),
     applyPauses: new Random(seed, "pauses").chance(0.4),
     sweep: random.chance(0.6) ? { everyMs: random.between(50, 1000), rowsMax: random.integer(1, 40) } : undefined,
@@ -156,11 +151,13 @@ function planJointCalls(
   }));
 }
 
-/** Half of the clusters are in the middle of an upgrade. */
+/** Half of the clusters are in the middle of an upgrade, if there are several live levels. */
 function planLevels(seed: number, nodeCount: number): Plan["levels"] {
   const random = new Random(seed, "levels");
   const isMixed = random.chance(0.5);
-  return Array.from({ length: nodeCount }, () => (isMixed ? random.integer(FIRST_LEVEL, NEWEST_LEVEL) : NEWEST_LEVEL));
+  return Array.from({ length: nodeCount }, () =>
+    isMixed ? random.integer(OLDEST_LIVE_LEVEL, NEWEST_LEVEL) : NEWEST_LEVEL,
+  );
 }
 
 /** How long a member may be unreachable. Far shorter than in production, so that ordinary faults exceed the limits. */
@@ -172,15 +169,14 @@ function planSilence(random: Random): Plan["silence"] {
 }
 
 /** Usually keeps the log so short that a node needs a snapshot after even a brief outage. */
-function planLog(random: Random, levels: Plan["levels"]): Plan["log"] {
-  const rateMin = levels.every((level) => logSupports(level, "snapshotPieces"))
-    ? SNAPSHOT_RATE_MIN
-    : WHOLE_CHUNKS_RATE_MIN;
+function planLog(random: Random): Plan["log"] {
   return {
     logEntriesMax: random.chance(0.75) ? random.integer(8, 90) : DEFAULTS.logEntriesMax,
     logBytesMax: random.chance(0.2) ? random.integer(2000, 50_000) : DEFAULTS.logBytesMax,
     logTailEntries: random.chance(0.3) ? 0 : random.integer(1, 40),
-    snapshotBytesPerSecond: random.chance(0.5) ? DEFAULTS.snapshotBytesPerSecond : random.integer(rateMin, 600_000),
+    snapshotBytesPerSecond: random.chance(0.5)
+      ? DEFAULTS.snapshotBytesPerSecond
+      : random.integer(SNAPSHOT_RATE_MIN, 600_000),
     rowsDigestIntervalEntries: random.chance(0.5) ? random.integer(10, 100) : DEFAULTS.rowsDigestIntervalEntries,
   };
 }

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
 from typing import Collection, Literal, Optional, get_args
 
 from ..errors import FolioError
@@ -51,11 +50,4 @@ async def is_confirmed(caller: Caller, number: DrawnNumber, document_ref: object
     if found is None or found.batch_id != number.message_id:
         message = f"{number.full_number} was voided or released while the document {document_ref} drew it: try again"
         raise FolioError("CONFLICT", message, field="document_ref")
-    if found.state:
-        return bool(found.state == "confirmed" or found.imported)
-    # Nodes before 0.18.0 don't send the state, so look among the unconfirmed draws of that millisecond.
-    drawn_at = datetime.fromisoformat(number.generated_at.replace("Z", "+00:00"))
-    before = drawn_at + timedelta(milliseconds=1)
-    return not await caller.unconfirmed(
-        number.prefix, drawn_at, before, deadline_ms, lambda entry: entry.message_id == number.message_id
-    )
+    return bool(found.state != "issued" or found.imported)

@@ -203,10 +203,7 @@ export interface Hello {
   version: string;
   /** The newest level that the sender supports (src/raft/state-machine/feature-levels.ts); absent means 1. */
   level: number;
-  /**
-   * During bootstrap: a hash of the sender's initial sequences (SEQUENCES_FILE); empty if it has none. Older versions
-   * omit it.
-   */
+  /** During bootstrap: a hash of the sender's initial sequences (SEQUENCES_FILE); empty if it has none. */
   sequencesHash?:
     | string
     | undefined;
@@ -352,34 +349,25 @@ export interface NodeStatus {
     | StateDigest
     | undefined;
   /** A digest of the state's rows, at the latest index at which all nodes compute one; absent until then. */
-  rowsDigest:
-    | StateDigest
-    | undefined;
-  /** Absent from versions before level 9. */
-  stateReport:
-    | StateReport
-    | undefined;
-  /** Absent from versions before 0.11.0. */
+  rowsDigest: StateDigest | undefined;
+  stateReport: StateReport | undefined;
   witness:
     | WitnessReport
     | undefined;
-  /** The term of the entry at last_index. Absent from versions before 0.12.0. */
+  /** The term of the entry at last_index. */
   lastTerm?:
     | number
     | undefined;
-  /** Only from a leader that gets no node's commands committed: the reason. Absent from versions before 0.12.0. */
-  blockage?:
-    | string
-    | undefined;
-  /** Absent from versions before 0.13.0. */
+  /** Only from a leader that gets no node's commands committed: the reason. */
+  blockage?: string | undefined;
   vitals:
     | Vitals
     | undefined;
-  /** The kind of cause that blockage describes. Absent from versions before 0.15.0. */
+  /** The kind of cause that blockage describes. */
   blockageKind?:
     | string
     | undefined;
-  /** What people call the node; absent if it only has its id, and from versions before 0.21.0. */
+  /** The node's name for people; absent if it only has its id. */
   name?: string | undefined;
 }
 

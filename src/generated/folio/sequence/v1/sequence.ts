@@ -64,16 +64,19 @@ export interface Scope {
 
 export interface Draw {
   prefix: string;
+  /** 1 to 1 000 000. */
   count: number;
   /** A single draw and a batch of one are different operations for an idempotency key. */
   batch: boolean;
+  /** The numbers must form one range, so the pool is bypassed. */
   contiguous: boolean;
   scope:
     | Scope
     | undefined;
-  /** YYYY-MM-DD; empty: the entry's time decides. */
+  /** A valid date, YYYY-MM-DD; empty: the day of the log entry, in the sequence's time zone. */
   documentDate: string;
   documentRef: string;
+  /** Empty if the caller sent none. */
   idempotencyKey: string;
   /** The texts above in Unicode's normal forms NFC and NFD; absent where all are ASCII. */
   composed: Texts | undefined;
@@ -222,6 +225,7 @@ export interface SeedSettings {
 export interface Delete {
   prefix: string;
   reason: string;
+  /** Delete it even if it has issued numbers. A later sequence of that name starts over and may repeat them. */
   force: boolean;
   expectedVersion?: number | undefined;
 }
@@ -239,7 +243,7 @@ export interface NoteMember {
 export interface Explain {
   prefix: string;
   reason: string;
-  /** Empty if it concerns the whole sequence. */
+  /** The document that it concerns. Without a document or a number, it concerns the whole sequence. */
   documentRef: string;
   /** The number that it concerns. Ignored below level 11. */
   number: ExplainedNumber | undefined;
@@ -248,7 +252,10 @@ export interface Explain {
 export interface ExplainedNumber {
   fullNumber: string;
   counter: number;
-  /** The position of its draw in the log. */
+  /**
+   * The position of its draw in the log, since a released number can be drawn more than once. Apply can't search the
+   * journal for that draw, so the API does.
+   */
   index: number;
   ordinal: number;
   /** Its document date, YYYY-MM-DD. */
@@ -374,7 +381,10 @@ export interface ClosePeriod {
   /** soft (only administrators can draw), hard (permanent) or open. */
   mode: string;
   reason: string;
-  /** The days that an earlier close of the same period covered. Ignored below level 7. */
+  /**
+   * The days that this period's name covered when it was last closed; a fiscal year's start may have changed since.
+   * Only the journal has them, so the API looks them up. Ignored below level 7.
+   */
   days?: DayRange | undefined;
 }
 
@@ -426,6 +436,7 @@ export interface GiveUpImport {
   prefix: string;
   period: string;
   scopeKey: string;
+  /** The list end to give up. The command is rejected if another import has raised it since the caller read it. */
   counter: number;
   fullNumber: string;
   reason: string;

@@ -35,13 +35,10 @@ export async function readEvents(
   const read = (part: Query<"events">) => readJournalPage(reading, caches, part, lookUp);
   const page = query.expand === true ? caches.eventNumbers.page(reading, query, read) : read(query);
   const { records, next, reached, appliedIndex } = await page;
-  // With the rule `markedCursors`, a cursor also has a fingerprint of the journal. Until all members support that,
-  // return the plain message id, because the client may pass it to an older member.
-  const cursorOf = (messageId: string) => (reading.rules.markedCursors ? caches.cursors.write(messageId) : messageId);
   return {
     kind: "events",
-    records: records.map((record) => ({ ...record, cursor: cursorOf(record.messageId) })),
-    next: cursorOf(reached),
+    records: records.map((record) => ({ ...record, cursor: caches.cursors.write(record.messageId) })),
+    next: caches.cursors.write(reached),
     isMore: next !== undefined,
     appliedIndex,
   };

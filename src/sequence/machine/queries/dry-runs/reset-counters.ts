@@ -55,6 +55,7 @@ function counterToCarry(
   series: Series,
   { today, start, rules }: { readonly today: number; readonly start: number; readonly rules: Rules },
 ): DatedCounter | undefined {
+  // No node reads this below level 16, but the tests of level 15's stored data build their commands with it.
   const belowSkip = rules.tiesCarriedCounters ? resetBelowSkip(tables, series) : undefined;
   const counter = belowSkip ?? series.current;
   const begin = dayOfPeriod(series.period, definition);

@@ -7,7 +7,7 @@ import { sizeOf } from "../../../state/slot-ranges.js";
 import type { Reading } from "../../reading.js";
 import { epochsOf, seriesInPeriod, seriesOf } from "../slots/series-scan.js";
 import type { SlotUse } from "../slots/slot-history.js";
-import { eachStretch, type SlotScan, type Stretch, startSlotScan } from "../slots/stretches.js";
+import { eachStretchList, type SlotScan, type Stretch, startSlotScan } from "../slots/stretches.js";
 import { counterAfter, fillPage, GapPage, LOOKUP_COST } from "./gap-page.js";
 import { addUnconfirmed } from "./unconfirmed-scan.js";
 
@@ -38,16 +38,35 @@ async function addGaps(
   const wanted = listsUnused ? [...states, "skipped"] : states;
   for await (const series of seriesOfPage(reading, page, prefix, after)) {
     const { period, scopeKey, epoch } = series;
-    const from = counterAfter(after, series);
     page.work += LOOKUP_COST;
-    for await (const stretch of eachStretch(scan, series, from, wanted.includes("skipped"))) {
-      if (page.isFull) return { period, scopeKey, epoch, counter: stretch.first - 1 };
-      page.work++;
-      if (!wanted.includes(stretch.state)) continue;
-      page.work += LOOKUP_COST;
-      const gap = await gapOf(scan, series, stretch);
-      if (states.includes(gap.state) || gap.listedOn !== undefined) page.gaps.push(gap);
+    for await (const stretches of eachStretchList(
+      scan,
+      series,
+      counterAfter(after, series),
+      wanted.includes("skipped"),
+    )) {
+      const counter = await addWanted(scan, page, series, stretches, wanted);
+      if (counter !== undefined) return { period, scopeKey, epoch, counter };
     }
+  }
+  return undefined;
+}
+
+/** @returns the counter after which the page was full; undefined if all of them fit */
+async function addWanted(
+  scan: SlotScan,
+  page: GapPage,
+  series: Series,
+  stretches: readonly Stretch[],
+  wanted: readonly string[],
+): Promise<number | undefined> {
+  for (const stretch of stretches) {
+    if (page.isFull) return stretch.first - 1;
+    page.work++;
+    if (!wanted.includes(stretch.state)) continue;
+    page.work += LOOKUP_COST;
+    const gap = await gapOf(scan, series, stretch);
+    if (page.query.states.includes(gap.state) || gap.listedOn !== undefined) page.gaps.push(gap);
   }
   return undefined;
 }

@@ -9,7 +9,7 @@ import { documentKey, seriesKey } from "../../codec/row-keys.js";
 import type { Reading } from "../../reading.js";
 import { epochsOf, seriesOf } from "../slots/series-scan.js";
 import { documentDate } from "../slots/slot-history.js";
-import { eachStretch, type SlotScan, type Stretch } from "../slots/stretches.js";
+import { eachStretchList, type SlotScan, type Stretch } from "../slots/stretches.js";
 import { counterAfter, type GapPage, LOOKUP_COST } from "./gap-page.js";
 import { countersDrawnIn } from "./recent-draws.js";
 
@@ -54,16 +54,57 @@ async function addDraws(
   series: Series,
   counters: NumberRange,
 ): Promise<number | undefined> {
-  const { since = 0, before = Number.POSITIVE_INFINITY, withOwned, onlyAttempts } = page.query.unconfirmed ?? {};
-  for await (const [first, gap] of issuedByDraw(scan, series, counters, since, page)) {
-    if (page.isFull) return first - 1;
-    page.work += gap === undefined ? 1 : LOOKUP_COST;
-    if (gap?.owner !== undefined && !withOwned) continue;
-    const { kind, time = since, documentRef = "" } = gap?.draw ?? {};
-    if (onlyAttempts && !isAttemptId(documentRef)) continue;
-    if (gap !== undefined && kind !== "takenOver" && time >= since && time < before) page.gaps.push(gap);
+  for await (const stretches of eachStretchList(scan, series, counters.first, false)) {
+    for (const stretch of stretches) {
+      if (stretch.first > counters.last) return undefined;
+      const counter =
+        stretch.state === "issued" ? await addIssued(scan, page, series, stretch, counters.last) : pass(page, stretch);
+      if (counter !== undefined) return counter;
+    }
   }
   return undefined;
+}
+
+/** Counts the work for a stretch with nothing to list. @returns the counter before it, if the page is full */
+function pass(page: GapPage, { first }: Stretch): number | undefined {
+  if (page.isFull) return first - 1;
+  page.work++;
+  return undefined;
+}
+
+/**
+ * Adds an entry for each draw of an issued stretch that begins at the counter `upTo` or below.
+ * @returns the counter after which the page was full; undefined if all of them fit
+ */
+async function addIssued(
+  scan: SlotScan,
+  page: GapPage,
+  series: Series,
+  stretch: Stretch,
+  upTo: number,
+): Promise<number | undefined> {
+  const { since = 0 } = page.query.unconfirmed ?? {};
+  if (since > 0) {
+    page.work += LOOKUP_COST;
+    // A stretch's slots were drawn in order. If its last one was drawn before `since`, one lookup rules out all of them.
+    if (await wasDrawnBefore(scan, series, stretch, since)) return pass(page, stretch);
+  }
+  for (let first = stretch.first; first <= Math.min(stretch.last, upTo); ) {
+    if (page.isFull) return first - 1;
+    page.work += LOOKUP_COST;
+    const gap = await drawAt(scan, series, { ...stretch, first });
+    if (isListed(page, gap)) page.gaps.push(gap);
+    first = gap.last + stretch.step;
+  }
+  return undefined;
+}
+
+function isListed({ query }: GapPage, { owner, draw }: Gap): boolean {
+  const { since = 0, before = Number.POSITIVE_INFINITY, withOwned, onlyAttempts } = query.unconfirmed ?? {};
+  const { kind, time = since, documentRef = "" } = draw ?? {};
+  if (owner !== undefined && !withOwned) return false;
+  if (onlyAttempts && !isAttemptId(documentRef)) return false;
+  return kind !== "takenOver" && time >= since && time < before;
 }
 
 /**
@@ -141,34 +182,6 @@ async function firstSince(
 /** Whether a draw, and so every earlier one, was before a time. If the clock was set back, those can have later times. */
 function isBefore(reading: Reading, drawnAt: number, time: number): boolean {
   return drawnAt + reading.node.setBackMs() < time;
-}
-
-/**
- * Yields `[first counter, numbers]` for each draw that still has issued numbers. For a stretch with nothing to list,
- * it yields `[first counter]` alone, so that the caller can count the work and end the page there.
- */
-async function* issuedByDraw(
-  scan: SlotScan,
-  series: Series,
-  counters: NumberRange,
-  since: number,
-  page: GapPage,
-): AsyncGenerator<[number, Gap?]> {
-  for await (const stretch of eachStretch(scan, series, counters.first, false)) {
-    if (stretch.first > counters.last) return;
-    if (stretch.state === "issued" && since > 0) page.work += LOOKUP_COST;
-    // A stretch's slots were drawn in order. If its last one was drawn before `since`, one lookup rules out all of
-    // them.
-    if (stretch.state !== "issued" || (since > 0 && (await wasDrawnBefore(scan, series, stretch, since)))) {
-      yield [stretch.first];
-      continue;
-    }
-    for (let first = stretch.first; first <= Math.min(stretch.last, counters.last); ) {
-      const gap = await drawAt(scan, series, { ...stretch, first });
-      yield [first, gap];
-      first = gap.last + stretch.step;
-    }
-  }
 }
 
 async function wasDrawnBefore(

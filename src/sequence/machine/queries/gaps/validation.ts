@@ -4,7 +4,7 @@ import type { Series, SeriesRef } from "../../../state/series.js";
 import { sizeOf } from "../../../state/slot-ranges.js";
 import type { Reading } from "../../reading.js";
 import { isSameSeries, selectedSeries } from "../slots/series-scan.js";
-import { eachStretch, type SlotScan, startSlotScan } from "../slots/stretches.js";
+import { eachStretchList, type SlotScan, startSlotScan } from "../slots/stretches.js";
 import { RepeatedNumberSearch, type RepeatedNumbers } from "./duplicates.js";
 import { LOOKUP_COST, SEQUENCE_COST, STRETCHES_PER_PAGE } from "./gap-page.js";
 
@@ -49,12 +49,14 @@ async function countOf(
   const problems = repeated.numbers.length === 0 ? [] : [repeatedText(repeated)];
   let first: number | undefined;
   let last = -1;
-  for await (const stretch of eachStretch(scan, series, 0)) {
-    if (stretch.first <= last) problems.push(`${stretch.first} was issued twice`);
-    if (stretch.state !== "unreached") states[stretch.state] += sizeOf(stretch);
-    page.work++;
-    first ??= stretch.first;
-    last = Math.max(last, stretch.last);
+  for await (const stretches of eachStretchList(scan, series, 0)) {
+    for (const stretch of stretches) {
+      if (stretch.first <= last) problems.push(`${stretch.first} was issued twice`);
+      if (stretch.state !== "unreached") states[stretch.state] += sizeOf(stretch);
+      page.work++;
+      first ??= stretch.first;
+      last = Math.max(last, stretch.last);
+    }
   }
   const ends = { first, last: first === undefined ? undefined : last };
   return { prefix, period, scopeKey, epoch, ...ends, states, problems, repeated: repeated.numbers };

@@ -1,7 +1,8 @@
 import type { DocumentState } from "../../../query-types/numbers.js";
-import { FIRST_DRAW, isImportedSlot, isSamePosition, type Stretch, stretchesOf } from "../../../slots/slots.js";
+import { FIRST_DRAW, isImportedSlot, isSamePosition, markOf, type Stretch, stretchesOf } from "../../../slots/slots.js";
 import type { Drawn } from "../../../state/draw-request.js";
 import { messageIdOf } from "../../../state/idempotency-record.js";
+import type { Series } from "../../../state/series.js";
 import { scopeKeyOf } from "../../../state/series-identity.js";
 import type { Reading } from "../../reading.js";
 
@@ -22,7 +23,7 @@ export async function findDocumentState(reading: Reading, drawn: Drawn): Promise
     mark === undefined ||
     (mark.state === "issued" && (isSamePosition(mark.drawnBy, FIRST_DRAW) || messageIdOf(mark.drawnBy) === messageId));
   let series = readSeries();
-  const isImported = series !== undefined && isImportedSlot(tables, series, ranges[0]?.first ?? 0);
+  const isImported = series !== undefined && wasImported(reading, series, drawn);
   let read = 0;
   for (const range of ranges) {
     for (let first = range.first; first <= range.last; first += NUMBERS_PER_SLICE * step) {
@@ -37,4 +38,12 @@ export async function findDocumentState(reading: Reading, drawn: Drawn): Promise
     }
   }
   return { state: "confirmed", isImported };
+}
+
+/** An imported number can be released and reused. The document that drew it then didn't get it from the import. */
+function wasImported({ tables }: Reading, series: Series, { ranges, messageId }: Drawn): boolean {
+  const first = ranges[0]?.first ?? 0;
+  if (!isImportedSlot(tables, series, first)) return false;
+  const mark = markOf(tables, series, first);
+  return mark === undefined || messageIdOf(mark.drawnBy) !== messageId;
 }

@@ -11,7 +11,7 @@ import type { Reading } from "../../reading.js";
 import { gapOf } from "../gaps/gap-scan.js";
 import { isSameSeries, selectedSeries } from "../slots/series-scan.js";
 import { SlotHistory } from "../slots/slot-history.js";
-import { eachStretch, startSlotScan } from "../slots/stretches.js";
+import { eachStretchList, startSlotScan } from "../slots/stretches.js";
 import type { NumberLookups } from "./number-lookups.js";
 import { numbersAt, sequenceWithOtherCheck, slotsNamed } from "./number-search.js";
 
@@ -72,7 +72,7 @@ async function findSkipped(reading: Reading, query: Search): Promise<Gap | undef
   for (const { prefix, period, scopeKey, counter } of slots) {
     const series = reading.tables.series(prefix, period, scopeKey);
     if (series === undefined || counter > series.current) continue;
-    const { value: stretch } = await eachStretch(scan, series, counter).next();
+    const [stretch] = (await eachStretchList(scan, series, counter).next()).value ?? [];
     if (stretch?.state === "skipped" && stretch.first === counter) return gapOf(scan, series, stretch);
   }
   return undefined;
@@ -83,10 +83,13 @@ async function recentSeries(reading: Reading, query: Query<"counterSearch">): Pr
   if (prefix !== undefined && query.series !== undefined) return [{ prefix, ...query.series }];
   const recent: Series[] = [];
   for await (const series of selectedSeries(reading, { prefix, after: undefined })) {
+    if (counter > series.current) continue;
     // One lookup finds the numbers of all epochs.
-    if (counter > series.current || recent.some((other) => isSameSeries(series, other))) continue;
-    recent.push(series);
-    recent.sort((a, b) => b.lastIndex - a.lastIndex).splice(SAME_COUNTER_MAX);
+    if (series.epoch > 0 && recent.some((other) => isSameSeries(series, other))) continue;
+    // Newest first. Series that drew in the same entry stay in the scan's order.
+    const place = recent.findIndex((other) => other.lastIndex < series.lastIndex);
+    recent.splice(place === -1 ? recent.length : place, 0, series);
+    if (recent.length > SAME_COUNTER_MAX) recent.pop();
   }
   return recent;
 }

@@ -1,11 +1,12 @@
+import type { RowRange, StateRow } from "../../../../raft/machine.js";
 import { ALL_DAYS, daysOfPeriod } from "../../../definition/closed-periods.js";
 import type { Definition } from "../../../definition/definition.js";
 import type { Query } from "../../../query.js";
 import type { GapPosition } from "../../../query-types/gaps.js";
 import type { Series, SeriesRef } from "../../../state/series.js";
-import { selects, sortKey } from "../../../tenants.js";
+import { isOneSequence, selects, sortKey } from "../../../tenants.js";
 import { eachPrefix } from "../../audit/prefixes.js";
-import { seriesKey, seriesRange, seriesRangeIn } from "../../codec/row-keys.js";
+import { ALL_SERIES, seriesKey, seriesRange, seriesRangeIn } from "../../codec/row-keys.js";
 import { seriesOfRow } from "../../codec/rows.js";
 import type { Reading } from "../../reading.js";
 
@@ -22,8 +23,44 @@ export async function* selectedSeries(
   if (after !== undefined && (prefix === undefined || selects(prefix, after.prefix))) {
     for await (const series of seriesOf(reading, after.prefix, after)) if (!isSameSeries(series, after)) yield series;
   }
+  const scan = new SeriesScan(reading, prefix);
   for await (const item of eachPrefix(reading, prefix, after?.prefix)) {
-    if (after === undefined || sortKey(item) > sortKey(after.prefix)) yield* seriesOf(reading, item, undefined);
+    if (after === undefined || sortKey(item) > sortKey(after.prefix)) yield* scan.seriesOf(item);
+  }
+}
+
+/**
+ * Reads the series of many sequences. Most have few, and opening a scan costs as much as reading dozens of rows. So a
+ * page goes on into the following sequences, which are usually asked for next.
+ */
+class SeriesScan {
+  readonly #reading: Reading;
+  readonly #end: string;
+  /** The latest page, and the range of which it has all rows. */
+  #page: RowRange & { readonly rows: readonly StateRow[] } = { gte: "", lt: "", rows: [] };
+
+  /** @param selected a prefix or a pattern; undefined: all sequences */
+  constructor(reading: Reading, selected: string | undefined) {
+    this.#reading = reading;
+    this.#end = (selected !== undefined && isOneSequence(selected) ? seriesRange(selected) : ALL_SERIES).lt;
+  }
+
+  /** Yields the valid epochs of a sequence's series in key order. */
+  async *seriesOf(prefix: string): AsyncGenerator<Series> {
+    const { gte: first, lt } = seriesRange(prefix);
+    for (let gte = first; gte < lt; gte = this.#page.lt) {
+      if (gte < this.#page.gte || gte >= this.#page.lt) await this.#read(gte);
+      for (const row of this.#page.rows) {
+        if (row.key >= lt) break;
+        if (row.key >= gte) yield* epochsOf(this.#reading, seriesOfRow(row), undefined);
+      }
+    }
+  }
+
+  async #read(gte: string): Promise<void> {
+    await this.#reading.pause();
+    const rows = await this.#reading.page({ gte, lt: this.#end, limit: ROWS_PER_SCAN + 1 });
+    this.#page = { gte, lt: rows[ROWS_PER_SCAN]?.key ?? this.#end, rows: rows.slice(0, ROWS_PER_SCAN) };
   }
 }
 

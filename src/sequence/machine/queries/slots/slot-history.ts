@@ -31,6 +31,7 @@ import {
 } from "../../codec/row-keys.js";
 import { decodeMarks } from "../../codec/rows.js";
 import type { Pace, Reading } from "../../reading.js";
+import { isSameSeries } from "./series-scan.js";
 import { type DrawnNumbers, type SlotEvent, SlotEvents } from "./slot-events.js";
 
 /** One use of a number: its draw, and every change up to its next draw. */
@@ -52,6 +53,8 @@ export interface SlotUse {
 export interface SkippedSlots extends SlotRange {
   readonly record: AuditRecord;
 }
+
+type FirstDraw = SlotEvent & { readonly taking: DrawnNumbers };
 
 type Move = SlotEvent & { readonly isOldReset?: true };
 
@@ -82,6 +85,8 @@ export class SlotHistory {
   readonly #entries: SlotEvents;
   /** The last answer of `mayHaveUnindexedResets`, which is asked for each series of a sequence. */
   #unindexed = { prefix: "", mayHaveResets: false };
+  /** The entry that the last scan found. One entry often drew hundreds of a series' numbers, which are asked for in turn. */
+  #scanned: { readonly series: SeriesRef; readonly index: number } | undefined;
   /** Slot rows read ahead, because callers usually continue with the next ones. */
   #ahead: { readonly gte: string; readonly lt: string; readonly rows: readonly StateRow[] } = {
     gte: "",
@@ -274,15 +279,25 @@ export class SlotHistory {
 
   /** Lists the slot's first draw in each epoch. */
   async #allFirstDraws(prefix: string, slot: NumberSlot) {
-    const { tables } = this.#reading;
-    const series = tables.series(prefix, slot.period, slot.scopeKey);
-    // With only one epoch, there is only one such draw, so finding it in a recent entry saves the scan.
-    const likely = series?.epoch === 0 ? tables.recentSlots.likelyEntry(series, slot.counter) : undefined;
-    const draws = likely === undefined ? [] : await this.#firstDraws(likely, prefix, slot);
-    if (draws.length > 0) return draws;
-    for (const index of await this.#entriesOf(prefix, slot))
+    const series = this.#reading.tables.series(prefix, slot.period, slot.scopeKey);
+    // With only one epoch, there is only one such draw, so finding it in a likely entry saves the scan.
+    for (const likely of series?.epoch === 0 ? this.#likelyEntries(series, slot.counter) : []) {
+      const draws = await this.#firstDraws(likely, prefix, slot);
+      if (draws.length > 0) return draws;
+    }
+    const draws: FirstDraw[] = [];
+    for (const index of await this.#entriesOf(prefix, slot)) {
       draws.push(...(await this.#firstDraws(index, prefix, slot)));
+      this.#scanned = { series: { ...slot, prefix }, index };
+    }
     return draws;
+  }
+
+  *#likelyEntries(series: Series, counter: number): Generator<number> {
+    const scanned = this.#scanned;
+    if (scanned !== undefined && !series.hasFills && isSameSeries(series, scanned.series)) yield scanned.index;
+    const recent = this.#reading.tables.recentSlots.likelyEntry(series, counter);
+    if (recent !== undefined) yield recent;
   }
 
   /**
@@ -423,10 +438,7 @@ export function documentDate({ date, changes }: SlotUse): CivilDate {
 }
 
 /** Whether the command took the slot as a new number, rather than reusing it. */
-export function isFirstDraw(
-  event: SlotEvent,
-  { period, scopeKey, counter }: NumberSlot,
-): event is SlotEvent & { readonly taking: DrawnNumbers } {
+export function isFirstDraw(event: SlotEvent, { period, scopeKey, counter }: NumberSlot): event is FirstDraw {
   const { taking } = event;
   if (taking === undefined || rangeWith(taking.reused, counter) !== undefined || !holds(taking, counter)) return false;
   return taking.period === period && scopeKeyOf(taking.definition.scope, taking.scope) === scopeKey;

@@ -47,15 +47,16 @@ export function startSlotScan(reading: Reading): SlotScan {
 
 /**
  * Yields the slots of a series' epoch in order, from a counter on. A slot that changes during the scan is reported in
- * its old or new state, but never left out.
+ * its old or new state, but never left out. Each confirmed number can be a stretch, and an asynchronous step costs more
+ * than reading one, so they come in lists, none of which is empty.
  * @param withSkipped false: leave out skipped slots, which saves looking up their reasons
  */
-export async function* eachStretch(
+export async function* eachStretchList(
   scan: SlotScan,
   series: Series,
   from: number,
   withSkipped = true,
-): AsyncGenerator<Stretch> {
+): AsyncGenerator<readonly Stretch[]> {
   const { reading } = scan;
   // The fills are copied, because apply changes them during the scan.
   const walk = { ...scan, series, from, withSkipped, fills: [...reading.tables.fills.of(series)] };
@@ -65,13 +66,13 @@ export async function* eachStretch(
     const run = runAt(walk, ordinal);
     if (run === undefined) break;
     if (ordinal % RUNS_PER_SLICE === 0) await reading.pause();
-    yield* betweenRuns(walk, before, run);
+    for await (const stretch of betweenRuns(walk, before, run)) yield [stretch];
     if (run.last >= from) yield* inRun(walk, run, from);
     before = run;
   }
   const { step = 1 } = reading.tables.sequence(series.prefix)?.definition ?? {};
   const end = series.current + step;
-  yield* betweenRuns(walk, before, { first: end, last: end, step });
+  for await (const stretch of betweenRuns(walk, before, { first: end, last: end, step })) yield [stretch];
 }
 
 /** The last run that begins at the counter or before it; the first one if there is none. */
@@ -91,22 +92,39 @@ function runAt({ reading, series }: Walk, ordinal: number): Run | undefined {
   return ordinal === series.sealedRuns ? series.run : reading.tables.sealedRun(series, ordinal);
 }
 
-/** Yields a run's slots from the counter `from` on, split wherever their mark changes. */
-async function* inRun(walk: Walk, run: Run, from: number): AsyncGenerator<Stretch> {
+/** Yields a run's slots from the counter `from` on, split wherever their mark changes, in a list for each row of marks. */
+async function* inRun(walk: Walk, run: Run, from: number): AsyncGenerator<readonly Stretch[]> {
   const { step } = run;
   let next = from <= run.first ? run.first : run.first + Math.ceil((from - run.first) / step) * step;
-  scan: for await (const marks of marksFrom(walk, run, next)) {
+  for await (const marks of marksFrom(walk, run, next)) {
     await walk.pace(marks.length);
-    for (const mark of marks) {
-      if (mark.first > run.last) break scan;
-      if (mark.last < next) continue;
-      if (mark.first > next) yield { first: next, last: mark.first - step, step, state: "issued", mark: undefined };
-      const [first, last] = [Math.max(next, mark.first), Math.min(mark.last, run.last)];
-      yield { first, last, step, state: stateOf(mark, walk.reading.steadyTime), mark };
-      next = last + step;
+    const isPastRun = (marks.at(-1)?.first ?? 0) > run.last;
+    const stretches = stretchesUpToLastMark(marks, { first: next, last: run.last, step }, walk.reading.steadyTime);
+    const last = stretches.at(-1);
+    if (last !== undefined) {
+      next = last.last + step;
+      yield stretches;
     }
+    if (isPastRun) break;
   }
-  if (next <= run.last) yield { first: next, last: run.last, step, state: "issued", mark: undefined };
+  if (next <= run.last) yield [{ first: next, last: run.last, step, state: "issued", mark: undefined }];
+}
+
+/** Splits slots at these marks. The slots after the last mark are left out, because the next row may mark them. */
+function stretchesUpToLastMark(marks: readonly SlotMark[], slots: SlotRange, steadyTime: number): Stretch[] {
+  const { step } = slots;
+  const stretches: Stretch[] = [];
+  let next = slots.first;
+  for (const mark of marks) {
+    if (mark.first > slots.last) break;
+    if (mark.last < next) continue;
+    if (mark.first > next)
+      stretches.push({ first: next, last: mark.first - step, step, state: "issued", mark: undefined });
+    const [first, last] = [Math.max(next, mark.first), Math.min(mark.last, slots.last)];
+    stretches.push({ first, last, step, state: stateOf(mark, steadyTime), mark });
+    next = last + step;
+  }
+  return stretches;
 }
 
 async function* marksFrom({ reading, series }: Walk, run: Run, counter: number): AsyncGenerator<readonly SlotMark[]> {
@@ -149,9 +167,11 @@ async function* betweenRuns(walk: Walk, before: Run | undefined, next: Run): Asy
 
 async function* inFill(walk: Walk, fill: Run, bounds: NumberRange): AsyncGenerator<Stretch> {
   if (bounds.first > bounds.last) return;
-  for await (const stretch of inRun(walk, fill, bounds.first)) {
-    if (stretch.first > bounds.last) return;
-    yield* partsWithin([stretch], bounds);
+  for await (const stretches of inRun(walk, fill, bounds.first)) {
+    for (const stretch of stretches) {
+      if (stretch.first > bounds.last) return;
+      yield* partsWithin([stretch], bounds);
+    }
   }
 }
 

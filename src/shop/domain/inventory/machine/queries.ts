@@ -17,6 +17,7 @@ import {
   productRange,
   shareRange,
 } from "./keys.js";
+import { ProductSearch } from "./product-search.js";
 import { productOf } from "./stock-tables.js";
 
 const ROWS_PER_SCAN = 1000;
@@ -46,6 +47,7 @@ export class InventoryQueries {
   readonly #state: StateStore;
   readonly #machine: InventoryMachine;
   readonly #pause: () => Promise<void>;
+  readonly #search: ProductSearch;
   /** Built at the first lookup without an exact match, and kept up to date from then on. */
   #spellings: Promise<ProductSpellings> | undefined;
   /** Where the latest pages began, so that a caller who pages by offset doesn't make us count from 0 each time. */
@@ -56,6 +58,7 @@ export class InventoryQueries {
     this.#state = state;
     this.#machine = machine;
     this.#pause = pause;
+    this.#search = new ProductSearch(state, machine.tables, pause);
   }
 
   product(productId: string): Product | undefined {
@@ -109,7 +112,9 @@ export class InventoryQueries {
   }
 
   /** A page of products, by id. @throws StorageFailure */
-  async products({ offset, limit, behind }: ProductWindow): Promise<ProductPage> {
+  async products(window: ProductWindow): Promise<ProductPage> {
+    const { offset, limit, behind, search } = window;
+    if (search) return this.#search.page(search, window);
     const { tables } = this.#machine;
     const total = tables.productCount;
     // Scans read the store, not the cache, so write cached changes to the store first.

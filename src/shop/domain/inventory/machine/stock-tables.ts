@@ -58,8 +58,10 @@ export class StockTables implements StockState {
   observer: ProductObserver | undefined;
   /** Collects the movements of the command that is being applied. No result depends on it. */
   movements: Movement[] = [];
-  /** Changes whenever the list of product ids may have changed. It isn't stored, and no result depends on it. */
+  /** Changes whenever the list of product ids may have changed. It isn't stored, and apply never reads it. */
   listVersion = 0;
+  /** Changes whenever a product gets another name. It isn't stored, and apply never reads it. */
+  nameVersion = 0;
   /** Caches the oldest idempotency key while it is still valid, since every new key checks it. */
   #oldestKey: { readonly key: string; readonly expires: number } | undefined;
 
@@ -122,6 +124,7 @@ export class StockTables implements StockState {
 
   putProduct(product: Product, isNew: boolean): void {
     if (isNew) this.#added(product.productId);
+    else if (this.product(product.productId)?.name !== product.name) this.nameVersion++;
     this.#products.put(product.productId, product);
   }
 

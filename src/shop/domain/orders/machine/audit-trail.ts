@@ -37,6 +37,8 @@ const ACTIONS = {
 } as const;
 
 const ROWS_PER_SCAN = 500;
+/** One log entry can hold hundreds of commands, so a page of rows is too much to decode without a pause. */
+const COMMANDS_PER_TURN = 1000;
 /** A search yields to the event loop after this many entries. */
 const ENTRIES_PER_TURN = 50_000;
 
@@ -109,9 +111,14 @@ export class AuditTrail {
 
   async #follow(): Promise<void> {
     const range = { first: this.#nextIndex, limit: ROWS_PER_SCAN };
+    let sincePause = 0;
     for await (const { index, commands } of eachJournalEntry(this.#state, range, this.#pause)) {
       for (const command of commands) this.#add(index, command);
       this.#nextIndex = index + 1;
+      sincePause += commands.length;
+      if (sincePause < COMMANDS_PER_TURN) continue;
+      sincePause = 0;
+      await this.#pause();
     }
   }
 

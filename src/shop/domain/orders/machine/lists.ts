@@ -1,8 +1,8 @@
 import { invariant } from "../../../../lib/assert.js";
+import { searchText } from "../../../../lib/search-text.js";
 import { uncreditedLines } from "../credits.js";
 import { CANCELLED, hasShipped, ORDER_STATUSES } from "../orders.js";
 import { type IdPage, type OrderFilter, PageCollector, type UserFilter, type Window } from "../pages.js";
-import { searchText } from "../search-text.js";
 import type { Order, User } from "../state.js";
 
 const ALL_STATUSES: readonly string[] = ORDER_STATUSES;

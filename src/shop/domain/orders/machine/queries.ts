@@ -7,7 +7,9 @@ import { ALL_ORDERS, ALL_USERS, expiredHoldRange, orderKey, userKey } from "./ke
 import { OrderList, UserList } from "./lists.js";
 import type { OrdersMachine, OrdersObserver } from "./orders-machine.js";
 
-const ROWS_PER_SCAN = 5000;
+/** The users or orders that are decoded without a pause: a few milliseconds, even before the code is optimized. */
+const ROWS_PER_SCAN = 250;
+const EXPIRED_HOLDS_MAX = 5000;
 /** A search by invoice number ignores paging: it matches one order, or a few if a forced reset repeated the number. */
 const INVOICE_WINDOW: Window = { offset: 0, limit: 100 };
 
@@ -83,7 +85,7 @@ export class OrdersQueries {
 
   /** Orders whose hold has expired, oldest first. @param now the steady time */
   async expiredHolds(now: number): Promise<readonly Order[]> {
-    const rows = await scanRows(this.#state, { ...expiredHoldRange(now), limit: ROWS_PER_SCAN });
+    const rows = await scanRows(this.#state, { ...expiredHoldRange(now), limit: EXPIRED_HOLDS_MAX });
     return rows.flatMap(({ value }) => this.order(StoredPlace.decode(value).id) ?? []);
   }
 

@@ -37,7 +37,7 @@ class Founder {
     const { storeId, recovery } = this.log;
     const identities = new Identities({
       self: { nodeId: id, storeId, address: `node-${id}:7070`, version: "test", level: 1 },
-      levelInForce: () => 1,
+      requiredLevel: () => 1,
       wall: () => 0,
       founders: FOUNDERS,
       configuration: recovery.baseConfiguration,

@@ -1,5 +1,4 @@
 import t from "tap";
-import { NEWEST_LEVEL } from "../../../../../src/raft/state-machine/feature-levels.js";
 import type { ChangeMembersRequest } from "../../../../../src/raft/transport/transport.js";
 import { SMALL, setApart } from "../../../../raft/replica/harness/lagging-node.js";
 import { readyCluster, VirtualCluster, type VirtualNode } from "../../../../raft/replica/harness/virtual-cluster.js";
@@ -40,21 +39,23 @@ async function restart(cluster: VirtualCluster, nodes: readonly VirtualNode[]): 
 
 /**
  * Stops a cluster of five. Nodes 1 to 3 restart with empty disks and create a new cluster. Then node 4, the `survivor`,
- * restarts with its old data, and can reach only one follower of the new cluster.
+ * restarts with its old data, and can reach only one follower of the new cluster. A cluster that is `undated` was
+ * created before level 9, so its configuration has no history.
  */
-async function afterLostVolumes(options: { kind?: "learner"; olderLevel?: number; newerLevel?: number } = {}) {
-  const cluster = await readyCluster(3, options.olderLevel === undefined ? {} : { newestLevel: options.olderLevel });
+async function afterLostVolumes(options: { kind?: "learner"; undated?: readonly ("older" | "newer")[] } = {}) {
+  const cluster = new VirtualCluster(3);
+  if (options.undated?.includes("older")) cluster.createWithoutHistory();
+  (await cluster.start()).untilReady();
   const founders = [...cluster.nodes];
   const survivor = await addNode(cluster, 4, options.kind ?? "voter");
   await addNode(cluster, 5, "voter");
   cluster.time.advance(2000);
   const older = cluster.leader.replica?.view().clusterId ?? "";
   for (const node of cluster.nodes) await node.crash("durable");
-  cluster.options = options.newerLevel === undefined ? {} : { newestLevel: options.newerLevel };
   for (const node of founders) node.wipe();
+  if (options.undated?.includes("newer")) cluster.createWithoutHistory();
   for (const node of founders) await node.start();
   cluster.untilReady();
-  cluster.options = {};
   for (const node of [cluster.leader, ...cluster.followers.slice(1)]) cluster.network.cut(node.id, survivor.id);
   await survivor.start();
   cluster.time.advance(1000);
@@ -62,11 +63,11 @@ async function afterLostVolumes(options: { kind?: "learner"; olderLevel?: number
 }
 
 // Clusters record their creation time from level 9 on. One without that time counts as older than any that has it.
-for (const olderLevel of [8, 9]) {
+for (const isDated of [false, true]) {
   t.test(
-    `a new cluster that discovers an older one at feature level ${olderLevel} rejects writes until \`folio members dismiss\` is run`,
+    `a new cluster that discovers an older one ${isDated ? "with" : "without"} a creation time rejects writes until \`folio members dismiss\` is run`,
     async (t) => {
-      const { cluster, founders, survivor, older } = await afterLostVolumes({ olderLevel });
+      const { cluster, founders, survivor, older } = await afterLostVolumes({ undated: isDated ? [] : ["older"] });
       const writeAll = () => founders.map((node) => write(cluster, node));
       t.same(writeAll(), ["NOT_EXECUTED", "NOT_EXECUTED", "NOT_EXECUTED"]);
       await survivor.crash();
@@ -94,11 +95,10 @@ t.test("a learner from an older cluster doesn't cause a new cluster to stop", as
 });
 
 t.test(
-  "a cluster created before feature level 9 only warns when it discovers an older cluster, even after an upgrade",
+  "a cluster created before feature level 9 only warns when it discovers an older cluster, even after a restart",
   async (t) => {
-    const { cluster, founders, older } = await afterLostVolumes({ olderLevel: 8, newerLevel: 8 });
+    const { cluster, founders, older } = await afterLostVolumes({ undated: ["older", "newer"] });
     await restart(cluster, founders);
-    t.equal(cluster.leader.replica?.level, NEWEST_LEVEL);
     for (const node of founders) t.equal(write(cluster, node), "done");
     t.match(founders.map(({ replica }) => replica?.view().warning).join(), `belongs to cluster ${older}`);
   },
@@ -138,18 +138,14 @@ t.test("after a permanent removal, only an administrator can add that node id ag
   t.match(ask(cluster, addition(retired)), { outcome: "done" }, "the id can be added again after an ordinary removal");
 });
 
-t.test(
-  "before feature level 9, permanent removal is rejected and configurations don't record their history",
-  async (t) => {
-    const cluster = new VirtualCluster(3);
-    cluster.node(2).newestLevel = 8;
-    await cluster.start();
-    cluster.untilReady();
-    await addNode(cluster, 4, "learner");
-    t.match(ask(cluster, { kind: "retire", nodeId: 4, by }), { outcome: "refused", reason: /Upgrade all members/ });
-    t.equal(cluster.changed({ kind: "remove", nodeId: 4 }).configuration?.history, undefined);
-  },
-);
+t.test("a cluster without a history starts one with its first permanent removal", async (t) => {
+  const cluster = new VirtualCluster(3);
+  cluster.createWithoutHistory();
+  (await cluster.start()).untilReady();
+  await addNode(cluster, 4, "learner");
+  t.equal(cluster.leader.replica?.core?.configuration.history, undefined);
+  t.match(cluster.changed({ kind: "retire", nodeId: 4, by }).configuration?.history, { retiredIds: [4], highestId: 4 });
+});
 
 t.test("a learner's request to be promoted is deferred while a voter is unreachable", async (t) => {
   const cluster = await readyCluster(3, {});

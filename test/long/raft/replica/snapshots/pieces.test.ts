@@ -1,6 +1,6 @@
 import t from "tap";
 import { ChunkJoiner, cutPiece } from "../../../../../src/raft/replica/snapshots/pieces.js";
-import { aFollower, fetched } from "../../../../raft/replica/harness/lagging-node.js";
+import { aFollower } from "../../../../raft/replica/harness/lagging-node.js";
 import { readyCluster } from "../../../../raft/replica/harness/virtual-cluster.js";
 import { Random } from "../../../../simulation/engine/random.js";
 
@@ -44,26 +44,6 @@ t.test("two nodes that share a low rate limit fetch a snapshot with 1 MB rows wi
     stragglers.map(({ snapshots }) => snapshots[0]?.failure),
     [undefined, undefined],
   );
-});
-
-t.test("a node at an earlier feature level receives snapshot chunks unsplit", async (t) => {
-  // Splitting chunks into pieces needs level 7, and these nodes only support level 6.
-  const cluster = await readyCluster(3, { logEntriesMax: 20, logTailEntries: 0, newestLevel: 6 });
-  const straggler = aFollower(cluster);
-  await straggler.crash();
-  for (let draw = 0; draw < 60; draw++) {
-    cluster.leader.propose(`${draw}`.padEnd(draw < 2 ? 1_000_000 : 0));
-    cluster.time.advance(50);
-  }
-  let steps = 0;
-  // The network asks this for each message of a snapshot transfer, so it can count them. It loses none.
-  cluster.network.loses = () => {
-    steps++;
-    return false;
-  };
-  await straggler.start();
-  cluster.time.until(() => fetched(straggler) === 1);
-  t.ok(steps > 0 && steps < 30, `the transfer took ${steps} steps; split chunks would take more than 60`);
 });
 
 t.test("a re-added node discards a snapshot that lists its node id with a different storage id", async (t) => {

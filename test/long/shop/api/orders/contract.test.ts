@@ -95,7 +95,7 @@ t.test("a cross-site POST that needs no preflight can't place an order", async (
     const headers = { origin: "https://elsewhere.example", ...(type === undefined ? {} : { "content-type": type }) };
     const payload = Buffer.from(JSON.stringify(ORDER));
     const { statusCode } = await apps.orders.inject({ method: "POST", url: "/api/v1/orders", headers, payload });
-    t.equal(statusCode, 400, String(type));
+    t.equal(statusCode, 403, String(type));
   }
 });
 
@@ -268,7 +268,7 @@ t.test("headers, health, metrics and unknown paths match the legacy services", a
   const { users, orders } = await startServices(t);
   const health = await users("GET", "/health", undefined, { "x-request-id": "r 1" });
   t.strictSame(health.body, { status: "healthy", service: "user-service" });
-  t.match(health.headers, { "x-request-id": "r 1", "access-control-allow-origin": "*" });
+  t.match(health.headers, { "x-request-id": "r 1" });
   t.match((await orders("GET", "/health")).headers, { "x-request-id": /^[0-9a-f-]{36}$/ });
   t.equal((await orders("OPTIONS", "/api/v1/whatever")).status, 204);
   t.match(await orders("GET", "/api/v1/users"), { status: 404, text: "404 page not found" });

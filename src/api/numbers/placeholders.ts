@@ -1,0 +1,81 @@
+import { isMissingId, isMissingName } from "../../sequence/public/advice.js";
+import { scopeKeyOf, seriesFields } from "../../sequence/public/definitions.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
+import type { Command, Draw, Query, QueryAnswer, QueryKind, Refused, Reserve } from "../../sequence/public/requests.js";
+import type { Backend, ProposeOptions } from "../backend.js";
+
+// A program that prints a missing value sends the same text, such as "undefined", for every document or tenant. They
+// would all get one number, or share one counter. Apply accepts such texts, so they are rejected before the proposal.
+
+/** Whether the command needs `placeholderRefusal`. This runs for every draw, and reads nothing. */
+export function hasPlaceholder(command: Command): command is Draw | Reserve {
+  if (command.kind !== "draw" && command.kind !== "reserve") return false;
+  const { site, partition, documentType } = command.scope;
+  return (
+    missingId(command) !== undefined ||
+    isMissingName(tenantOf(command.prefix)) ||
+    isMissingName(site) ||
+    isMissingName(partition) ||
+    isMissingName(documentType)
+  );
+}
+
+/**
+ * Rejects the command, unless its placeholder is already in use: a retry must get its number, and a tenant or site
+ * that has a counter may be real.
+ */
+export async function placeholderRefusal(
+  backend: Pick<Backend, "query">,
+  command: Draw | Reserve,
+  options?: ProposeOptions,
+): Promise<Refused | undefined> {
+  const read: Read = async (query) => (await backend.query(query, "linearizable", options)).answer;
+  const id = missingId(command);
+  if (id !== undefined && !(await isRetry(read, command))) {
+    const problem = `${id.field} is ${JSON.stringify(id.text)}, which looks like a missing value`;
+    return refusal(id.field, `${problem}, so other documents would get the same number: send the document's own id`);
+  }
+  const name = await newMissingName(read, command);
+  if (name === undefined) return undefined;
+  const problem = `the ${name.what} is ${JSON.stringify(name.text)}, which looks like a missing value`;
+  return refusal(
+    name.field,
+    `${problem}: send the real one. If this is its name, start its counter with a reset or an import`,
+  );
+}
+
+type Read = <Kind extends QueryKind>(query: Query<Kind>) => Promise<QueryAnswer<Kind>>;
+
+function missingId(command: Draw | Reserve): { readonly field: string; readonly text: string } | undefined {
+  if (command.kind === "draw" && isMissingId(command.documentRef)) {
+    return { field: "documentRef", text: command.documentRef };
+  }
+  const { idempotencyKey = "" } = command;
+  return isMissingId(idempotencyKey) ? { field: "idempotencyKey", text: idempotencyKey } : undefined;
+}
+
+async function isRetry(read: Read, command: Draw | Reserve): Promise<boolean> {
+  if (command.kind === "draw" && command.documentRef !== "") {
+    const found = await read({ kind: "document", prefix: command.prefix, documentRef: command.documentRef });
+    if (found.kind === "document" && found.drawn !== undefined) return true;
+  }
+  return Boolean(command.idempotencyKey) && (await read({ kind: "keyInUse", command })).isInUse;
+}
+
+/** The placeholder that would get its first counter. Scope fields that don't select the counter are only recorded. */
+async function newMissingName(read: Read, { prefix, scope }: Draw | Reserve) {
+  const tenant = tenantOf(prefix);
+  if (isMissingName(tenant) && !(await read({ kind: "hasCounter", prefix: withTenant(tenant, ANY) })).hasCounter) {
+    return { field: "prefix", what: "tenant", text: tenant };
+  }
+  const found = await read({ kind: "definition", prefix });
+  const what = (found.kind === "absent" ? found.copy : found.definition)?.scope ?? "global";
+  const [field] = seriesFields(what);
+  if (field === undefined || !isMissingName(scope[field])) return undefined;
+  const { hasCounter } = await read({ kind: "hasCounter", prefix, scopeKey: scopeKeyOf(what, scope) });
+  return hasCounter ? undefined : { field, what, text: scope[field] };
+}
+
+function refusal(field: string, detail: string): Refused {
+  return { kind: "refused", code: "VALIDATION_ERROR", field, detail };
+}

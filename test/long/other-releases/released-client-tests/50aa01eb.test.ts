@@ -1,3 +1,0 @@
-import { runClientTestsOf } from "../../../released/client-tests.js";
-
-runClientTestsOf("50aa01eb", ["arguments", "fetch", "token"]);

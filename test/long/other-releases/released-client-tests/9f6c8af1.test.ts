@@ -1,3 +1,0 @@
-import { runClientTestsOf } from "../../../released/client-tests.js";
-
-runClientTestsOf("9f6c8af1", ["arguments", "fetch", "token"]);

@@ -1,0 +1,87 @@
+import t from "tap";
+import { ApiKeys, type KeyLag } from "../../../../src/api/auth/api-keys.js";
+import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
+import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
+import { startServices } from "./services.js";
+
+const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
+const USERS = "/api/v1/users";
+
+t.test("with API_KEYS, the ports for users and orders need a key, and record its name", async (t) => {
+  const callers = new ClusterCallers(new ApiKeys({ clients: [{ name: "erp", key: "own" }], admins: [] }));
+  const { users, orders, audits } = await startServices(t, { callers });
+  const rejected = { status: 401, body: { error: { code: "UNAUTHORIZED" } } };
+  t.match(await users("GET", USERS), rejected);
+  t.match(await orders("POST", "/api/v1/orders", {}, { "x-api-key": "made-up" }), rejected);
+  const key = { "x-api-key": "own" };
+  t.match(await users("POST", USERS, USER, key), { status: 201 });
+  t.match((await audits("GET", "/api/v1/audit-logs", undefined, key)).body.data, [{ actor: "erp" }]);
+});
+
+t.test("a change without a key fails if keys became mandatory before the node knew it", async (t) => {
+  const { users, replica } = await startServices(t);
+  replica.sequence.tables.putKeyRing(new KeyRing([], true));
+  t.match(await users("POST", USERS, USER), { status: 401 });
+});
+
+/** The keys of a node that has just started. Every key is the drawer `erp`'s, until `becomes` changes its role. */
+function staleKeys() {
+  const keyFor = (role: string) => ({
+    id: "1",
+    holder: { name: "erp", role, formerNames: [], limits: NO_LIMITS },
+    key: { digest: "" },
+  });
+  let held: ReturnType<typeof keyFor> | undefined = keyFor("drawer");
+  const becomes = (role: string | undefined) => {
+    held = role === undefined ? undefined : keyFor(role);
+  };
+  const cluster = {
+    lag: "entries" as KeyLag,
+    roles: new Set(["drawer"]),
+    isClosed: true,
+    find: () => held,
+    findById: () => held,
+    catchUp: async () => {
+      cluster.lag = "none";
+      becomes("reader");
+    },
+  };
+  return { becomes, cluster, callers: new ClusterCallers(new ApiKeys({ clients: [], admins: [] }, cluster)) };
+}
+
+t.test("a node that has just started checks a change by the cluster's current keys", async (t) => {
+  const { users } = await startServices(t, { callers: staleKeys().callers });
+  t.match(await users("POST", USERS, USER, { "x-api-key": "erp" }), { status: 403 });
+});
+
+t.test("a read returns nothing if its key was revoked while it waited for the data", async (t) => {
+  const { becomes, cluster, callers } = staleKeys();
+  const { users, backend } = await startServices(t, { callers });
+  const list = backend.users.bind(backend);
+  backend.users = (...parts) => {
+    cluster.lag = "none";
+    becomes(undefined);
+    return list(...parts);
+  };
+  t.match(await users("GET", USERS, undefined, { "x-api-key": "erp" }), { status: 401 });
+});
+
+t.test("only pages of ALLOWED_ORIGINS can read responses or change anything", async (t) => {
+  const { users } = await startServices(t, { allowedOrigins: ["https://erp.example"] });
+  const [foreign, allowed] = [{ origin: "https://other.example" }, { origin: "https://erp.example" }];
+  const header = "access-control-allow-origin";
+  t.match(await users("POST", USERS, USER, foreign), { status: 403, text: /ALLOWED_ORIGINS/ });
+  for (const method of ["GET", "OPTIONS"] as const) {
+    t.equal((await users(method, USERS, undefined, foreign)).headers[header], undefined, method);
+  }
+  const preflight = {
+    ...allowed,
+    "access-control-request-method": "POST",
+    "access-control-request-headers": "x-api-key",
+  };
+  t.match(await users("OPTIONS", USERS, undefined, preflight), {
+    status: 204,
+    headers: { [header]: allowed.origin, "access-control-allow-headers": "x-api-key" },
+  });
+  t.match(await users("POST", USERS, USER, allowed), { status: 201, headers: { [header]: allowed.origin } });
+});
