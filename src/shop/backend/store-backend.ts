@@ -30,7 +30,7 @@ interface ContactOptions {
   /** Resolves when this node has everything that was committed before the call. @throws when no leader answers in time */
   readonly catchUp: (deadlineMs: number) => Promise<void>;
   readonly clock: Clock;
-  /** Awaited after each response from the cluster. Must not throw. */
+  /** Called after a response from the cluster, unless its last call is still running. Must not throw. */
   readonly heard: () => Promise<void>;
 }
 
@@ -45,6 +45,8 @@ class ClusterContact {
   #isStopped = false;
   #asking: Promise<unknown> = Promise.resolve();
   #tried: Promise<unknown> = Promise.resolve();
+  /** The call of `heard` that is running. */
+  #working: Promise<void> | undefined;
 
   constructor(options: ContactOptions) {
     this.#options = options;
@@ -64,6 +66,7 @@ class ClusterContact {
     this.#isStopped = true;
     clearTimeout(this.#timer);
     await this.#asking;
+    await this.#working;
   }
 
   get asOf(): number {
@@ -77,19 +80,24 @@ class ClusterContact {
   /** @returns whether the cluster answered */
   async ask(withinMs = ANSWER_MS): Promise<boolean> {
     const { catchUp, clock } = this.#options;
-    const [asked, askedAt] = [clock.wall(), clock.monotonic()];
+    const asked = clock.wall();
     try {
       await catchUp(withinMs);
     } catch {
       return false;
     }
     this.#asOf = Math.max(this.#asOf, asked);
-    this.#heardAt = Math.max(this.#heardAt ?? 0, askedAt);
+    this.#heardAt = clock.monotonic();
     return true;
   }
 
   async #askAgain(): Promise<void> {
-    if (await this.ask()) await this.#options.heard();
+    if (await this.ask()) {
+      // The checks go on meanwhile. Otherwise a store with many sales to settle would consider itself offline.
+      this.#working ??= this.#options.heard().finally(() => {
+        this.#working = undefined;
+      });
+    }
     if (this.#isStopped) return;
     this.#timer = setTimeout(() => {
       this.#asking = this.#askAgain();
@@ -353,7 +361,7 @@ export class StoreBackend implements StorePort {
     if (this.#doubted.size > DOUBTS_MAX && oldest !== undefined) this.#doubted.delete(oldest);
   }
 
-  /** Runs each time the cluster responds: registers this node as the one that runs the store, and settles its sales. */
+  /** Runs when the cluster responds: registers this node as the one that runs the store, and settles its sales. */
   async #claimAndSettle(): Promise<void> {
     const { logger } = this.#options;
     try {

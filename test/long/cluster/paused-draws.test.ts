@@ -11,6 +11,8 @@ import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.j
 import { GrpcCaller, protocolOf } from "../../released/behaviour/grpc-caller.js";
 
 const SETTINGS = { AUTO_REJOIN: "true", DEMO_ENABLED: "true", ORDERS_ENABLED: "true" };
+/** Compiling it blocks this thread, which the nodes share, for long enough to take a store offline. */
+const PROTOCOL = protocolOf();
 const CART = { user_id: 1, currency: "EUR", lines: [{ product_id: "nut", quantity: 1 }] };
 
 async function rest(url: string, method = "GET", body?: object, key = ADMIN_KEY) {
@@ -71,13 +73,16 @@ async function startStore(t: Test, { dataDir, ports }: Disaster) {
     await node.exited;
   });
   const url = (port: number) => `http://${HOST}:${port}`;
-  await until(async () => (await rest(`${url(ports(4).rest)}/ready`).catch(() => undefined))?.status === 200);
+  // A store can be offline although its node is ready, and then gives that as its reason instead of the pause.
+  for (const probe of [`${url(ports(4).rest)}/ready`, `${url(store)}/health`]) {
+    await until(async () => (await rest(probe).catch(() => undefined))?.status === 200, { what: probe });
+  }
   return { store: url(store), inventory: url(inventory), orders: url(orders) };
 }
 
 /** Every way to get a new number, by name. Each returns its response as text. */
 function waysToDraw(t: Test, { cluster, lateId }: Disaster, shop: Awaited<ReturnType<typeof startStore>>) {
-  const caller = new GrpcCaller(cluster.grpc(2), protocolOf());
+  const caller = new GrpcCaller(cluster.grpc(2), PROTOCOL);
   t.teardown(() => caller.close());
   const rpc = (name: string, request: object) => async () => {
     const call = { title: name, rpc: name, body: JSON.stringify(request), metadata: { "x-api-key": ADMIN_KEY } };
@@ -149,7 +154,7 @@ async function checkStatuses(t: Test, { cluster }: Disaster): Promise<void> {
   t.has((await call("/sequences?prefix=A&with_status=true")).sequences, [
     { status: { ...refusal, next_full_number: null } },
   ]);
-  const caller = new GrpcCaller(cluster.grpc(2), protocolOf());
+  const caller = new GrpcCaller(cluster.grpc(2), PROTOCOL);
   t.teardown(() => caller.close());
   const rpc = "sequentialid.SequentialIDService/GetStatus";
   const request = { title: rpc, rpc, body: '{"prefix":"A"}', metadata: { "x-api-key": ADMIN_KEY } };
@@ -187,7 +192,7 @@ for (const way of ["restore", "recover"] as const) {
     const api = `${cluster.rest(2)}/api/v1`;
     const issued = async () => (await rest(`${api}/status/A`)).json().total_generated;
     const before = await issued();
-    t.same((await tryEach(ways)).others, []);
+    t.same((await tryEach(ways)).others, [], "every way to draw names the pause");
     const older = await Promise.all([ways.site(), ways.inventoryPort(), ways.storePort(), ways.ordersPort()]);
     t.match(older, [/^500 /, /^409 /, /^500 /, /^503 /], "the older contracts keep their statuses");
     t.equal(await issued(), before);
@@ -212,7 +217,7 @@ for (const way of ["restore", "recover"] as const) {
     });
 
     t.match(await folio(["end-skipping", "--yes", "--reason", "the lists agree", ...server]), { code: 0 });
-    t.same((await tryEach(ways)).paused, []);
+    t.same((await tryEach(ways)).paused, [], "no way to draw is paused once the skipping has ended");
     t.ok((await issued()) > before);
     t.match((await rest(`${api}/status/A`)).json(), { refusal: null, next_full_number: /^A0/ });
     t.match((await rest(`${cluster.rest(2)}/metrics`)).text, /^draws_possible 1$.*^draws_paused 0$/ms);

@@ -20,7 +20,9 @@ class Line {
   readonly #late: ProposedCommand[] = [];
   /** Reads that `mend` answers. */
   readonly #slowReads: (() => void)[] = [];
-  #state: "whole" | "slow" | "broken" | "breaks at the next call";
+  /** The commands that wait for `mend`, after `holdCommands`. */
+  readonly heldCommands: (() => void)[] = [];
+  #state: "whole" | "slow" | "holds commands" | "broken" | "breaks at the next call";
   #leapMs = 0;
   /** The store's clock. Its wall time is fixed, at the time that `LoneReplica` gives its entries. */
   readonly clock = {
@@ -40,7 +42,7 @@ class Line {
   readonly appliedTime = 0;
 
   read(_deadlineMs: number, waiter: { ready(): void; fail(message: string): void }): void {
-    if (this.#state === "whole") waiter.ready();
+    if (this.#state === "whole" || this.#state === "holds commands") waiter.ready();
     else if (this.#state === "slow") this.#slowReads.push(() => waiter.ready());
     else waiter.fail("nobody answers");
   }
@@ -48,6 +50,7 @@ class Line {
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
     if (this.#state === "broken") waiter.fail("NOT_EXECUTED", "nobody answers", 0);
     else if (this.#state === "whole") this.#centre.propose(command, deadlineMs, waiter);
+    else if (this.#state === "holds commands") this.heldCommands.push(() => this.propose(command, deadlineMs, waiter));
     else {
       this.cut();
       this.#late.push(command);
@@ -58,7 +61,22 @@ class Line {
   /** Breaks the link, and lets enough time pass for the store to notice. */
   cut(): void {
     this.#state = "broken";
+    this.passTime();
+  }
+
+  /** Lets so much time pass that the store is offline, unless it hears from the cluster again. */
+  passTime(): void {
     this.#leapMs += SILENCE_MS;
+  }
+
+  /** Keeps answering reads, but delays commands until `mend`. */
+  holdCommands(): void {
+    this.#state = "holds commands";
+  }
+
+  /** Answers the reads that a slow link has received so far. */
+  answerReads(): void {
+    for (const answer of this.#slowReads.splice(0)) answer();
   }
 
   cutAtNextCall(): void {
@@ -69,7 +87,8 @@ class Line {
     const unheard = { resolve: () => undefined, fail: () => undefined };
     for (const command of this.#late.splice(0)) this.#centre.propose(command, 1000, unheard);
     this.#state = "whole";
-    for (const answer of this.#slowReads.splice(0)) answer();
+    this.answerReads();
+    for (const propose of this.heldCommands.splice(0)) propose();
   }
 }
 

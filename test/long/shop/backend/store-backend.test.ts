@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import t from "tap";
 import { until } from "../../../cluster/harness/wait.js";
 import type { LoneReplica } from "../../../shop/api/inventory/stock-edge.js";
@@ -116,6 +117,55 @@ t.test("an offline store with no allocated stock shows the last known quantities
   });
   t.match(await store.call("GET", "/v1/store/inventory", undefined, "x"), { status: 401, body: { error: String } });
   t.equal(left(centre), 10);
+  await store.stop();
+});
+
+t.test("a store stays connected while the cluster takes long to book its offline sales", async (t) => {
+  const centre = await centralNodeWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => centre.inventory.tables.store("s1").journal !== "");
+  store.line.cut();
+  t.match(await store.sell(1, 2, "a"), { status: 200 });
+  store.line.holdCommands();
+  await until(() => store.line.heldCommands.length > 0);
+  store.line.passTime();
+  await until(async () => (await store.call("GET", "/health")).status === 200);
+  t.equal(store.line.heldCommands.length, 1, "the sale is reported once");
+
+  const beyondShare = store.sell(5, 3, "b");
+  store.line.mend();
+  t.match(await beyondShare, { status: 200, body: { newQuantity: 1 } }, "the next sale uses the central stock");
+  t.equal(left(centre), 10 - 1 - 5);
+  await store.stop();
+});
+
+t.test("a store that is still registering neither registers twice nor stops before it is done", async (t) => {
+  const centre = await centralNodeWith(4);
+  const store = await openStore(t, centre, t.testdir(), "s1", { isSlow: true });
+  store.line.holdCommands();
+  store.line.answerReads();
+  await until(() => store.line.heldCommands.length > 0);
+  store.line.passTime();
+  await until(() => store.backend.syncStatus().isConnected);
+  t.equal(store.line.heldCommands.length, 1);
+
+  const close = t.capture(store.journal, "close", store.journal.close);
+  const stopped = store.backend.stop();
+  await nextTurn();
+  t.same(close(), [], "its journal is still open");
+  store.line.mend();
+  await stopped;
+  t.equal(centre.inventory.tables.store("s1").journal, store.journal.id);
+  await store.app.close();
+});
+
+t.test("a store is connected once the cluster has answered, even if the first answer took seconds", async (t) => {
+  const store = await openStore(t, await centralNodeWith(0), t.testdir(), "s1", { isSlow: true });
+  store.line.passTime();
+  store.line.answerReads();
+  await store.backend.firstContact;
+  t.match(await store.call("GET", "/health"), { status: 200 });
+  store.line.mend();
   await store.stop();
 });
 
