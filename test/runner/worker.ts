@@ -2,6 +2,7 @@
 import "./untracked-promises.js";
 import "./uncounted-filters.js";
 import "./exact-lengths.js";
+import "./late-cleanup.js";
 import "../support/raft-wording.js";
 import type { ChildProcess } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";

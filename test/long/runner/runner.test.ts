@@ -173,6 +173,7 @@ t.test("test files can be selected by source path, compiled path or folder, and 
     "test/runner/bundles.test.ts",
     "test/runner/essential.test.ts",
     "test/runner/exact-lengths.test.ts",
+    "test/runner/late-cleanup.test.ts",
   ]);
   for (const path of ["test/long/runner/runner.test.ts", "dist/test/long/runner/runner.test.js"]) {
     t.same(testsAt(path), ["test/long/runner/runner.test.ts"], path);
