@@ -38,9 +38,10 @@ export async function placeholderRefusal(
   const name = await newMissingName(read, command);
   if (name === undefined) return undefined;
   const problem = `the ${name.what} is ${JSON.stringify(name.text)}, which looks like a missing value`;
+  const first = name.what === "tenant" ? "run folio tenants add, and " : "";
   return refusal(
     name.field,
-    `${problem}: send the real one. If this is its name, start its counter with a reset or an import`,
+    `${problem}: send the real one. If this is its name, ${first}start its counter with a reset or an import`,
   );
 }
 

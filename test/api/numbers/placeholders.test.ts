@@ -91,6 +91,17 @@ t.test("a draw with an id or site like undefined is rejected, unless a reset cre
   t.match(await client.next("S", { site: "null" }), { fullNumber: "null-1" });
 });
 
+t.test("a real tenant whose id is null can draw after the steps that its rejection names", async (t) => {
+  t.capture(console, "warn", () => undefined);
+  const cluster = await inProcessCluster(t, { nodes: 1, env: { ADMIN_API_KEYS: "admin-key" } });
+  const admin = (line: string) => folio(`${line} --server ${cluster.rest(1)} --api-key admin-key`);
+  t.match(await admin("config set INV --per-tenant --template INV-{SEQ}"), { code: 0 });
+  t.match(await admin("next null:INV"), { stderr: /run folio tenants add, and start its counter with a reset/ });
+  t.match(await admin("tenants add null"), { code: 0 });
+  t.match(await admin("reset null:INV 0 --reason real"), { code: 0 });
+  t.match(await admin("next null:INV"), { code: 0, stdout: /INV-1\b/ });
+});
+
 t.test("TestFolio rejects a placeholder too, so that an application's tests find the bug", async (t) => {
   t.capture(console, "warn", () => undefined);
   const folio = new TestFolio();
