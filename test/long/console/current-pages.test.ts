@@ -8,13 +8,14 @@ import { doubleClick, enterTwice, returnToTab } from "../../console/gestures.js"
 import { yearsAgo } from "../../support/clock.js";
 
 const MONTH = `${yearsAgo(2)}-03`;
-/** Each page, and a text that it shows last. */
+/** Each page, and a text that it shows last. The Dashboard is left out, because it reads its data all the time. */
 const PAGES = [
   ["sequences", "HELD"],
   ["sequences/B", "None: no number was released"],
   [`sequences/B/${MONTH}`, "Date, signature"],
   ["numbers?q=B000001", "Drawn on"],
   [`month-end?month=${MONTH}`, "Checked"],
+  ["sequences?tenant=shown", "Suspend tenant"],
   ["cluster", "No keys yet"],
   ["orders", "Ada"],
   ["orders/1", "was placed"],
@@ -40,6 +41,7 @@ t.test("a page acts on what it shows, and shows what is true now", { skip: noBro
   await button("Add samples").click();
   await see("Teapot");
   await api("orders", { user_id: 1, currency: "EUR", lines: [{ product_id: "SKU-001", quantity: 2 }] });
+  await api("tenants/shown", {});
 
   for (const [path, text] of PAGES) {
     await t.test(`${path} reads all its data again when its tab regains the focus`, async (t) => {
@@ -52,11 +54,13 @@ t.test("a page acts on what it shows, and shows what is true now", { skip: noBro
       await page.getByText(text).first().waitFor({ state: "attached" });
       // A query may have the current time in it.
       const paths = (urls: readonly string[]) => new Set(urls.map((url) => new URL(url).pathname));
+      // The header makes two of the requests. A page makes its own just after it is drawn.
+      await until(() => paths(requests).size > 2);
       const read = paths(requests.splice(0));
       await returnToTab(page);
       const stale = () => [...read].filter((one) => !paths(requests).has(one));
       await until(async () => stale().length === 0, { limitMs: STEP_TIMEOUT_MS }).catch(() => undefined);
-      t.same([read.size > 2, stale()], [true, []]);
+      t.same(stale(), []);
     });
   }
 

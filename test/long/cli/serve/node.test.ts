@@ -1,4 +1,4 @@
-import { readdirSync, renameSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
@@ -118,6 +118,14 @@ t.test("a node that can't start prints the reason on stderr if logging is off", 
   t.equal(told.code, 1);
   t.match(told.stdout, /^\{"level":"fatal".*this node cannot start: .*EADDRINUSE[^\n]*\n$/);
   t.equal(told.stderr, "", "the reason isn't repeated on stderr if it was logged");
+});
+
+t.test("a node warns if fetch and browsers block its port", async (t) => {
+  // The warning comes before the node listens, so it doesn't matter whether the port is free.
+  const { node } = await loneProcess(t, { PORT: "10080" });
+  const log = () => readFileSync(node.logPath, "utf8");
+  await until(() => !node.running || log().includes("folio node listens"));
+  t.match(log(), "fetch and browsers block PORT 10080");
 });
 
 t.test("a key in a settings file from Notepad takes effect, also in a worker", async (t) => {
