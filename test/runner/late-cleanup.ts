@@ -1,6 +1,5 @@
-// tap runs a test's teardowns and deletes its `t.testdir` in the order in which the test first used them. So it would
-// delete the folder of a node that is still running, and fail if the node writes meanwhile. With an empty teardown at the
-// start of every test, the folder always goes last.
+// If a test calls `t.testdir` before its first `t.teardown`, tap deletes the folder before the teardowns run. A node that
+// is still running can then fail the deletion with a write. So every `t.test` starts with an empty teardown.
 import { TestBase } from "tap";
 
 const { main } = TestBase.prototype;
