@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Clock } from "../../lib/clock.js";
 import { OperatingFailure } from "../../lib/errors.js";
@@ -30,7 +31,7 @@ interface ContactOptions {
   /** Resolves when this node has everything that was committed before the call. @throws when no leader answers in time */
   readonly catchUp: (deadlineMs: number) => Promise<void>;
   readonly clock: Clock;
-  /** Called after a response from the cluster, unless its last call is still running. Must not throw. */
+  /** Called after a response from the cluster, unless the previous call is still running. Must not throw. */
   readonly heard: () => Promise<void>;
 }
 
@@ -80,20 +81,22 @@ class ClusterContact {
   /** @returns whether the cluster answered */
   async ask(withinMs = ANSWER_MS): Promise<boolean> {
     const { catchUp, clock } = this.#options;
-    const asked = clock.wall();
+    const [asked, askedAt] = [clock.wall(), clock.monotonic()];
     try {
       await catchUp(withinMs);
     } catch {
       return false;
     }
     this.#asOf = Math.max(this.#asOf, asked);
-    this.#heardAt = clock.monotonic();
+    // If the process was frozen meanwhile, the response may be far older than it seems.
+    const answeredAt = Math.min(clock.monotonic(), askedAt + withinMs);
+    this.#heardAt = Math.max(this.#heardAt ?? 0, answeredAt);
     return true;
   }
 
   async #askAgain(): Promise<void> {
     if (await this.ask()) {
-      // The checks go on meanwhile. Otherwise a store with many sales to settle would consider itself offline.
+      // Don't wait for it: the checks must continue, or a store with many sales to settle would consider itself offline.
       this.#working ??= this.#options.heard().finally(() => {
         this.#working = undefined;
       });
@@ -120,6 +123,7 @@ const SETTLED_AT_ONCE = 500;
 const UNANSWERED: ReadonlySet<string> = new Set(["server_error", "internal_error", "timeout"]);
 
 const OUTCOME_UNKNOWN = refused("timeout", "the outcome is not known yet: retry with the same key");
+const STILL_SYNCING = refused("server_error", "this store is still syncing its offline sales: try again");
 
 interface StoreBackendOptions {
   readonly storeId: string;
@@ -139,6 +143,8 @@ export class StoreBackend implements StorePort {
   #settling: Promise<void> | undefined;
   /** Whether another node runs this store. The warning is logged once. */
   #isTaken = false;
+  /** Whether the node is leaving the cluster, and so must not register as the store again. */
+  #isRetired = false;
   /** Updates whose outcome in the cluster is still unknown, by their keys, the oldest first. */
   readonly #doubted = new Map<string, KeyedRequest>();
   /** Who made the unsettled sales of a connected store, by their keys. The sales journal doesn't record that. */
@@ -163,6 +169,7 @@ export class StoreBackend implements StorePort {
    */
   async retire(): Promise<boolean> {
     const { storeId, journal, logger } = this.#options;
+    this.#isRetired = true;
     try {
       if (!this.#contact.isConnected) return this.unsettledSales === 0;
       await this.#settle();
@@ -302,17 +309,29 @@ export class StoreBackend implements StorePort {
     if (!this.#contact.isConnected) return [];
     const { stock, storeId } = this.#options;
     const author = { principal, storeId, requestId, keyId: rights.keyId };
+    const endsAt = performance.now() + CUSTOMER_WAITS_MS;
+    // Report earlier offline sales first. Each one raised the product version that this store shows. The new changes
+    // carry that version, so they would get a version conflict until the cluster has booked those sales.
+    if (!(await this.#settlesInTime())) return changes.map(() => STILL_SYNCING);
     try {
-      // Report earlier offline sales first. Each one raised the product version that this store shows. The new changes
-      // carry that version, so they would get a version conflict until the cluster has booked those sales.
-      await this.#settle();
       const value = { changes: [...changes], keyRetentionMs: KEY_RETENTION_MS };
       const command = { author, body: { $case: "update", value } } as const;
-      return await stock.change(command, numberFrom, CUSTOMER_WAITS_MS, rights);
+      return await stock.change(command, numberFrom, Math.max(1, endsAt - performance.now()), rights);
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
       const refusal = error.code === "OUTCOME_UNKNOWN" ? "timeout" : "server_error";
       return changes.map(() => refused(refusal, error.message));
+    }
+  }
+
+  /** Whether the offline sales were reported within the time that a customer waits. A longer report continues. */
+  async #settlesInTime(): Promise<boolean> {
+    try {
+      if (this.unsettledSales === 0) return true;
+      return await Promise.race([this.#settle().then(() => true), pause(CUSTOMER_WAITS_MS, false, { ref: false })]);
+    } catch (error) {
+      if (!(error instanceof OperatingFailure)) throw error;
+      return false;
     }
   }
 
@@ -377,7 +396,7 @@ export class StoreBackend implements StorePort {
   async #openStore(): Promise<void> {
     const { storeId, journal, logger } = this.#options;
     const store = this.#tables.store(storeId);
-    if (store.journal === journal.id) return;
+    if (store.journal === journal.id || this.#isRetired) return;
     const wasTaken = this.#isTaken;
     this.#isTaken = isTaken(store, journal.id);
     if (!this.#isTaken) {

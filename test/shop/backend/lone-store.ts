@@ -21,13 +21,16 @@ class Line {
   /** Reads that `mend` answers. */
   readonly #slowReads: (() => void)[] = [];
   /** The commands that wait for `mend`, after `holdCommands`. */
-  readonly heldCommands: (() => void)[] = [];
+  readonly heldCommands: { readonly command: ProposedCommand; readonly waiter: Waiter }[] = [];
+  /** How many reads the store has sent. */
+  reads = 0;
   #state: "whole" | "slow" | "holds commands" | "broken" | "breaks at the next call";
   #leapMs = 0;
-  /** The store's clock. Its wall time is fixed, at the time that `LoneReplica` gives its entries. */
+  /** The store's wall time, which only a test moves. It starts at the time that `LoneReplica` gives its entries. */
+  wallTime = Date.UTC(2026, 10, 20, 8);
   readonly clock = {
     monotonic: () => systemClock.monotonic() + this.#leapMs,
-    wall: () => Date.UTC(2026, 10, 20, 8),
+    wall: () => this.wallTime,
   };
 
   constructor(centre: LoneReplica, isSlow: boolean) {
@@ -42,6 +45,7 @@ class Line {
   readonly appliedTime = 0;
 
   read(_deadlineMs: number, waiter: { ready(): void; fail(message: string): void }): void {
+    this.reads++;
     if (this.#state === "whole" || this.#state === "holds commands") waiter.ready();
     else if (this.#state === "slow") this.#slowReads.push(() => waiter.ready());
     else waiter.fail("nobody answers");
@@ -50,7 +54,7 @@ class Line {
   propose(command: ProposedCommand, deadlineMs: number, waiter: Waiter): void {
     if (this.#state === "broken") waiter.fail("NOT_EXECUTED", "nobody answers", 0);
     else if (this.#state === "whole") this.#centre.propose(command, deadlineMs, waiter);
-    else if (this.#state === "holds commands") this.heldCommands.push(() => this.propose(command, deadlineMs, waiter));
+    else if (this.#state === "holds commands") this.heldCommands.push({ command, waiter });
     else {
       this.cut();
       this.#late.push(command);
@@ -64,9 +68,9 @@ class Line {
     this.passTime();
   }
 
-  /** Lets so much time pass that the store is offline, unless it hears from the cluster again. */
-  passTime(): void {
-    this.#leapMs += SILENCE_MS;
+  /** By default, lets so much time pass that the store is offline, unless it hears from the cluster again. */
+  passTime(leapMs = SILENCE_MS): void {
+    this.#leapMs += leapMs;
   }
 
   /** Keeps answering reads, but delays commands until `mend`. */
@@ -88,7 +92,7 @@ class Line {
     for (const command of this.#late.splice(0)) this.#centre.propose(command, 1000, unheard);
     this.#state = "whole";
     this.answerReads();
-    for (const propose of this.heldCommands.splice(0)) propose();
+    for (const { command, waiter } of this.heldCommands.splice(0)) this.#centre.propose(command, 1000, waiter);
   }
 }
 

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import t from "tap";
-import { until } from "../../../cluster/harness/wait.js";
+import t, { type Test } from "tap";
+import { changeOf } from "../../../../src/shop/api/inventory/routes.js";
+import { until, within } from "../../../cluster/harness/wait.js";
 import type { LoneReplica } from "../../../shop/api/inventory/stock-edge.js";
 import { centralNodeWith, openStore } from "../../../shop/backend/lone-store.js";
 
@@ -120,14 +121,24 @@ t.test("an offline store with no allocated stock shows the last known quantities
   await store.stop();
 });
 
-t.test("a store stays connected while the cluster takes long to book its offline sales", async (t) => {
+/** A store that has reconnected, and waits for the cluster to book one offline sale. */
+async function reportingStore(t: Test) {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir());
+  t.teardown(() => {
+    store.line.mend();
+    return store.stop();
+  });
   await until(() => centre.inventory.tables.store("s1").journal !== "");
   store.line.cut();
   t.match(await store.sell(1, 2, "a"), { status: 200 });
   store.line.holdCommands();
   await until(() => store.line.heldCommands.length > 0);
+  return { centre, store };
+}
+
+t.test("a store stays connected while the cluster is slow to book its offline sales", async (t) => {
+  const { centre, store } = await reportingStore(t);
   store.line.passTime();
   await until(async () => (await store.call("GET", "/health")).status === 200);
   t.equal(store.line.heldCommands.length, 1, "the sale is reported once");
@@ -136,36 +147,87 @@ t.test("a store stays connected while the cluster takes long to book its offline
   store.line.mend();
   t.match(await beyondShare, { status: 200, body: { newQuantity: 1 } }, "the next sale uses the central stock");
   t.equal(left(centre), 10 - 1 - 5);
-  await store.stop();
 });
 
-t.test("a store that is still registering neither registers twice nor stops before it is done", async (t) => {
+t.test("a store sells from its share if a customer has waited too long for earlier sales to be booked", async (t) => {
+  const { centre, store } = await reportingStore(t);
+  t.match(await within("the sale", store.sell(1, 3, "b")), { status: 200, body: { newQuantity: 2 } });
+  store.line.mend();
+  await until(() => store.backend.unsettledSales === 0);
+  t.equal(left(centre), 10 - 1 - 1);
+});
+
+t.test("a sale that was never sent is rejected for certain, although the report before it timed out", async (t) => {
+  const { store } = await reportingStore(t);
+  const beyondShare = store.backend.update([changeOf({ productId: "A", delta: -5, version: 3, idempotencyKey: "b" })], {
+    principal: "till",
+    requestId: "",
+    numberFrom: undefined,
+  });
+  await nextTurn();
+  store.line.heldCommands.pop()?.waiter.fail("OUTCOME_UNKNOWN", "the report timed out", 0);
+  t.match(await beyondShare, [{ refusal: "insufficient_inventory" }]);
+});
+
+t.test("a store that is still registering doesn't register again", async (t) => {
   const centre = await centralNodeWith(4);
   const store = await openStore(t, centre, t.testdir(), "s1", { isSlow: true });
   store.line.holdCommands();
   store.line.answerReads();
-  await until(() => store.line.heldCommands.length > 0);
-  store.line.passTime();
-  await until(() => store.backend.syncStatus().isConnected);
+  await until(() => store.line.reads >= 4);
   t.equal(store.line.heldCommands.length, 1);
+  store.line.mend();
+  await store.stop();
+});
 
+t.test("a store that stops during a check keeps its journal open until the cluster has responded", async (t) => {
+  const centre = await centralNodeWith(4);
+  const store = await openStore(t, centre, t.testdir(), "s1", { isSlow: true });
+  store.line.answerReads();
+  await until(() => store.line.reads === 2);
   const close = t.capture(store.journal, "close", store.journal.close);
   const stopped = store.backend.stop();
+  store.line.holdCommands();
+  store.line.answerReads();
+  await until(() => store.line.heldCommands.length > 0);
   await nextTurn();
-  t.same(close(), [], "its journal is still open");
+  t.same(close(), []);
   store.line.mend();
   await stopped;
   t.equal(centre.inventory.tables.store("s1").journal, store.journal.id);
   await store.app.close();
 });
 
-t.test("a store is connected once the cluster has answered, even if the first answer took seconds", async (t) => {
+t.test("a response that took seconds connects a store, but its state is as old as the request", async (t) => {
   const store = await openStore(t, await centralNodeWith(0), t.testdir(), "s1", { isSlow: true });
-  store.line.passTime();
+  store.line.passTime(3000);
+  store.line.wallTime += 3000;
   store.line.answerReads();
   await store.backend.firstContact;
-  t.match(await store.call("GET", "/health"), { status: 200 });
+  t.match(store.backend.syncStatus(), { isConnected: true, ageSeconds: 3 });
   store.line.mend();
+  await store.stop();
+});
+
+t.test("a response to a request from before a long freeze doesn't connect a store", async (t) => {
+  const store = await openStore(t, await centralNodeWith(0), t.testdir(), "s1", { isSlow: true });
+  store.line.passTime(3_600_000);
+  store.line.answerReads();
+  await store.backend.firstContact;
+  t.notOk(store.backend.syncStatus().isConnected);
+  store.line.mend();
+  await store.stop();
+});
+
+t.test("a store that has retired doesn't register again while its node shuts down", async (t) => {
+  const centre = await centralNodeWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  const journal = () => centre.inventory.tables.store("s1").journal;
+  await until(() => journal() !== "");
+  t.ok(await store.backend.retire());
+  const { reads } = store.line;
+  await until(() => store.line.reads >= reads + 2);
+  t.equal(journal(), "");
   await store.stop();
 });
 
