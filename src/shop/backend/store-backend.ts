@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Clock } from "../../lib/clock.js";
 import { OperatingFailure } from "../../lib/errors.js";
@@ -328,7 +327,8 @@ export class StoreBackend implements StorePort {
   async #settlesInTime(): Promise<boolean> {
     try {
       if (this.unsettledSales === 0) return true;
-      return await Promise.race([this.#settle().then(() => true), pause(CUSTOMER_WAITS_MS, false, { ref: false })]);
+      const timeout = new Promise<false>((resolve) => setTimeout(resolve, CUSTOMER_WAITS_MS, false).unref());
+      return await Promise.race([this.#settle().then(() => true), timeout]);
     } catch (error) {
       if (!(error instanceof OperatingFailure)) throw error;
       return false;
