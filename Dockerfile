@@ -28,7 +28,7 @@ RUN HOST=127.0.0.1 DATA_DIR=/tmp/data PORT=18080 GRPC_PORT=19090 PEER_PORT=17070
 FROM debian:bookworm-slim
 LABEL org.opencontainers.image.title="Folio" \
   org.opencontainers.image.description="Raft-replicated sequential document numbers for ERP and billing systems" \
-  org.opencontainers.image.version="0.24.0" \
+  org.opencontainers.image.version="0.25.0" \
   org.opencontainers.image.licenses="MIT"
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
 RUN node --version && groupadd --gid 1000 node && useradd --uid 1000 --gid node node && install -d -o node -g node /data /archive

@@ -233,7 +233,7 @@ export const GET_CLUSTER = defineEndpoint({
           applied_index: 31,
           match_index: 31,
           lag: 0,
-          version: "0.24.0",
+          version: "0.25.0",
           newest_level: 10,
         },
       ],
