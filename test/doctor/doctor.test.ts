@@ -1,6 +1,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { strFromU8, unzipSync } from "fflate";
+import { Counter } from "prom-client";
 import t from "tap";
 import type { ClusterView, MemberView } from "../../src/api/backend.js";
 import { callWith } from "../../src/api-calls/calls.js";
@@ -11,6 +12,8 @@ import type { NodeReport } from "../../src/doctor/node-report.js";
 import { outageVerdict } from "../../src/doctor/outage.js";
 import { formatSecurityReport, securityReport } from "../../src/doctor/security-report.js";
 import { readStops } from "../../src/doctor/stops.js";
+import { createMetrics } from "../../src/node/telemetry/metrics/registry.js";
+import { startTestServer } from "../api/harness/rest.js";
 import { folio, restNode } from "../cli/harness/command-line.js";
 import { createDataDir } from "../cli/harness/single-node.js";
 import { isPrivateFile } from "../support/private-file.js";
@@ -453,6 +456,28 @@ t.test("a debug bundle contains the diagnostics a maintainer needs, and no secre
   for (const name of ["cluster.json", "health.json", "metrics.txt"]) t.ok(files.has(`nodes/node-2/${name}`), name);
   t.match(files.get("versions.json"), process.version);
   t.match(await folio(parameters, env), { code: 4, stderr: /exists/ });
+});
+
+t.test("a debug bundle names no person, in metrics or in the log's rejected changes", async (t) => {
+  const { registry, origins } = createMetrics();
+  origins.record({ site: "Lyon", partition: "", person: "ann@example.com" }, 1);
+  const reserved = { name: "reserved_total", help: "Like the metrics of reservations.", registers: [registry] };
+  new Counter({ ...reserved, labelNames: ["source", "person"] }).inc({ source: "a", person: "ann@example.com" });
+  const { app } = await startTestServer(t, { metrics: registry });
+  const principal = "token:ann@example.com";
+  const refused = { principal, code: "FORBIDDEN", detail: `${principal} has the reader role`, msg: "change refused" };
+  const folder = t.testdir({ data: { "node-1.log": JSON.stringify(refused) } });
+  const file = join(folder, "fault.zip");
+  const options = ["--data-dir", join(folder, "data"), "--server", await app.listen({ host: "127.0.0.1", port: 0 })];
+  t.match(await folio(["debug", "bundle", file, ...options], {}), { code: 0 });
+  const texts = Object.values(unzipSync(readFileSync(file))).map((bytes) => strFromU8(bytes));
+  const lines = texts.flatMap((text) => text.split("\n"));
+  t.same(
+    lines.filter((line) => /ann@example|Lyon/.test(line)),
+    [],
+  );
+  t.ok(lines.includes("draws_waiting 0"));
+  t.ok(lines.includes(JSON.stringify({ ...refused, principal: "[hidden]", detail: "[hidden]" })));
 });
 
 t.test("a debug bundle hides the keys of a settings file in UTF-16", async (t) => {

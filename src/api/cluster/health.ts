@@ -1,6 +1,6 @@
-import type { onRequestHookHandler } from "fastify";
 import { Type } from "typebox";
-import { requireMonitoringKey } from "../rest/hooks/monitoring-auth.js";
+import { requireMonitoringKey, visibleMetrics } from "../rest/hooks/monitoring-auth.js";
+import { hostHeader } from "../rest/request-context.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
 import { nullableInteger, problemResponses } from "../schema/responses.js";
 
@@ -18,8 +18,8 @@ const HEALTH_TAG = { tags: ["health"] };
  * Adds /livez, /ready, /health and /metrics, none of which is rate-limited. /health and /metrics need a key if
  * MONITORING_KEYS is set. /livez and /ready never do, because liveness and readiness probes send none.
  */
-export function healthRoutes(app: RestApp, { backend, metrics, version, monitors }: RestOptions): void {
-  const onRequest = requireMonitoringKey(monitors);
+export function healthRoutes(app: RestApp, options: RestOptions): void {
+  const { backend, version, monitors } = options;
   const live = Type.Object({ status: Type.String() });
   for (const path of LIVE_PATHS) {
     const summary = "Liveness probe: returns 200 while the process is running";
@@ -66,7 +66,7 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
   app.get(
     "/health",
     {
-      onRequest,
+      onRequest: requireMonitoringKey(monitors),
       schema: {
         ...HEALTH_TAG,
         operationId: "getHealth",
@@ -95,26 +95,29 @@ export function healthRoutes(app: RestApp, { backend, metrics, version, monitors
       };
     },
   );
-  metricsRoute(app, metrics, onRequest);
+  metricsRoute(app, options);
 }
 
-function metricsRoute(app: RestApp, metrics: RestOptions["metrics"], onRequest: onRequestHookHandler): void {
+function metricsRoute(app: RestApp, { metrics, monitors, access }: RestOptions): void {
   const exposition = { description: "Prometheus text format", type: "string" } as const;
   app.get(
     "/metrics",
     {
-      onRequest,
+      onRequest: requireMonitoringKey(monitors),
       schema: {
         ...HEALTH_TAG,
         operationId: "getMetrics",
         summary: "Get Prometheus metrics",
+        description:
+          "If the caller would need an API key for other calls, series that name people or sites need a monitoring key.",
         produces: ["text/plain"],
         response: { 200: exposition, ...clientErrors },
       },
     },
-    async (_request, reply) => {
+    async (request, reply) => {
+      const keyless = access.authorise(undefined, "reader", undefined, "entries", hostHeader(request));
       reply.header("content-type", metrics.contentType);
-      return metrics.metrics();
+      return visibleMetrics(await metrics.metrics(), monitors, keyless.ok);
     },
   );
 }

@@ -5,6 +5,7 @@ import { basename, dirname, join } from "node:path";
 import { Command } from "@commander-js/extra-typings";
 import { strToU8, zipSync } from "fflate";
 import { secretsOf } from "../../api/auth/caller-name.js";
+import { withoutPrivateSeries } from "../../api/observability/private-series.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { secretVariables, variableNames } from "../../config/config.js";
@@ -154,11 +155,10 @@ function nodeFiles({ address, cluster, health, metrics, failure }: NodeReport): 
   const id = cluster?.node_id;
   const folder = `nodes/${id === undefined ? address.replace(/[^\w.-]/g, "-") : `node-${id}`}`;
   if (failure !== "") return { [`${folder}/failure.txt`]: `${address}: ${failure}` };
-  const impersonal = metrics.split("\n").filter((line) => !line.startsWith("numbers_drawn_by_person_total{"));
   return {
     [`${folder}/cluster.json`]: json(cluster),
     [`${folder}/health.json`]: json(health),
-    [`${folder}/metrics.txt`]: impersonal.join("\n"),
+    [`${folder}/metrics.txt`]: withoutPrivateSeries(metrics),
   };
 }
 
@@ -202,13 +202,16 @@ const HIDDEN = "[hidden]";
 /** A shorter secret would match ordinary text by chance. */
 const SECRET_LENGTH_MIN = 4;
 
-/** Patterns of secrets that other programs may have written. Folio's own log has none. */
+/** Patterns of people's names, and of secrets that other programs may have written. Folio's own log has no secrets. */
 const SHAPES: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN [A-Z ]*PRIVATE KEY-----[\s\S]*?(-----END [A-Z ]*PRIVATE KEY-----|$)/g, HIDDEN],
   [/\bfolio_[\w-]{20,}/g, HIDDEN],
   [/\b(Bearer|Basic)\s+[\w.~+/=-]+/gi, `$1 ${HIDDEN}`],
   [/((?:api[_-]?keys?|password|secret|token)["']?\s*[:=]\s*["']?)[^\s"',;&}[]+/gi, `$1${HIDDEN}`],
   [/(:\/\/)[^/\s@"']+@/g, `$1${HIDDEN}@`],
+  // A caller's name may be a token's subject, such as an email address. The reason for a rejection may repeat it.
+  [/("principal":.*"detail": ?")(?:\\.|[^"\\])*/g, `$1${HIDDEN}`],
+  [/("principal": ?")(?:\\.|[^"\\])*/g, `$1${HIDDEN}`],
   // A query string may name a person. Only a space or an unescaped quote ends it, because callers can send any other
   // byte.
   [/(?<=\/[^ \t\r\n"?]*\?)(?:\\.|[^ \t\r\n"\\])+/g, HIDDEN],

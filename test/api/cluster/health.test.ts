@@ -1,5 +1,7 @@
 import t from "tap";
 import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { LOOPBACK_ONLY } from "../../../src/api/auth/keyless.js";
+import { ClusterCallers } from "../../../src/api/rest/hooks/cluster-auth.js";
 import { createMetrics } from "../../../src/node/telemetry/metrics/registry.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { call, startTestServer } from "../harness/rest.js";
@@ -79,4 +81,34 @@ t.test("when monitoring keys are configured, metrics and health details require 
     t.equal((await call(app, { url })).status, 200, url);
   }
   t.equal((await call(app, { url: "/api/v1/cluster", headers: { "x-api-key": "watch-key" } })).status, 200);
+});
+
+t.test("metrics only name people and sites to a caller who needs no key, or has a monitoring key", async (t) => {
+  const open = new ApiKeys({ clients: [], admins: [] });
+  const closed = new ApiKeys({ clients: ["erp-key"], admins: [] });
+  const exposed = new ApiKeys({ clients: [], admins: [], keyless: { ...LOOPBACK_ONLY, host: "0.0.0.0" } });
+  const watching = new ApiKeys({ clients: ["watch-key"], admins: [] });
+  const names = ["Lyon", "till-7", "ann@example.com", "Annette"];
+  for (const [what, access, monitors, headers, expected] of [
+    ["a local caller of a node without keys", open, undefined, {}, names],
+    ["a monitoring key", closed, watching, { authorization: "Bearer watch-key" }, names],
+    ["no key", closed, undefined, {}, []],
+    ["a client's key", closed, undefined, { "x-api-key": "erp-key" }, []],
+    ["a key that isn't in MONITORING_KEYS", closed, undefined, { authorization: "Bearer watch-key" }, []],
+    ["a node that other machines reach", exposed, undefined, {}, []],
+    ["a rebound domain", open, undefined, { host: "rebound.example" }, []],
+  ] as const) {
+    const { registry, origins } = createMetrics();
+    origins.record({ site: "Lyon", partition: "till-7", person: 'ann@example.com"\r\n\u2028Annette' }, 1);
+    const { app } = await startTestServer(t, { metrics: registry, access, monitors });
+    const stockApp = buildMetricsApp(registry, { callers: new ClusterCallers(access) }, monitors);
+    t.teardown(() => stockApp.close());
+    for (const port of [app, stockApp]) {
+      const { text } = await call(port, { url: "/metrics", headers });
+      const shown = names.filter((name) => text.includes(name));
+      t.same(shown, expected, what);
+      t.match(text, /^sequential_ids_generated_total\{prefix="other",status="success"\} 0$/m);
+      t.equal(text.includes("MONITORING_KEYS"), expected.length === 0, "a comment says how to get the rest");
+    }
+  }
 });

@@ -1,5 +1,6 @@
 import type { onRequestHookHandler } from "fastify";
 import { type ApiKeys, bearerToken } from "../../auth/api-keys.js";
+import { withoutPrivateSeries } from "../../observability/private-series.js";
 import { Problem } from "../../schema/problem.js";
 import { hostHeader } from "../request-context.js";
 
@@ -18,4 +19,14 @@ export function requireMonitoringKey(monitors: ApiKeys | undefined): onRequestHo
     const expected = "send one of MONITORING_KEYS as a bearer token or in X-API-Key";
     done(new Problem("UNAUTHENTICATED", `this request requires a monitoring key: ${expected}`));
   };
+}
+
+const LEFT_OUT = "# Series that name people or sites are left out. To get them, set MONITORING_KEYS and send one.\n";
+
+/**
+ * Returns the metrics that a request may read once it has passed `requireMonitoringKey`.
+ * @param isOpenToCaller whether the API would let this caller read without a key
+ */
+export function visibleMetrics(exposition: string, monitors: ApiKeys | undefined, isOpenToCaller: boolean): string {
+  return monitors !== undefined || isOpenToCaller ? exposition : LEFT_OUT + withoutPrivateSeries(exposition);
 }

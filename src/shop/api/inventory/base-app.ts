@@ -4,7 +4,9 @@ import type { Logger } from "pino";
 import type { Registry } from "prom-client";
 import type { ApiKeys } from "../../../api/auth/api-keys.js";
 import { createPluginApp, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
-import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
+import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
+import { requireMonitoringKey, visibleMetrics } from "../../../api/rest/hooks/monitoring-auth.js";
+import { hostHeader } from "../../../api/rest/request-context.js";
 import { parseWhenDue } from "../../../api/rest/scheduler.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { rejectBodyFieldsInQuery } from "../../../api/rest/validator.js";
@@ -90,14 +92,16 @@ const DRAIN_MS = 1000;
 /** Serves /metrics on the separate port that the old system's scrapers use. Binds no port. */
 export function buildMetricsApp(
   registry: Registry,
-  listenerOptions: ListenerOptions | undefined,
+  options: (ListenerOptions & { readonly callers: ClusterCallers }) | undefined,
   monitors: ApiKeys | undefined,
 ): RestApp {
   const app = plainApp();
-  setUpListener(app, listenerOptions ?? {}, DRAIN_MS);
+  setUpListener(app, options ?? {}, DRAIN_MS);
   const onRequest = requireMonitoringKey(monitors);
-  app.get("/metrics", { onRequest }, async (_request, reply) =>
-    reply.type(registry.contentType).send(await registry.metrics()),
-  );
+  app.get("/metrics", { onRequest }, async (request, reply) => {
+    const keyless = options?.callers.bySettings(undefined, "reader", hostHeader(request), "entries");
+    reply.type(registry.contentType);
+    return visibleMetrics(await registry.metrics(), monitors, keyless?.ok === true);
+  });
   return app;
 }
