@@ -17,6 +17,29 @@ const MINUTES_PER_DAY = 1440;
 const FIRST_YEAR = 1900;
 const YEARS_AHEAD_MAX = 50;
 
+/** What programs write for "no date": day zero of their calendar, or the first day that they can store. */
+const NO_DATES: ReadonlySet<string> = new Set([
+  // .NET and Go, and SQL Server.
+  "0001-01-01",
+  "1753-01-01",
+  // Day zero of Access, SQL Server and spreadsheets. Excel shows SQL Server's as 2 January.
+  "1899-12-30",
+  "1899-12-31",
+  "1900-01-01",
+  "1900-01-02",
+  "1904-01-01",
+  // Unix time 0, also as it is written west of UTC.
+  "1970-01-01",
+  "1969-12-31",
+]);
+/** 0000-00-00 and 9999-12-31, in any order. Neither can be parsed as a date. */
+const OUT_OF_RANGE = /^(?:0+[-/.]0+[-/.]0+|9999[-/.]12[-/.]31|(?:12[-/.]31|31[-/.]12)[-/.]9999)(?:$|[T\s])/;
+
+/** Whether the text only stands for a missing date, whatever its time of day. */
+export function meansNoDate(text: string, date = readWrittenDate(text)): boolean {
+  return OUT_OF_RANGE.test(text) || Object.values(date).some((day) => NO_DATES.has(formatCivilDate(day)));
+}
+
 interface Found {
   readonly date: WrittenDate;
   readonly line: Line;
@@ -62,7 +85,7 @@ export class DateColumn {
     if (text === "" || this.#found.has(text)) return true;
     if (this.#others.has(text)) return false;
     const date = readWrittenDate(text);
-    if (Object.keys(date).length > 0) this.#found.set(text, { date, line });
+    if (Object.keys(date).length > 0 && !meansNoDate(text, date)) this.#found.set(text, { date, line });
     else this.#others.set(text, line);
     return this.#found.has(text);
   }
@@ -74,8 +97,8 @@ export class DateColumn {
    * @throws ListError if the dates contradict each other; AmbiguousDates
    */
   days(given: DateOrder | undefined, timeZone: string, likely: readonly DateOrder[] = []): DateReading {
-    const [other] = this.#others;
-    if (this.#found.size === 0 && other !== undefined) throw new ListError(notADate(other[0]), other[1]);
+    const other = this.#found.size === 0 ? [...this.#others].find(([text]) => !meansNoDate(text)) : undefined;
+    if (other !== undefined) throw new ListError(notADate(other[0]), other[1]);
     const order = given ?? this.#order(likely);
     const localDay = localDayReader(timeZone);
     // Many programs write a plain date as midnight in UTC. Converting that to a zone west of UTC would give the day
@@ -155,6 +178,7 @@ export class DateColumn {
 }
 
 function notADate(text: string): string {
+  if (meansNoDate(text)) return `${quoted(text)} stands for a missing date; expected the document's date`;
   if (!SERIAL_DATE.test(text)) return `${quoted(text)} is not a valid date (example: 2025-12-31)`;
   return `${quoted(text)} looks like a spreadsheet's serial date: format the column as a date, and save the list again`;
 }

@@ -4,7 +4,7 @@ import { unescapeFormulas } from "../../lib/csv-writer.js";
 import { isPrefix, withoutNull, withTenant } from "../../sequence/public/names.js";
 import { normalizeText } from "../match-numbers.js";
 import { plainName } from "../number-lists/column-names.js";
-import { DateColumn, type DateReading } from "../number-lists/date-column.js";
+import { DateColumn, type DateReading, meansNoDate } from "../number-lists/date-column.js";
 import type { ListedNumber } from "../number-lists/number-list.js";
 import type { DateOrder } from "../number-lists/parse-date.js";
 import { isWaitingRow, LIST_COLUMNS } from "../number-lists/table-list.js";
@@ -88,7 +88,7 @@ export class ApplicationLists {
       }
       const [prefix, row] = parseRow(values, line);
       const [, date] = row;
-      file.dates.add(date, line);
+      if (!file.dateTexts.has(date) && !meansNoDate(date)) file.dates.add(date, line);
       if (file.dateTexts.add(date).size > DATES_MAX)
         throw new ListError(`document_date has more than ${DATES_MAX} values: export days such as 2026-12-31`, line);
       this.#rows.add(prefix, [index, ...row]);

@@ -73,3 +73,23 @@ INV2025-3,c,2025-03-20,2025-05-06`);
     t.same(await corrections("C"), ["C-2 2026-02-05 2026-03-06 old"]);
   });
 });
+
+t.test("a date that stands for no date is left out, and its line is named", async (t) => {
+  const { file, run, define, imported } = await importFixture(t);
+  await define("N", "{PREFIX}-{SEQ}");
+  const none = ["1900-01-01 00:00:00.000", "1970-01-01 00:00:01", "12/31/1969 19:00", "1753-01-01", "9999-12-31"];
+  const rows = [...none, "0000-00-00"].map((date, index) => `N-${index + 2},${date}`);
+  // The column's name says nothing, and most of its cells have no real date.
+  const list = file(["No,Kelt", "N-1,2026-03-02", ...rows].join("\n"));
+  t.match(await run("import", "N", list, ...WRITE), { code: 0, stdout: /the date is missing.*: lines 3, 4, 5/ });
+  t.same(await imported("N"), ["N-1 2026-03-02", "N-2..N-7"]);
+  const undated = file(["No,Date", "N-1,1900-01-01", ...rows].join("\n"));
+  t.match(await run("reconcile", "N", undated), { code: 0, stdout: "are ignored: lines 2" });
+
+  await define("Y", "{PREFIX}{YYYY}-{SEQ}", { reset_rule: "yearly" });
+  t.match(await run("import", "Y", file("Counter,Date\n1,2026-03-02\n2,1970-01-01"), "--skip-others", ...WRITE), {
+    code: 2,
+    stderr: 'line 3: "1970-01-01" stands for a missing date',
+  });
+  t.same(await imported("Y"), []);
+});

@@ -55,3 +55,14 @@ t.test("a wrong void column is shown, and nothing is written without a yes", asy
   t.equal(world.index, index);
   t.match(await atTerminal(["finish-restore", file(invoices(1, 110))], "y\n"), ENDED);
 });
+
+t.test("finish-restore never redates a number to a date that stands for no date", async (t) => {
+  const { finish, folio, restore } = await restoredOffice(t);
+  await folio("config set N --template N-{SEQ} --reset-rule never");
+  await folio("next N --document-ref d1");
+  restore();
+  const rows = ["N-1,1970-01-01 00:00:01,d1,valid,N,", "N-2,1900-01-01,d2,valid,N,", "N-3,0000-00-00,d3,valid,N,"];
+  t.match(await finish(rows.slice(0, 2), "--dry-run"), { code: 0, stdout: "N: 2 rows: 1 to import\n" });
+  t.match(await finish(rows, "--yes"), ENDED);
+  t.notMatch(JSON.stringify(await folio("audit N --all")), /1970-|1900-/);
+});

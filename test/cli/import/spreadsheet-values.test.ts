@@ -52,15 +52,15 @@ t.test("TRUE and 1 match the same rows, and so do FALSE and 0, in a workbook and
 t.test("an import rejects the dates of another calendar, and names --no-dates", async (t) => {
   const { file, run, define, imported } = await importFixture(t);
   await define("P", "{PREFIX}{SEQ:3}");
-  // Persian, Thai and Hebrew years, and the earliest date of some databases.
-  for (const date of ["1404/01/19", "19/01/2569", "5786-01-19", "1753-01-01"]) {
+  // Persian, Thai and Hebrew years, and a typo.
+  for (const date of ["1404/01/19", "19/01/2569", "5786-01-19", "1025-01-19"]) {
     t.match(await run("import", "P", file(`P001,2025-01-18\nP002,${date}`), ...WRITE), {
       code: 2,
       stderr: new RegExp(`line 2: "${date}" .*Gregorian.*--no-dates`),
     });
   }
   t.same(await imported("P"), []);
-  const leftOut = file("Number,Date,Kind\nP001,2025-01-18,invoice\nP002,1753-01-01,draft");
+  const leftOut = file("Number,Date,Kind\nP001,2025-01-18,invoice\nP002,1025-01-19,draft");
   t.match(await run("import", "P", leftOut, "--skip", "Kind=draft"), { code: 0 }, "a skipped row doesn't count");
   t.match(await run("import", "P", file("P001,1404/01/19"), "--no-dates", ...WRITE), { code: 0 });
   t.same(await imported("P"), ["P001"]);
