@@ -1,7 +1,7 @@
 import { withoutNull } from "../../sequence/public/names.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { abridge } from "../spreadsheet/rows.js";
-import { plainName } from "./column-names.js";
+import { isFolioExport } from "./folio-export.js";
 import type { NumberTable } from "./number-column.js";
 import { answerFlags } from "./question.js";
 import { comparable, countValues, findSeries, type SeriesChoice, type SeriesCriteria } from "./series-column.js";
@@ -31,9 +31,10 @@ export interface RowFilter {
 /** Whether a cell has one of the values to match, by column. */
 type Conditions = Map<number, (cell: string | undefined) => boolean>;
 
-const STATUS = /status$|^(?:state|estado|stato|statut|etat|situacao|zustand)$/;
+/** A cell or a column's name that only says "cancelled". */
 const CANCELLED =
-  /^(?:void(?:ed)?|cancel(?:l?ed|ad[oa])?|storniert|annulee?|anulad[oa]|annullat[oa]|geannuleerd|anulowan[ay])$/;
+  /^[\p{P}\p{S}\s]*(?:is[_ ]?)?(?:void(?:ed)?|cancel(?:l?ed|ad[oa])?|storniert|annul[eé]\p{M}?e?|anulad[oa]|annullat[oa]|geannuleerd|anulowan[ay])[\p{P}\p{S}\s]*$/iu;
+const YES = /^(?:true|t|1|yes|y|x)$/i;
 
 /**
  * Decides which rows belong to the sequence, and which of those are void.
@@ -121,22 +122,32 @@ function countRows(table: NumberTable, isCounted: RowFilter["isKept"]): number {
   return [...(values?.values() ?? [])].reduce((sum, { rows }) => sum + rows, 0);
 }
 
-/** Points out each status that means "cancelled", and suggests --void if the command has it. */
+/** Points out each value that means "cancelled", in any column, and suggests --void if the command has it. */
 function voidHints(
   table: NumberTable,
   isCounted: RowFilter["isKept"],
   { takesVoid = true, only }: RowOptions,
 ): readonly string[] {
   if (!takesVoid && only !== undefined) return [];
-  const indexes = [...table.names.keys()].filter((index) => STATUS.test(plainName(table.names[index] ?? "")));
-  return countValues(table, indexes, isCounted).flatMap((values, at) => {
-    const name = columnName(table, indexes[at] ?? 0);
-    return [...values]
-      .filter(([value]) => CANCELLED.test(plainName(value)))
-      .map(([value, { rows }]) => {
-        const flag = answerFlags({ void: [`${name}=${value}`] });
-        const advice = takesVoid ? `${flag} marks their numbers as void` : "select rows with --only or --skip";
-        return `${rows} ${rows === 1 ? "row has" : "rows have"} ${name} ${value}: ${advice}`;
-      });
+  // The void numbers of Folio's own export stay void without the option.
+  const kindColumn = isFolioExport(table.names) ? table.names.indexOf("kind") : -1;
+  const columns = table.names
+    .map((name, index) => ({ index, isFlag: CANCELLED.test(name), rows: new Map<string, number>() }))
+    .filter(({ index }) => index !== kindColumn && !table.parts.includes(index));
+  table.each((cells) => {
+    for (const { index, isFlag, rows } of columns) {
+      const value = cells[index] ?? "";
+      const isCancelled = CANCELLED.test(value) || (isFlag && YES.test(value));
+      if (!isCancelled || !table.parts.some((part) => table.mayBeNumber(cells[part]))) continue;
+      if (isCounted(cells)) rows.set(value, (rows.get(value) ?? 0) + 1);
+    }
+  });
+  return columns.flatMap(({ index, rows }) => {
+    const name = columnName(table, index);
+    return [...rows].map(([value, count]) => {
+      const flag = answerFlags({ void: [`${name}=${value}`] });
+      const advice = takesVoid ? `${flag} marks their numbers as void` : "select rows with --only or --skip";
+      return `${count} ${count === 1 ? "row has" : "rows have"} ${name} ${value}: ${advice}`;
+    });
   });
 }

@@ -17,6 +17,8 @@ const FIRST_RECORD = /^(?:-\[ RECORD 1 \]|\*+ 1\. row \*+$)/;
 /** A quoted cell of a CSV file, which may contain any lines. */
 const QUOTED_CELL = /(?<=^|[,;\t|])"[^"]*(?:""[^"]*)*"(?=[,;\t|]|$)/gm;
 const SQLPLUS_PROMPT = "SQL>";
+/** The last line from SQL Server Management Studio, in any language: "Completion time: 2025-03-04T09:05:41.0312706Z". */
+const COMPLETION_TIME = /^[\p{L}\p{M}\s'’]{1,40}[:：]\s*\d{4}-\d\d-\d\dT[\d:]{8}\.\d{7}(?:Z|[+-]\d\d:\d\d)$/u;
 const SQLPLUS_LINE_SIZE = 80;
 const TAB_WIDTH = 8;
 const EXPORT_CSV =
@@ -51,7 +53,7 @@ export function printedRows(bytes: Buffer): Rows | undefined {
 
 /** Whether at least half of the lines have separators instead of padding, or are one word that crosses the ruler's columns. */
 function areMostlyCsv(lines: readonly string[], ruler: string): boolean {
-  const rows = lines.filter((text) => !SPACE_RULER.test(text) && !text.startsWith(SQLPLUS_PROMPT));
+  const rows = lines.filter((text) => !SPACE_RULER.test(text) && !isClientLine(text));
   const isCsv = (text: string) =>
     /[,;|\t]/.test(text)
       ? !text.includes("  ") && !isPaddedRow(text, ruler)
@@ -71,10 +73,14 @@ function isRulerUnder(header: string, text: string): boolean {
   return SPACE_RULER.test(text) && !/[,;|]/.test(header) && cutAtSpaces(header, text) !== undefined;
 }
 
-/** Whether a row is a ruler or a prompt, which sqlcmd and sqlplus also print in a file with separators. */
+/** Whether a row is a ruler, a prompt or a completion time, which clients also print in a file with separators. */
 export function isDecoration(cells: readonly string[]): boolean {
-  if (cells[0]?.startsWith(SQLPLUS_PROMPT)) return true;
+  if (isClientLine(cells[0] ?? "")) return true;
   return cells.every((text) => /^[-+]*$/.test(text)) && cells.some((text) => text.includes("--"));
+}
+
+function isClientLine(text: string): boolean {
+  return text.startsWith(SQLPLUS_PROMPT) || COMPLETION_TIME.test(text);
 }
 
 /** The count precedes a word or follows a colon, unlike the digits of a number such as "RE 6" or "6a". */
@@ -104,7 +110,7 @@ function* withRulers(lines: Iterable<TextLine>, pattern: RegExp): Iterable<TextL
 
 function* paddedRows(lines: Iterable<TextLine>): Iterable<Row> {
   for (const { text, line, ruler } of withRulers(lines, SPACE_RULER)) {
-    if (text.startsWith(SQLPLUS_PROMPT)) continue;
+    if (isClientLine(text)) continue;
     // A row such as "6    Acme Ltd." has the shape of a count too, but it is padded.
     const isCount = !/\t| {2}/.test(text) && statedRowCount(text) !== undefined;
     const cells = ruler === "" || isCount ? [text.trim()] : cutAtSpaces(text, ruler);

@@ -27,10 +27,10 @@ export interface Workbook {
 export function openWorkbook(file: Buffer): Workbook {
   const names = new Set<string>();
   // Only collects the names of the files. The filter is always false, so nothing is unzipped.
-  unzipSync(file, { filter: ({ name }) => names.add(name) === undefined });
+  unzipSync(file, { filter: ({ name }) => names.add(partName(name)) === undefined });
   const main =
     readRelations(file, "").find(({ type }) => type.endsWith("/officeDocument"))?.target ?? "xl/workbook.xml";
-  if (!names.has(main) || !main.endsWith(".xml")) throw new ListError(otherPackage(names));
+  if (!names.has(partName(main)) || !partName(main).endsWith(".xml")) throw new ListError(otherPackage(names));
   const relations = readRelations(file, main);
   const targetOf = (type: string) => relations.find((relation) => relation.type.endsWith(type))?.target;
   const sheets: WorkbookSheet[] = [];
@@ -74,12 +74,19 @@ function part(file: Buffer, name: string): Uint8Array {
 }
 
 function findPart(file: Buffer, wanted: string): Uint8Array | undefined {
+  let isFound = false;
   const filter = ({ name, originalSize }: UnzipFileInfo) => {
-    if (name !== wanted) return false;
+    if (isFound || partName(name) !== partName(wanted)) return false;
+    isFound = true;
     if (originalSize <= PART_BYTES_MAX) return true;
     throw new ListError("the workbook is larger than 512 MB uncompressed: save the list as CSV");
   };
-  return unzipSync(file, { filter })[wanted];
+  return Object.values(unzipSync(file, { filter }))[0];
+}
+
+/** The names of parts ignore letter case (ECMA-376, part 2), and some zip libraries on Windows write backslashes. */
+function partName(name: string): string {
+  return name.replaceAll("\\", "/").toLowerCase();
 }
 
 interface Relation {

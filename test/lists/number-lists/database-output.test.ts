@@ -25,6 +25,13 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
     return [border, boxed(header), border, ...rows.map(boxed), border, `${rows.length} rows in set (0.001 sec)`];
   },
   sqlcmd: (header, dashes, rows) => [...joined(" ", header, dashes, ...rows), "", `(${rows.length} rows affected)`],
+  "SQL Server Management Studio": (header, dashes, rows) => [
+    ...joined(" ", header, dashes, ...rows),
+    "",
+    `(${rows.length} rows affected)`,
+    "",
+    "Completion time: 2025-03-04T09:05:41.0312706-05:00",
+  ],
   "sqlcmd -s ;": (header, dashes, rows) => [
     ...joined(";", header, dashes, ...rows),
     "",
@@ -94,6 +101,15 @@ t.test("a last line that counts the rows is left out in any language, but nothin
   }
   for (const other of ["CN-2", "(CN 2)", "2 bis", "2a.", "2 (void)", "(900 rows)", "(2 rows)\nINV2025-0003"]) {
     t.equal((await misfits(other)).length, 1, other);
+  }
+});
+
+t.test("Management Studio's completion time is left out in any language, also below separated columns", async (t) => {
+  for (const label of ["Completion time: ", "Heure de fin : ", "完成时间: "]) {
+    for (const rows of ["no\n------------\nINV2025-0001", "no\tcustomer\nINV2025-0001\tAcme"]) {
+      const file = `${rows}\n\n(1 row affected)\n\n${label}2025-03-04T09:05:41.0312706+08:00\n`;
+      t.match(await placed(INV, file), { numbers: [{ fullNumber: "INV2025-0001" }], misfits: [] }, file);
+    }
   }
 });
 

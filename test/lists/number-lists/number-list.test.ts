@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { unzipSync, zipSync } from "fflate";
 import t from "tap";
 import { groupBySeries } from "../../../src/lists/importing/group-by-series.js";
 import type { ListOptions } from "../../../src/lists/number-lists/number-list.js";
@@ -193,4 +194,31 @@ t.test("parsing a list reports the distinct numbers, gaps and duplicates in each
   // A number is "disputed" if its rows name different documents.
   const disputed = await placed(INV, "number,order\nINV2025-0001,a\nINV2025-0001,b\n");
   t.match(groupBySeries(disputed.numbers, 1), [{ disputed: [{ fullNumber: "INV2025-0001", lines: [2, 3] }] }]);
+});
+
+t.test("cancelled rows get the hint for --void, whatever their column is called", async (t) => {
+  const notes = async (name: string, cells: readonly string[], options: Partial<ListOptions> = {}) => {
+    const rows = cells.map((cell, index) => `INV2025-${String(index + 1).padStart(4, "0")},${cell}`);
+    return (await placed(INV, [`Number,${name}`, ...rows].join("\n"), options)).notes;
+  };
+  t.match(await notes("Status In Payment", ["Paid", "Cancelled"]), [
+    /^1 row has .*--void .Status In Payment=Cancelled/,
+  ]);
+  t.same(await notes("Status In Payment", ["Paid", "Cancelled"], { void: ["Status In Payment=cancelled"] }), []);
+  const remarks = Array.from({ length: 120 }, (_, index) => `replaces the cancelled order ${index}`);
+  t.match(await notes("Remark", [...remarks, "Annulée", "*VOID*"]), ["Remark=Annulée", "Remark=*VOID*"]);
+  t.match(await notes("is_cancelled", ["false", "true", "true"]), [/^2 rows have .*--void is_cancelled=true/]);
+  t.same(await notes("Paid", ["false", "true"]), []);
+});
+
+t.test("a workbook's parts are found in any letter case, and with the backslashes of Windows", async (t) => {
+  const parts = Object.entries(unzipSync(workbook({ Sales: [["INV2025-0001", new Date("2025-03-04")]] })));
+  for (const rename of [
+    (name: string) => name.replace("styles", "Styles"),
+    (name: string) => name.toUpperCase(),
+    (name: string) => name.replaceAll("/", "\\"),
+  ]) {
+    const file = Buffer.from(zipSync(Object.fromEntries(parts.map(([name, bytes]) => [rename(name), bytes]))));
+    t.match((await placed(INV, file)).numbers, [{ fullNumber: "INV2025-0001", documentDate: "2025-03-04" }]);
+  }
 });
