@@ -48,6 +48,7 @@ import {
   addListOptions,
   columnsJson,
   connectForList,
+  dryRunOption,
   IMPORT_DEADLINE_MS,
   monthExport,
   readList,
@@ -73,6 +74,7 @@ function declareImport() {
       "the sequence to import into, whose format must match the numbers; or '*:INV' with --tenant-column",
     )
     .option("--write", "import the numbers, and correct the dates of existing ones; requires --reason")
+    .addOption(dryRunOption())
     .option("--reason <text>", "the reason to record in the audit trail")
     .option("--client-id <text>", "the client id to record in the audit trail")
     .addOption(new Option("--close <mode>", "also close past periods").choices(CLOSING_MODES))

@@ -95,6 +95,14 @@ export const addTextOptions = optionGroup((command: Command) =>
     .option("--separator <character>", "the column separator of a text file; pass `tab` for tab-separated files"),
 );
 
+/** For a command that only changes something with --write. Other commands preview with --dry-run, so people type it. */
+export function dryRunOption() {
+  return new Option(
+    "--dry-run",
+    "only show what would happen to the file's numbers (the default without --write)",
+  ).conflicts("write");
+}
+
 /** Generous, because one call can take seconds over a slow link, and the client divides this time among its retries. */
 export const IMPORT_DEADLINE_MS = 60_000;
 

@@ -33,6 +33,7 @@ import {
   collect,
   columnsJson,
   connectForList,
+  dryRunOption,
   EmptyFiles,
   readList,
   warn,
@@ -58,6 +59,7 @@ export const addFileOptions = optionGroup((command: Command, action: Action) => 
       collect,
     )
     .option("--write", `with --file: ${action} the numbers, instead of only showing what would happen`)
+    .addOption(dryRunOption())
     .option("--no-documents", "with --file: don't compare its document references with Folio's")
     .option("--skip-others", "with --file: ignore numbers that don't match the sequence's format");
   const withAll = addReadOptions(withFile, { takesPattern: false });

@@ -1,7 +1,8 @@
 import type { Definition } from "../definition/definition.js";
 import { templateOf } from "../definition/definition-template.js";
+import { withChecks } from "../definition/template/check-digits.js";
 import { writeCounter } from "../definition/template/counter.js";
-import { fixedWidth, type TemplateItem } from "../definition/template/template.js";
+import { checksOf, fixedWidth, type TemplateItem } from "../definition/template/template.js";
 import { type PlacedCounter, placeReader } from "../draws/locate-number.js";
 
 export type MeantNumber = PlacedCounter & { readonly fullNumber: string };
@@ -13,20 +14,21 @@ const TEXT_LENGTH_MAX = 100;
 
 /**
  * Returns a function that finds the number from which a text differs at most in letter case, character width, spaces,
- * punctuation and leading zeros.
+ * punctuation, leading zeros and check digits.
  */
 export function lookAlikeReader(format: Definition): (text: string) => MeantNumber | undefined {
   const { items, scopeFields } = templateOf(format);
   const groups = items.map((item) => `(${itemPattern(item, scopeFields.size > 0)})`);
   const pattern = new RegExp(`^ ?${groups.join(" ?")} ?$`, "diu");
-  const read = placeReader(format);
+  const [read, checks] = [placeReader(format), checksOf(items)];
   return (given) => {
     if (given.length > TEXT_LENGTH_MAX) return undefined;
     // Each run of separators becomes one character, so that a site has the same position in both texts.
     const text = given.normalize("NFKC").replace(SEPARATORS, (run) => run.charAt(0));
     const spans = pattern.exec(text.replace(SEPARATORS, " "))?.indices;
     if (spans === undefined) return undefined;
-    const fullNumber = items.map((item, index) => respell(item, text.slice(...(spans[index + 1] ?? [])))).join("");
+    const pieces = items.map((item, index) => respell(item, text.slice(...(spans[index + 1] ?? []))));
+    const fullNumber = withChecks(checks, pieces);
     const found = read(fullNumber);
     // Without its dash, {YYYY}-{SEQ} would turn the credit note 900001 into a number of the year 9000.
     return found && /^(?:19|20|$)/.test(found.place.date) ? { ...found, fullNumber } : undefined;

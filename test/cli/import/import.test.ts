@@ -5,6 +5,7 @@ import { MESSAGES } from "../../../src/sequence/messages.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
+import { importFixture } from "../harness/import-fixture.js";
 
 /**
  * Starts a node with the yearly sequence INV. `importing` runs `folio import` on these rows from a previous system.
@@ -154,4 +155,37 @@ t.test("import errors identify the invalid number", async (t) => {
   });
   t.match((await importNumbers([{ full_number: "INV2025-0003", count: 5 }])).body, { taken_over: 5, repeated: 0 });
   t.equal(await next("2025-06-01"), "INV2025-0008");
+});
+
+t.test("a number with a wrong check digit is a near miss, so its counter isn't drawn again", async (t) => {
+  const { file, run, define, imported } = await importFixture(t);
+  await define("CK", "CK-{SEQ:4}{CHECK:luhn}");
+  const stderr = /would issue numbers again .* CK-00034 \(line \d: CK-00035\)/;
+  // In the first line of a list without a header, it mustn't be taken for one.
+  for (const rows of ["No\nCK-00018\nCK-00026\nCK-00035", "CK-00035\nCK-00018\nCK-00026"]) {
+    t.match(await run("import", "CK", file(rows), "--skip-others", ...WRITE), { code: 2, stderr });
+  }
+  t.same(await imported("CK"), []);
+  const list = file("No\nCK-00018\nCK-00026\nCK-00035");
+  t.match(await run("import", "CK", list, "--skip-others", "--no-near-miss-check", ...WRITE), { code: 0 });
+  t.match(await run("reconcile", "CK", list, "--skip-others"), { code: 4, stdout: "looks like CK-00034" });
+});
+
+t.test("the commands that only write with --write accept --dry-run, but not both", async (t) => {
+  const { file, run, define, world } = await importFixture(t);
+  await define("N", "{PREFIX}-{SEQ}");
+  await define("M", "{PREFIX}-{SEQ}");
+  await run("next", "N");
+  const { index } = world;
+  const drawn = file("No\nN-1", "drawn.csv");
+  const verbs = [["confirm"], ["release"], ["void", "--reason", "typo"]];
+  const settling = verbs.map((verb) => [...verb, "N", "--file", drawn]);
+  for (const words of [["import", "M", file("No\nM-1")], ...settling]) {
+    const preview = await run(...words, "--dry-run");
+    t.match(preview, { code: 0, stdout: "--write" }, words.slice(0, 2).join(" "));
+    t.equal(preview.stdout, (await run(...words)).stdout);
+    t.match(await run(...words, "--dry-run", "--write"), { code: 2, stderr: /--dry-run.*--write/ });
+  }
+  t.match(await run("void", "N", "N-1", "--reason", "typo", "--dry-run"), { code: 2, stderr: "needs --file" });
+  t.equal(world.index, index);
 });
