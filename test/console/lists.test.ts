@@ -47,3 +47,14 @@ t.test("the console imports no date that would move in a time zone that wasn't c
   await t.rejects(write({ reason: "old" }), /First choose the time zone/);
   t.same(await imported("S"), []);
 });
+
+t.test("the console blocks a wrong check digit, and asks before it takes email addresses as ids", async (t) => {
+  const { url, define, imported } = await importFixture(t);
+  await define("CK", "CK-{SEQ:4}{CHECK:luhn}");
+  const { write } = await prepareImport(request(url, "CK", "Number\nCK-00018\nCK-00026\nCK-00035"));
+  await t.rejects(write({ reason: "old" }), /Correct the near misses first/);
+  await t.rejects(prepareImport(request(url, "CK", "Number,Reference\nCK-00018,ann@example.com")), {
+    question: { text: /email addresses in Reference/ },
+  });
+  t.same(await imported("CK"), []);
+});

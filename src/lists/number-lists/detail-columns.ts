@@ -14,7 +14,14 @@ import {
 import { isFolioExport, isMessageId, namesMessageId } from "./folio-export.js";
 import { isDigitsOnly, type NumberTable } from "./number-column.js";
 import { DATE_ORDERS, type DateOrder, readWrittenDate } from "./parse-date.js";
-import { areIdentical, askForColumn, type Candidate, type ColumnChoice, choose } from "./question.js";
+import {
+  areIdentical,
+  askAboutAddresses,
+  askForColumn,
+  type Candidate,
+  type ColumnChoice,
+  choose,
+} from "./question.js";
 import type { RowFilter } from "./row-filter.js";
 import { type ColumnCriteria, findColumn, type Table } from "./table.js";
 
@@ -81,6 +88,8 @@ const ENCODED = /^(?=.*\d)(?=.*[A-Za-z])[\w+/=|~{}-]{8,200}$/;
 const COUNTED_TIME = /^(?:[34]\d{4}(?:[.,]\d+)?|1\d{9}(?:\d{3})?)$/;
 /** An id such as order-17 or a UUID, which can't be an amount or a quantity. */
 const LETTERED = /^\p{L}|^(?=.*\p{L}).{12}/u;
+/** An email address anywhere in a text. */
+const ADDRESS = /[^\s@]@(?:[\p{L}\p{N}-]+\.)+\p{L}{2}/u;
 
 /** What a column's cells look like in the rows that have a number. */
 class Profile implements Candidate {
@@ -94,6 +103,8 @@ class Profile implements Candidate {
   letteredIds = 0;
   /** How often a value belongs to a second number, or a number has a second value. */
   clashes = 0;
+  /** The first cell with an email address. */
+  address: string | undefined;
   readonly #numbers = new Map<string, string>();
   #previous = { text: "", number: undefined as string | undefined, isDate: false };
 
@@ -122,6 +133,16 @@ class Profile implements Candidate {
     this.filled += 1;
     if (isDate) this.dates += 1;
     if (this.sample.length < SAMPLE_CELLS && text !== previous.text) this.sample.push(text);
+    this.#readId(text);
+    if (number === undefined || this.distinct === VALUES_MAX) return;
+    const key = tenant === undefined ? text : `${tenant}\n${text}`;
+    const owner = this.#numbers.get(key);
+    if ((owner ?? number) !== number || (number === previous.number && text !== previous.text)) this.clashes += 1;
+    if (owner === undefined) this.#numbers.set(key, number);
+  }
+
+  #readId(text: string): void {
+    if (this.address === undefined && text.includes("@") && ADDRESS.test(text)) this.address = text;
     if (IDENTIFIER.test(text)) {
       this.ids += 1;
       if (LETTERED.test(text)) this.letteredIds += 1;
@@ -129,11 +150,6 @@ class Profile implements Candidate {
       this.unusualIds += 1;
       this.letteredIds += 1;
     }
-    if (number === undefined || this.distinct === VALUES_MAX) return;
-    const key = tenant === undefined ? text : `${tenant}\n${text}`;
-    const owner = this.#numbers.get(key);
-    if ((owner ?? number) !== number || (number === previous.number && text !== previous.text)) this.clashes += 1;
-    if (owner === undefined) this.#numbers.set(key, number);
   }
 
   #readDate(text: string): boolean {
@@ -269,8 +285,12 @@ function chooseDocuments(
   const [first] = best;
   if (first === undefined) return choose(undefined, candidates);
   const isSure = (isNamed(first) || isPlain(first)) && (best.length === 1 || areIdentical(table, best));
-  if (isSure || criteria.isComparison) return choose(isSure ? first : named[0], candidates);
-  throw askForColumn("document", table, candidates);
+  if (criteria.isComparison) return choose(isSure ? first : named[0], candidates);
+  if (!isSure) throw askForColumn("document", table, candidates);
+  // Only a list that was written for Folio has a column document_ref, so that is no guess.
+  if (first.address !== undefined && first.name !== "document_ref")
+    throw askAboutAddresses(table, first.index, first.address);
+  return choose(first, candidates);
 }
 
 /**

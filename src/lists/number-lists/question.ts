@@ -120,6 +120,20 @@ export function askForColumn(role: keyof typeof ROLES, table: Table, candidates:
   });
 }
 
+/** Asks before email addresses become document ids, because nothing can be erased from the audit trail. */
+export function askAboutAddresses(table: Table, index: number, example: string): ListQuestion {
+  const name = columnName(table, index);
+  const [shown] = firstExamples([example]);
+  const answer = ROLES.document.answer(name);
+  return new ListQuestion(
+    `column ${name} has email addresses, such as ${shown}, which the audit trail would keep for good. If they are the document ids, pass ${answerFlags(answer)}. Otherwise choose another column, or pass --no-documents`,
+    {
+      text: `Should the email addresses in ${name} become document ids? The audit trail keeps them for good.`,
+      choices: [{ label: `${name} (${shown}) has the ids`, answer }, ...ROLES.document.none],
+    },
+  );
+}
+
 /** Whether several columns have the same text in every row, so that it doesn't matter which one is read. */
 export function areIdentical({ each }: Pick<Table, "each">, [first, ...others]: readonly Candidate[]): boolean {
   if (first === undefined || others.length === 0) return false;

@@ -144,3 +144,13 @@ t.test("the import preview flags columns that may contain dates or numbers from 
   t.match((await read(DIGITS, near)).preview, /column Book .*north, south.*--only Book=north/);
   t.notMatch((await read(DIGITS, "Invoice no.,Book / 1,north / 2,south / 3,north / 4,south")).preview, "--only");
 });
+
+t.test("email addresses only become document ids if the user says so", async (t) => {
+  const asked = ["Should the email addresses in Reference become document ids? The audit trail keeps them for good."];
+  const rows = "No,Reference / R-1,a-1 / R-2,Ann <ann@example.com>";
+  t.has(await read(LETTERED, rows, ["None"]), { asked, numbers: "R-1, R-2" });
+  t.has(await read(LETTERED, rows, ["Reference"]), { asked, numbers: "R-1 a-1, R-2 Ann <ann@example.com>" });
+  await t.rejects(read(LETTERED, rows), /email addresses, such as .*--document-column Reference.*--no-documents/);
+  t.has(await read(LETTERED, "No,Reference / R-1,order@17.5"), { asked: [], numbers: "R-1 order@17.5" });
+  t.has(await read(LETTERED, "No,document_ref / R-1,7@shop.example"), { asked: [], numbers: "R-1 7@shop.example" });
+});
