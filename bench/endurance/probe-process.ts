@@ -23,6 +23,7 @@ async function answerOf(question: ProbeQuestion): Promise<ProbeAnswer> {
     PEER_PORT: String(peer),
     PEERS: `1=${HOST}:${peer}`,
     DATA_DIR: question.dataDir,
+    TIME_ZONE: "UTC",
     // A single node needs no votes, so short timeouts are safe and make it start sooner.
     ELECTION_TIMEOUT_MS: "60",
     HEARTBEAT_MS: "15",

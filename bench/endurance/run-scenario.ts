@@ -62,6 +62,7 @@ export async function runScenario(scenario: Scenario, { parameters, ports, say, 
         env: (id) => ({
           ADMIN_API_KEYS: ADMIN_KEY,
           AUTO_CREATE: "true",
+          TIME_ZONE: "UTC",
           ...security?.env(id),
           ...(typeof shape.env === "function" ? shape.env(id) : shape.env),
         }),

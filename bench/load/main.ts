@@ -230,6 +230,7 @@ async function startFolio(
       LOG_LEVEL: "warn",
       ADMIN_API_KEYS: STOCK_KEY,
       AUTO_CREATE: "true",
+      TIME_ZONE: "UTC",
       BACKUP_TO: archive,
       PEERS: peers.join(","),
       ...env,

@@ -23,9 +23,10 @@ import {
   quoted,
 } from "./parsers.js";
 import { defaultPeers, requireAlone } from "./single-node-check.js";
+import { LOCAL_ZONE, type MachineZone, machineZone, type ZoneSettings, zoneSettings } from "./time-zone.js";
 import { tokenConfig, tokenSecret, tokenVariables } from "./token-settings.js";
 import { findMisspelt, type Misspelt } from "./unknown-variables.js";
-import { type Described, described, flag, integer, optional, port } from "./variable-schemas.js";
+import { type Described, described, flag, integer, lowerCaseWord, optional, orWord, port } from "./variable-schemas.js";
 
 /** @throws ConfigError if the text is not origins, comma-separated, or "*"; "" means none */
 function parseOrigins(value: string): readonly string[] {
@@ -117,7 +118,7 @@ function checkConsistency(config: Related, pluginPorts: Readonly<Record<string, 
 }
 
 /** Configuration of one node, by environment variables (docs/configuration.md). */
-export interface Config extends ShopConfig {
+export interface Config extends ShopConfig, ZoneSettings {
   /** "auto": the leader of the cluster that this node joins assigns it. */
   readonly nodeId: number | "auto";
   readonly host: string;
@@ -204,11 +205,9 @@ export interface Config extends ShopConfig {
   readonly archive: ArchiveLocation | undefined;
   readonly archiveKeepDays: number;
   readonly autoCreate: boolean;
-  /** The default for sequences without a time zone; "": none was chosen, so UTC. */
-  readonly timeZone: string;
   readonly idempotencyRetentionHours: number;
   readonly idempotencyKeysMax: number;
-  /** The variables in SEED_VARIABLES that the operator set explicitly. */
+  /** The variables in SEED_VARIABLES that the operator set explicitly. TIME_ZONE=local fits any cluster. */
   readonly explicitSeeds: readonly SeedVariable[];
 }
 
@@ -233,12 +232,15 @@ const logLevels = ["fatal", "error", "warn", "info", "debug", "trace", "silent"]
 
 /** Every variable that a node reads. */
 const environmentSchema = Type.Object({
-  NODE_ID: described(
-    Type.String({ pattern: "^(auto|[1-9][0-9]{0,4})$", default: "1" }),
-    `a whole number from 1 to ${nodeIdMax}, or auto if JOIN is set`,
+  NODE_ID: orWord(
+    "auto",
+    described(
+      Type.String({ pattern: "^(auto|[1-9][0-9]{0,4})$", default: "1" }),
+      `a whole number from 1 to ${nodeIdMax}, or auto if JOIN is set`,
+    ),
   ),
   HOST: described(Type.String({ default: "127.0.0.1" }), "a hostname or address without a port"),
-  ADVERTISE_ADDRESS: optional("\\S", "a hostname or address without a port, or auto"),
+  ADVERTISE_ADDRESS: orWord("auto", optional("\\S", "a hostname or address without a port, or auto")),
   PORT: port(8080),
   GRPC_PORT: port(9090),
   PEER_PORT: port(7070),
@@ -281,9 +283,12 @@ const environmentSchema = Type.Object({
     `a whole number from 0 to ${millisecondsMax}`,
   ),
   REQUEST_DEADLINE_MS: integer(1, millisecondsMax, 10_000),
-  FRONT_PROCESSES: described(
-    Type.String({ default: "auto", pattern: "^(auto|[0-9]|[1-5][0-9]|6[0-4])$" }),
-    "a whole number from 0 to 64, or auto",
+  FRONT_PROCESSES: orWord(
+    "auto",
+    described(
+      Type.String({ default: "auto", pattern: "^(auto|[0-9]|[1-5][0-9]|6[0-4])$" }),
+      "a whole number from 0 to 64, or auto",
+    ),
   ),
   ELECTION_TIMEOUT_MS: integer(3, millisecondsMax, 1000),
   HEARTBEAT_MS: integer(1, millisecondsMax, 50),
@@ -308,9 +313,12 @@ const environmentSchema = Type.Object({
   AWS_ENDPOINT_URL: optional("", "a URL"),
   HOLD_LEVEL: flag(false),
   AUTO_CREATE: flag(false),
-  TIME_ZONE: described(
-    Type.String({ default: "", pattern: "^[A-Za-z0-9_+/-]{0,64}$" }),
-    "the name of a time zone, such as Europe/Berlin",
+  TIME_ZONE: orWord(
+    LOCAL_ZONE,
+    described(
+      Type.String({ default: "", pattern: "^[A-Za-z0-9_+/-]{0,64}$" }),
+      "the name of a time zone, such as Europe/Berlin, or local",
+    ),
   ),
   IDEMPOTENCY_RETENTION_HOURS: integer(1, 100 * 366 * 24, 24),
   IDEMPOTENCY_KEYS_MAX: integer(1, 1_000_000_000, 5_000_000),
@@ -336,9 +344,11 @@ export function defaultDataDir(nodeId: string): string {
   return `./data/node-${nodeId}`;
 }
 
-/** The environment with Folio's variables cleaned of quotes and spaces. Others are unchanged. */
+/** The environment with Folio's variables cleaned of quotes and spaces, and fixed words in lower case. Others are unchanged. */
 export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return plainEnvironment(env, variableNames);
+  const plain = plainEnvironment(env, variableNames);
+  for (const name of variableNames) plain[name] &&= lowerCaseWord(plain[name], environmentSchema.properties[name]);
+  return plain;
 }
 
 /** Variables that are probably misspelt, and would otherwise be ignored silently. */
@@ -501,9 +511,14 @@ function parseAddressing(variables: Environment, env: NodeJS.ProcessEnv, interfa
  * are ignored.
  *
  * @param interfaces what ADVERTISE_ADDRESS=auto chooses from; those of this machine unless a test says otherwise
+ * @param localZone what TIME_ZONE=local means, likewise
  * @throws ConfigError for the first variable that cannot be parsed or contradicts another.
  */
-export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfaces = networkInterfaces): Config {
+export function loadConfig(
+  written: NodeJS.ProcessEnv,
+  interfaces: () => Interfaces = networkInterfaces,
+  localZone: MachineZone = machineZone,
+): Config {
   const env = nodeEnvironment(written);
   const variables = parseVariables(env);
   const config: Config = {
@@ -553,10 +568,10 @@ export function loadConfig(written: NodeJS.ProcessEnv, interfaces: () => Interfa
     archive: variables.BACKUP_TO === undefined ? undefined : parseArchive("BACKUP_TO", variables.BACKUP_TO, env),
     archiveKeepDays: variables.BACKUP_KEEP_DAYS,
     autoCreate: variables.AUTO_CREATE,
-    timeZone: variables.TIME_ZONE,
+    ...zoneSettings(variables.TIME_ZONE, localZone),
     idempotencyRetentionHours: variables.IDEMPOTENCY_RETENTION_HOURS,
     idempotencyKeysMax: variables.IDEMPOTENCY_KEYS_MAX,
-    explicitSeeds: SEED_VARIABLES.filter((name) => (env[name] ?? "") !== ""),
+    explicitSeeds: SEED_VARIABLES.filter((name) => !["", LOCAL_ZONE].includes(env[name] ?? "")),
     ...shopSettings.read(variables),
     tokens: tokenConfig(variables),
     tokenSecret: tokenSecret(variables),

@@ -6,10 +6,24 @@ export interface Described {
   /** The JSON Schema type. */
   readonly type?: string;
   readonly default?: unknown;
+  /** The only valid values, in lower case. */
+  readonly enum?: readonly unknown[];
+  /** A value with a special meaning, in lower case, such as auto. */
+  readonly word?: string;
+}
+
+/** Puts one of the variable's fixed words, such as TRUE, in lower case. Any other text is unchanged. */
+export function lowerCaseWord(text: string, schema: Described): string {
+  const words = schema.type === "boolean" ? ["true", "false"] : (schema.enum ?? [schema.word]);
+  return words.includes(text.toLowerCase()) ? text.toLowerCase() : text;
 }
 
 export function described<Schema extends TSchema>(schema: Schema, description: string): Schema & Described {
   return Object.assign(schema, { description });
+}
+
+export function orWord<Schema extends Described>(word: string, schema: Schema): Schema {
+  return Object.assign(schema, { word });
 }
 
 export function integer(minimum: number, maximum: number, defaultValue: number) {

@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { realpath, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { nodeEnvironment } from "../config/config.js";
-import { ConfigError, parseArchive, plainText } from "../config/parsers.js";
+import { ConfigError, parseArchive } from "../config/parsers.js";
 import { withSecretFiles } from "../config/secret-files.js";
 import { ArchiveFailure, ChoiceNeeded } from "../lib/recovery-errors.js";
 import { systemClock, systemRandomness } from "../lib/system-clock.js";
@@ -29,7 +29,7 @@ export function localPorts(terminal: Terminal): RecoveryPorts {
     get backupTo() {
       return nodeEnvironment(process.env)["BACKUP_TO"] ?? "";
     },
-    holdsLevel: plainText(process.env["HOLD_LEVEL"] ?? "") === "true",
+    holdsLevel: nodeEnvironment(process.env)["HOLD_LEVEL"] === "true",
     clock: systemClock,
     newClusterId: () => systemRandomness.id(),
     notice: terminal.notice,

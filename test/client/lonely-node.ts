@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { loadConfig } from "../../src/config/config.js";
 import { startNode } from "../../src/node/node.js";
+import { nodeConfig } from "../support/node-config.js";
 import { fatal, nodeLogger } from "../support/node-logger.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 
@@ -21,7 +21,7 @@ export async function lonelyNode(t: Test): Promise<LonelyNode> {
   const portsOf = await freePorts(3, HOST);
   const { rest, grpc, peer } = portsOf(1);
   const adminKey = "test-admin";
-  const config = loadConfig({
+  const config = nodeConfig({
     ...portVariables({ rest, grpc, peer }),
     PEERS: [1, 2, 3].map((id) => `${id}=${HOST}:${portsOf(id).peer}`).join(","),
     DATA_DIR: dataDir,

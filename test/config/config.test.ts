@@ -64,6 +64,8 @@ t.test("an empty environment gives a single node on loopback with the documented
     autoCreate: false,
     explicitSeeds: [],
     timeZone: "",
+    missingZone:
+      "TIME_ZONE is empty; expected the time zone in which a new cluster's days begin: a name such as Europe/Berlin, or UTC, or local for this machine's",
     idempotencyRetentionHours: 24,
     idempotencyKeysMax: 5_000_000,
     stock: undefined,
@@ -191,6 +193,7 @@ t.test("environment variables override the defaults", (t) => {
     autoCreate: true,
     explicitSeeds: ["AUTO_CREATE", "TIME_ZONE", "IDEMPOTENCY_RETENTION_HOURS", "IDEMPOTENCY_KEYS_MAX"],
     timeZone: "Asia/Singapore",
+    missingZone: "",
     idempotencyRetentionHours: 48,
     idempotencyKeysMax: 1000,
     stock: undefined,
@@ -416,5 +419,26 @@ t.test("two listeners cannot share a port", (t) => {
     variable: "GRPC_PORT",
     message: "GRPC_PORT is 9090, the same as PORT; expected a different port.",
   });
+  t.end();
+});
+
+t.test("true, false and the other fixed words are read in any letter case", (t) => {
+  const words = {
+    AUTO_CREATE: "true",
+    VOTER: "false",
+    LOG_LEVEL: "warn",
+    RATE_LIMIT_TYPE: "ip",
+    NODE_ID: "auto",
+    FRONT_PROCESSES: "auto",
+    ADVERTISE_ADDRESS: "auto",
+    TIME_ZONE: "local",
+  };
+  const interfaces = () => ({ eth0: [{ address: "10.0.0.7", internal: false }] });
+  const read = (env: NodeJS.ProcessEnv) => loadConfig({ ...env, JOIN: "a:7070", DATA_DIR: "AUTO" }, interfaces);
+  for (const [name, word] of Object.entries(words)) {
+    t.strictSame(read({ ...words, [name]: word.toUpperCase() }), read(words), name);
+  }
+  t.has(read({ AUTO_CREATE: "True" }), { autoCreate: true, dataDir: "AUTO" });
+  t.throws(() => read({ AUTO_CREATE: "YES" }), { message: 'AUTO_CREATE is "YES"; expected true or false.' });
   t.end();
 });

@@ -7,6 +7,7 @@ import type { Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { nodeCommand } from "../../src/cli/launcher/node-process.js";
 import { once, until, within } from "../cluster/harness/wait.js";
+import { NO_CHOSEN_ZONE } from "../support/node-config.js";
 import { withoutFile, withoutUnixProgram } from "../support/probes.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 
@@ -29,6 +30,7 @@ export async function limitedNode(t: Test, limit: number, env: NodeJS.ProcessEnv
       ...portVariables(ports),
       PEERS: `1=${HOST}:${ports.peer}`,
       DATA_DIR: join(temporaryFolder(t), "node-1"),
+      ...NO_CHOSEN_ZONE,
       AUTO_CREATE: "true",
       FRONT_PROCESSES: "0",
       ...env,

@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { pino } from "pino";
 import t from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { loadConfig } from "../../src/config/config.js";
 import { AccessProblems } from "../../src/node/access-problems.js";
 import { startNode } from "../../src/node/node.js";
 import { folio } from "../cli/harness/command-line.js";
 import { fetch, serves, until } from "../cluster/harness/wait.js";
+import { nodeConfig } from "../support/node-config.js";
 import { fatal } from "../support/node-logger.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 
@@ -16,7 +16,7 @@ t.test("a running node follows its key files on every port", async (t) => {
   const [clients, monitors] = [join(folder, "clients"), join(folder, "monitors")];
   for (const file of [clients, monitors]) writeFileSync(file, "#production\nshop: old-key\n");
   const ports = await freePorts(2, "127.0.0.1");
-  const config = loadConfig({
+  const config = nodeConfig({
     ...portVariables(ports(1)),
     INVENTORY_PORT: String(ports(2).rest),
     DATA_DIR: join(folder, "data"),

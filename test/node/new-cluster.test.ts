@@ -1,10 +1,12 @@
 import t from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { loadConfig } from "../../src/config/config.js";
 import { startNode } from "../../src/node/node.js";
 import { createLogger } from "../../src/node/telemetry/logger.js";
+import { soloNode } from "../cli/harness/single-node.js";
+import { deployment } from "../cluster/harness/deployment.js";
 import { until } from "../cluster/harness/wait.js";
 import { configure } from "../sequence/world.js";
+import { nodeConfig } from "../support/node-config.js";
 import { fatal } from "../support/node-logger.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 
@@ -15,7 +17,7 @@ t.test("a new cluster serves a command that arrives before it is ready, and its 
   const env = { ...portVariables(ports), HOST: "127.0.0.1", DATA_DIR: temporaryFolder(t), FRONT_PROCESSES: "0" };
   const lines: string[] = [];
   const logger = createLogger({ level: "info", nodeId: 1 }, { write: (line: string) => lines.push(line) });
-  const config = { ...loadConfig(env), nodeId: 1 };
+  const config = { ...nodeConfig(env), nodeId: 1 };
   const node = await startNode({ loneFounderMs: 0, config, version: "test", logger, fatal });
   stops.push(() => node.stop(1000));
   t.has(node.backend.cluster(), { ready: false, level: 1 });
@@ -26,3 +28,47 @@ t.test("a new cluster serves a command that arrives before it is ready, and its 
     [],
   );
 });
+
+const NO_ZONE = { TIME_ZONE: "" };
+
+t.test("a single node needs TIME_ZONE to create a cluster, but not once it has data", async (t) => {
+  const folder = temporaryFolder(t);
+  const run = async (env: NodeJS.ProcessEnv) => {
+    const { node } = await soloNode(folder, 1, "", env);
+    await until(() => node.backend.cluster().ready);
+    await node.stop(0);
+  };
+  await t.rejects(run(NO_ZONE), {
+    variable: "TIME_ZONE",
+    message: /^TIME_ZONE is empty; .* UTC, or local .* set JOIN/,
+  });
+  await t.resolves(run({ TIME_ZONE: "UTC" }));
+  await t.resolves(run(NO_ZONE));
+});
+
+t.test(
+  "several nodes wait for TIME_ZONE to create a cluster, and an empty one finds its cluster without it",
+  async (t) => {
+    const nodes = await deployment(t, [1, 2], {
+      ...NO_ZONE,
+      AUTO_REJOIN: "false",
+      JOIN: "",
+      SHUTDOWN_WAIT_MS: "0",
+      ELECTION_TIMEOUT_MS: "150",
+    });
+    await nodes.start(1, { TIME_ZONE: "Asia/Tokyo" });
+    await nodes.start(2);
+    await nodes.until(2, ({ reason }) => reason.includes("TIME_ZONE is empty"));
+    await nodes.logged(2, /TIME_ZONE is empty/);
+    await nodes.stop(2);
+    await nodes.start(2, { TIME_ZONE: "Asia/Tokyo" });
+    await nodes.until(2, ({ ready }) => ready);
+    t.equal(await nodes.draw(2), 1);
+
+    await nodes.stop(2);
+    await nodes.wipe(2);
+    await nodes.start(2);
+    await nodes.until(2, ({ reason }) => /wiped|is gone/.test(reason));
+    t.notMatch((await nodes.view(2)).reason, "TIME_ZONE");
+  },
+);

@@ -4,7 +4,6 @@ import { credentials, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { loadConfig } from "../../src/config/config.js";
 import { StockServiceClient } from "../../src/generated/stock/stock.js";
 import { requirePorts } from "../../src/node/join/port-check.js";
 import { startNode } from "../../src/node/node.js";
@@ -12,6 +11,7 @@ import type { Plugin } from "../../src/node/plugins/plugin.js";
 import { PLUGINS } from "../../src/node/plugins/registry.js";
 import { MemoryReplica } from "../../src/raft/offline/memory-replica.js";
 import { mountMachines } from "../../src/recovery/state-machines.js";
+import { nodeConfig } from "../support/node-config.js";
 import { nodeLogger } from "../support/node-logger.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 
@@ -23,7 +23,7 @@ async function visit(t: Test, plugins: readonly Plugin[]) {
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
   const ports = portVariables({ rest, grpc, peer });
   const config = {
-    ...loadConfig({ ...ports, DATA_DIR: dataDir, AUTO_CREATE: "true", ORDERS_ENABLED: "true" }),
+    ...nodeConfig({ ...ports, DATA_DIR: dataDir, AUTO_CREATE: "true", ORDERS_ENABLED: "true" }),
     nodeId: 1,
   };
   const logger = nodeLogger();
@@ -84,7 +84,7 @@ t.test("a node doesn't ask to join a cluster while one of its plugins' ports is 
   await once(server, "listening");
   const taken = String((server.address() as AddressInfo).port);
   for (const variable of ["INVENTORY_PORT", "USERS_PORT", "ORDERS_PORT", "AUDIT_LOGS_PORT"]) {
-    const config = { ...loadConfig({ [variable]: taken }), port: 0, grpcPort: 0, peerPort: 0 };
+    const config = { ...nodeConfig({ [variable]: taken }), port: 0, grpcPort: 0, peerPort: 0 };
     await t.rejects(requirePorts(config), { code: "EADDRINUSE" }, variable);
   }
 });

@@ -89,6 +89,7 @@ export async function localFolio(
     env: (node) => ({
       ADMIN_API_KEYS: API_KEY,
       AUTO_CREATE: "true",
+      TIME_ZONE: "UTC",
       CHAOS_CONTROL_FILE: controlFile(node),
       // Recording takes a little time in every write, so runs without a power cut do without it.
       CHAOS_SYNCED_FOLDER: faults.includes("power-cut") ? syncedFolder(node) : undefined,

@@ -13,6 +13,7 @@ import { FolioError } from "../../client/error.js";
 import { FolioRestClient } from "../../client/rest/client.js";
 import { nodeEnvironment, variableNames, variableNotices } from "../../config/config.js";
 import { ConfigError } from "../../config/parsers.js";
+import { LOCAL_ZONE } from "../../config/time-zone.js";
 import { FolderFailure } from "../../lib/atomic-file.js";
 import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { byName } from "../base/connection.js";
@@ -260,6 +261,7 @@ function nodeSettings(): NodeJS.ProcessEnv {
     ORDERS_ENABLED: "true",
     SEQUENCES_FILE: samples,
     ...Object.fromEntries(names.map((name) => [name, process.env[name]])),
+    TIME_ZONE: nodeEnvironment(process.env)["TIME_ZONE"] || LOCAL_ZONE,
   };
 }
 

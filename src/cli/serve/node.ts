@@ -95,7 +95,7 @@ function readVariables(file: string, command: CommandUnknownOpts): void {
 const HELP = `
 See docs/configuration.md for all variables and their defaults. A new cluster's first start needs every node in PEERS:
 
-  NODE_ID=1 PEERS=1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 HOST=10.0.0.1 DATA_DIR=/data PEER_TLS_DIR=/tls folio node
+  NODE_ID=1 PEERS=1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070 HOST=10.0.0.1 TIME_ZONE=Europe/Berlin DATA_DIR=/data PEER_TLS_DIR=/tls folio node
 
 To add a node to a running cluster (it joins as a learner, and becomes a voter unless VOTER=false):
 

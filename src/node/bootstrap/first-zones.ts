@@ -4,17 +4,25 @@ import { ConfigError, quoted } from "../../config/parsers.js";
 import { isFullZoneName, ZONE_EXPECTED, zoneSignWarning } from "../../sequence/public/advice.js";
 import type { InitialSequences } from "./initial-sequences.js";
 
+const IF_DATA_IS_MISSING =
+  "This node has no data, so it would create a cluster. If it has run before, check DATA_DIR, or set JOIN to rejoin its cluster.";
+
 /**
  * Checks the time zones that an empty node would give a new cluster. With AUTO_REJOIN, the node may instead have lost
  * its disk, in a cluster that has had such a zone for years. So it isn't stopped, and only creates no cluster.
+ * An existing cluster needs no TIME_ZONE, so a node without one isn't stopped either if PEERS lists other nodes.
  * @returns why the node must not create a cluster, as part of a sentence; "" if it may
  * @throws ConfigError
  */
 export function checkFirstZones(
-  { timeZone, autoRejoin }: Pick<Config, "timeZone" | "autoRejoin">,
+  { timeZone, missingZone, autoRejoin, peers }: Pick<Config, "timeZone" | "missingZone" | "autoRejoin" | "peers">,
   { definitions }: InitialSequences,
   logger: Logger,
 ): string {
+  if (missingZone !== "") {
+    if (autoRejoin || peers.length > 1) return missingZone;
+    throw new ConfigError("TIME_ZONE", `${missingZone}. ${IF_DATA_IS_MISSING}`);
+  }
   const zones = [
     { variable: "TIME_ZONE", subject: "TIME_ZONE", name: timeZone },
     ...definitions.map(({ prefix, change }) => ({

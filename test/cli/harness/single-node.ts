@@ -2,7 +2,6 @@ import { createWriteStream } from "node:fs";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { loadConfig } from "../../../src/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { survey } from "../../../src/raft/offline/survey.js";
@@ -12,6 +11,7 @@ import type { StateRow, StateView } from "../../../src/raft/storage/state-store.
 import { allMachines } from "../../../src/recovery/state-machines.js";
 import { within } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
+import { nodeConfig } from "../../support/node-config.js";
 import { fatal, nodeLogger } from "../../support/node-logger.js";
 
 const HOST = "127.0.0.1";
@@ -25,7 +25,7 @@ export async function soloNode(
   settings: NodeJS.ProcessEnv = {},
 ): Promise<{ node: RunningNode; peerPort: number; restPort: number }> {
   const ports = (await freePorts(1, HOST))(1);
-  const config = loadConfig({
+  const config = nodeConfig({
     NODE_ID: String(nodeId),
     ...portVariables(ports),
     PEERS: `${nodeId}=${HOST}:${ports.peer}`,

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
 import { BUILD_MS, WAIT_MS } from "./wait.js";
 
 const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
@@ -49,6 +50,13 @@ export function folderOfVersion(commit: string): string {
 /** The command that runs a node of an earlier version. */
 export function commandOfVersion(commit: string): readonly string[] {
   return [programOfVersion(commit), "node"];
+}
+
+/** The settings with which this command creates a cluster without a chosen time zone. Before 0.25.0, it needs none. */
+export function noChosenZone(command: readonly string[]): NodeJS.ProcessEnv {
+  const runs = (commit: string) => command.some((part) => part.includes(join("dist/earlier", commit)));
+  const later = RELEASES.slice(RELEASES.findIndex(({ version }) => version === "0.24.0") + 1);
+  return runs("") && !later.some(({ commit }) => runs(commit)) ? {} : NO_CHOSEN_ZONE;
 }
 
 /** The path of an earlier version's `folio`. It is built once, from this checkout's history. */

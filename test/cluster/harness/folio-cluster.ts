@@ -34,7 +34,12 @@ export interface Run {
 
 /** Runs `folio cluster` with these arguments until the test ends. */
 export function folioCluster(t: Test, ...parameters: string[]): Run {
-  const child = spawn(process.execPath, [cliEntry, "cluster", ...parameters], { stdio: ["ignore", "pipe", "pipe"] });
+  // The cluster takes the machine's time zone, on which no test should depend.
+  const env = { ...process.env, TZ: "UTC" };
+  const child = spawn(process.execPath, [cliEntry, "cluster", ...parameters], {
+    env,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
   t.teardown(() => child.kill("SIGTERM"));
   let output = "";
   const collect = (chunk: Buffer): void => {

@@ -2,11 +2,12 @@
 import { once } from "node:events";
 import { appendFileSync } from "node:fs";
 import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../src/cli/launcher/node-process.js";
-import { loadConfig, nodeEnvironment } from "../../../src/config/config.js";
+import { nodeEnvironment } from "../../../src/config/config.js";
 import { claimNodeIdentity } from "../../../src/node/join/membership.js";
 import { startNode } from "../../../src/node/node.js";
 import { createLogger } from "../../../src/node/telemetry/logger.js";
 import { Interrupted } from "../../../src/raft/host/join.js";
+import { nodeConfig } from "../../support/node-config.js";
 
 /** The shutdown grace period of `folio node`. */
 const GRACE_MS = 10_000;
@@ -63,7 +64,7 @@ export class InProcessNode implements NodeRun {
         if (!hasEnded) appendFileSync(this.logPath, line);
       },
     };
-    const config = loadConfig(nodeEnvironment(env));
+    const config = nodeConfig(nodeEnvironment(env));
     const { signal: stopping } = this.#stopping;
     const logger = createLogger({ level: config.logLevel, nodeId: config.nodeId }, output);
     const failing = new AbortController();

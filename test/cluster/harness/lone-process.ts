@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { exitOf } from "./wait.js";
 
@@ -18,6 +19,7 @@ export async function loneProcess(t: Test, env: NodeJS.ProcessEnv, options: read
       ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(folder, "node-1"),
+      ...NO_CHOSEN_ZONE,
       AUTO_CREATE: "true",
       FRONT_PROCESSES: "0",
       ...env,

@@ -7,6 +7,7 @@ import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js"
 import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { type NodeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { ROOT } from "../../runner/files.js";
+import { noChosenZone } from "./earlier-version.js";
 import { InProcessNode } from "./in-process-node.js";
 import { fetch, until, within } from "./wait.js";
 
@@ -20,8 +21,20 @@ export const DEFAULT_CREATION = { AUTO_CREATE: undefined };
 /** The same, with the sample sequences of `npm start` and Compose. */
 export const WITH_SAMPLES = { ...DEFAULT_CREATION, SEQUENCES_FILE: join(ROOT, "cluster/sequences.yaml") };
 
-/** The launcher's cluster, with a time limit on waiting for nodes to exit. */
+/** The launcher's cluster, with a time limit on waiting for nodes to exit. By default no time zone is chosen. */
 export class TestCluster extends LocalCluster {
+  constructor(options: LocalClusterOptions) {
+    const { env } = options;
+    const command = () => options.command ?? nodeCommand();
+    super({
+      ...options,
+      get command() {
+        return command();
+      },
+      env: (id) => ({ ...noChosenZone(command()), ...(typeof env === "function" ? env(id) : env) }),
+    });
+  }
+
   override kill(id: number, signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     return within(`node ${id} to exit after ${signal}`, super.kill(id, signal));
   }

@@ -9,6 +9,7 @@ import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
 import { faultsOf, startLoad } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, fetch, once, until } from "../../cluster/harness/wait.js";
+import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
 
 // `errorsOf` lists a load's failed draws. `faultsOf(attempts, 1)` lists duplicates and unexplained gaps, counting from
 // 1.
@@ -181,6 +182,7 @@ async function nodeWithoutRoom(t: Test, dataDir: string) {
       NODE_ID: "1",
       PEERS: `1=${host}:${ports.peer}`,
       DATA_DIR: dataDir,
+      ...NO_CHOSEN_ZONE,
       AUTO_CREATE: "true",
       FRONT_PROCESSES: process.env["FRONT_PROCESSES"],
       ...portVariables(ports),

@@ -20,6 +20,7 @@ import {
 import { fetch, once, until } from "../../cluster/harness/wait.js";
 import { type Phase, pages, pagesNobody, type Scrape, scrape, scrapeSettled } from "../../deploy/monitoring/paging.js";
 import { noPrometheus } from "../../deploy/monitoring/prometheus.js";
+import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 // Each test causes a real outage, scrapes the nodes' metrics, and replays them through the alert rules. `pages` asserts
@@ -191,6 +192,7 @@ t.test("a full disk fires a critical alert, before and after the node exits", { 
     GRPC_PORT: `${grpc}`,
     PEER_PORT: `${peer}`,
     DATA_DIR: dataDir,
+    ...NO_CHOSEN_ZONE,
     SEQUENCES_FILE: WITH_SAMPLES.SEQUENCES_FILE,
     ADMIN_API_KEYS: ADMIN_KEY,
   };

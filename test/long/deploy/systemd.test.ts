@@ -81,7 +81,13 @@ async function playedUnit(t: Test) {
   const command = valuesOf("folio.service", "ExecStart").join().replaceAll("$$", "$");
   const start = (settings: NodeJS.ProcessEnv) => {
     const path = [home, dirname(process.execPath), PATH].join(delimiter);
-    const env = { ...settings, PATH: path, DATA_DIR: join(home, "data"), NOTIFY_SOCKET: join(home, "notify") };
+    const env = {
+      ...settings,
+      PATH: path,
+      TIME_ZONE: "UTC",
+      DATA_DIR: join(home, "data"),
+      NOTIFY_SOCKET: join(home, "notify"),
+    };
     const node = spawn(PYTHON, [script("filtered.py"), calls.join(), "sh", "-c", `exec ${command}`], { env });
     t.teardown(() => node.kill("SIGKILL"));
     const output = Promise.all([text(node.stdout), text(node.stderr)]).then((both) => both.join(""));

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import t from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { loadConfig } from "../../../src/config/config.js";
 import { ignoredSettings } from "../../../src/node/bootstrap/ignored-settings.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { createLogger } from "../../../src/node/telemetry/logger.js";
 import { DEFAULT_SETTINGS, type Settings } from "../../../src/sequence/state/settings.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
+import { nodeConfig } from "../../support/node-config.js";
 import { fatal } from "../../support/node-logger.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -18,7 +18,7 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 function notes(env: NodeJS.ProcessEnv, settings: Partial<Settings> = {}, { restoredAt = 0 } = {}) {
   const restore = () => (restoredAt > 0 ? { time: restoredAt } : undefined);
   const state = { settings: () => ({ ...DEFAULT_SETTINGS, ...settings }), restore };
-  return ignoredSettings(loadConfig(env), state).map(({ message }) => message);
+  return ignoredSettings(nodeConfig(env), state).map(({ message }) => message);
 }
 
 t.test("only a variable that was set and differs is reported", async (t) => {
@@ -49,7 +49,7 @@ t.test("the log and doctor name an ignored variable, and the printed command put
   const logger = createLogger({ level: "warn", nodeId: 1 }, { write: (line: string) => lines.push(line) });
   const restart = async (env: NodeJS.ProcessEnv) => {
     await node?.stop(1000);
-    const config = { ...loadConfig({ ...common, FRONT_PROCESSES: "0", ...env }), nodeId: 1 };
+    const config = { ...nodeConfig({ ...common, FRONT_PROCESSES: "0", ...env }), nodeId: 1 };
     node = await startNode({ loneFounderMs: 0, config, version: "test", logger, fatal });
     await until(() => node?.backend.cluster().ready === true);
   };

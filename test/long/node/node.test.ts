@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { loadConfig, type NodeConfig } from "../../../src/config/config.js";
+import type { NodeConfig } from "../../../src/config/config.js";
 import { claimNodeIdentity } from "../../../src/node/join/membership.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { probeNamedPeers } from "../../../src/raft/host/peers.js";
@@ -12,6 +12,7 @@ import { openLevelStateStore } from "../../../src/raft/storage/leveldb/state-sto
 import { PeerCallFailure } from "../../../src/raft/transport/transport.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
+import { nodeConfig } from "../../support/node-config.js";
 import { nodeLogger } from "../../support/node-logger.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -22,7 +23,7 @@ const STORE_ID = "0123456789abcdef0123456789abcdef";
 async function configOf(dataDir: string): Promise<NodeConfig> {
   const portsOf = await freePorts(1, HOST);
   const ports = portsOf(1);
-  const config = loadConfig({
+  const config = nodeConfig({
     ...portVariables(ports),
     PEERS: `1=${HOST}:${ports.peer}`,
     DATA_DIR: dataDir,

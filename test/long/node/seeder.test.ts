@@ -3,13 +3,14 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { loadConfig, type NodeConfig } from "../../../src/config/config.js";
+import type { NodeConfig } from "../../../src/config/config.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
+import { nodeConfig } from "../../support/node-config.js";
 import { fatal, nodeLogger } from "../../support/node-logger.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -21,7 +22,7 @@ async function configOf(t: Test, content: string, env: NodeJS.ProcessEnv = {}): 
   const file = join(folder, "sequences.yaml");
   await writeFile(file, content);
   const { rest, grpc, peer } = (await freePorts(1, HOST))(1);
-  const config = loadConfig({
+  const config = nodeConfig({
     PEERS: `1=${HOST}:${peer}`,
     ...portVariables({ rest, grpc, peer }),
     DATA_DIR: join(folder, "data"),

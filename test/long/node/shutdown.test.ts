@@ -3,13 +3,13 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import type { FolioError } from "../../../src/client/error.js";
-import { loadConfig } from "../../../src/config/config.js";
 import { type RunningNode, startNode } from "../../../src/node/node.js";
 import { GrpcTransport } from "../../../src/raft/transport/grpc/transport.js";
 import type { PeerMessage } from "../../../src/raft/transport/transport.js";
 import { fetch, until, within } from "../../cluster/harness/wait.js";
 import { draw as drawCommand } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";
+import { nodeConfig } from "../../support/node-config.js";
 import { fatal, nodeLogger } from "../../support/node-logger.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
@@ -41,7 +41,7 @@ class Trio {
     const peers = IDS.map((id) => `${id}=${HOST}:${portsOf(id).peer}`);
     for (const id of ids) {
       const { rest, grpc, peer } = portsOf(id);
-      const config = loadConfig({
+      const config = nodeConfig({
         NODE_ID: String(id),
         ...portVariables({ rest, grpc, peer }),
         PEERS: peers.join(","),

@@ -287,3 +287,14 @@ t.test("an embedded node writes a backup that folio restore reads", async (t) =>
   t.has(await restored.next("INV"), { counter: 1002 });
   await restored.close();
 });
+
+t.test("an embedded node takes the machine's time zone", async (t) => {
+  const { path } = await program(
+    t,
+    `const folio = await startNode({ dataDir });
+     await folio.updateConfig("D", { template: "D{YYYY}{MM}{DD}-{SEQ:3}" });
+     console.log(JSON.stringify(await folio.getConfig("D")));`,
+  );
+  const env = { ...process.env, TZ: "Asia/Tokyo" };
+  t.match((await promisify(execFile)(process.execPath, [path], { env, timeout: WAIT_MS })).stdout, '"Asia/Tokyo"');
+});

@@ -11,6 +11,7 @@ import { camera, noBrowser, openBrowser } from "../../console/browser.js";
 import { Terminal } from "../../deploy/terminal.js";
 import { root } from "../../docs/page.js";
 import { shopAt } from "../../shop/shop-node.js";
+import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 /** A centre and the store s1, each in its own process. */
@@ -28,6 +29,7 @@ async function centreAndStore(t: Test) {
       ...keys,
       FRONT_PROCESSES: "0",
       DATA_DIR: join(folder, name),
+      ...NO_CHOSEN_ZONE,
       ...settings,
     };
     const node = await NodeProcess.start({

@@ -2,12 +2,11 @@ import { cp, rename } from "node:fs/promises";
 import type { Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import type { Cluster } from "../../../src/api-calls/responses.js";
-import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { endPause } from "../../cluster/harness/pause.js";
-import { ADMIN_KEY, getJson, HOST, statusOf } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, getJson, HOST, statusOf, TestCluster } from "../../cluster/harness/real-cluster.js";
 import { restoreFirstNode } from "../../cluster/harness/restore.js";
 import { until } from "../../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
@@ -31,7 +30,7 @@ async function archivedNode(t: Test) {
     world,
     /** Starts the node, checks every document so far, numbers three more and waits until they are archived. */
     async run(t: Test, command: readonly string[], level: number): Promise<void> {
-      const cluster = new LocalCluster({ nodes: 1, dataDir, ports, env, command, readyMs: 60_000 });
+      const cluster = new TestCluster({ nodes: 1, dataDir, ports, env, command, readyMs: 60_000 });
       t.teardown(() => cluster.stop());
       await cluster.start();
       const client = openClient(t, { addresses: [cluster.grpc(1)] });

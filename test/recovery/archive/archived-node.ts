@@ -1,7 +1,6 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { loadConfig } from "../../../src/config/config.js";
 import { claimNodeIdentity } from "../../../src/node/join/membership.js";
 import { startNode } from "../../../src/node/node.js";
 import { createLogger } from "../../../src/node/telemetry/logger.js";
@@ -12,6 +11,7 @@ import { liftPause } from "../../cluster/harness/pause.js";
 import { until } from "../../cluster/harness/wait.js";
 import { appendLog } from "../../runner/node-logs.js";
 import { draw as drawCommand } from "../../sequence/world.js";
+import { nodeConfig } from "../../support/node-config.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const ADMIN_KEY = "test-admin";
@@ -30,7 +30,7 @@ export async function archiveWorld(t: Test) {
 
   async function start(name: string, env: NodeJS.ProcessEnv = {}, archiveLimits: Partial<ArchiveLimits> = {}) {
     const presets = { ADMIN_API_KEYS: ADMIN_KEY, ELECTION_TIMEOUT_MS: "30", HEARTBEAT_MS: "10" };
-    const config = loadConfig({
+    const config = nodeConfig({
       DATA_DIR: path(name),
       BACKUP_TO: archive,
       AUTO_CREATE: "true",

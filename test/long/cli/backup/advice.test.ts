@@ -59,7 +59,8 @@ async function machine(t: Test) {
     };
     return { ended, stop, url, get, draw, resume, log: () => output };
   };
-  const start = () => paste("folio node", 1, { DATA_DIR: dataDir, AUTO_CREATE: "true", BACKUP_TO: archive });
+  const start = () =>
+    paste("folio node", 1, { DATA_DIR: dataDir, TIME_ZONE: "UTC", AUTO_CREATE: "true", BACKUP_TO: archive });
   const drawAndStop = async (node: ReturnType<typeof paste>, count: number) => {
     const last = await node.draw(count);
     await node.stop();

@@ -8,6 +8,7 @@ import { definition } from "../../../api/harness/scripted-backend.js";
 import { restNode } from "../../../cli/harness/command-line.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { fetch, once, serves, until, WAIT_MS } from "../../../cluster/harness/wait.js";
+import { NO_CHOSEN_ZONE } from "../../../support/node-config.js";
 
 const HOST = "127.0.0.1";
 
@@ -31,6 +32,7 @@ async function nodeInTerminal(t: Test, before = ""): Promise<InTerminal> {
       ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(folder, "node-1"),
+      ...NO_CHOSEN_ZONE,
       FRONT_PROCESSES: "0",
     },
     cwd: folder,

@@ -26,7 +26,7 @@ t.test("nodes with workers cache their code at the first start, and V8 accepts i
     dataDir: join(copy, "data"),
     ports: await freePorts(2, host),
     command: [join(copy, "dist/bin/folio/main.js"), "node"],
-    env: () => ({ FRONT_PROCESSES: "1", AUTO_CREATE: "true" }),
+    env: () => ({ FRONT_PROCESSES: "1", AUTO_CREATE: "true", TIME_ZONE: "UTC" }),
     readyMs: WAIT_MS,
   });
   t.teardown(async () => {

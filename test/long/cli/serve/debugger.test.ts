@@ -10,6 +10,7 @@ import { foreignEnvironment, NodeProcess, nodeCommand } from "../../../../src/cl
 import { cliEntry, host } from "../../../cluster/harness/folio-cluster.js";
 import { exitOf, fetch, once, serves, until } from "../../../cluster/harness/wait.js";
 import { root } from "../../../docs/page.js";
+import { NO_CHOSEN_ZONE } from "../../../support/node-config.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 // Debugs the built node as an editor does: through the inspector, with the source maps that its scripts name.
@@ -63,6 +64,7 @@ async function startNode(t: Test, flags: readonly string[]) {
       ...foreignEnvironment(),
       ...portVariables(ports),
       DATA_DIR: join(folder, "data"),
+      ...NO_CHOSEN_ZONE,
       AUTO_CREATE: "true",
       FRONT_PROCESSES: "0",
     },

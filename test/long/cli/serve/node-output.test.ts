@@ -7,6 +7,7 @@ import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { fetch, once, serves, until } from "../../../cluster/harness/wait.js";
 import { namedPipe } from "../../../node/telemetry/pipe.js";
+import { NO_CHOSEN_ZONE } from "../../../support/node-config.js";
 
 const HOST = "127.0.0.1";
 
@@ -25,6 +26,7 @@ async function nodeInto(t: Test, stdout: string, env: NodeJS.ProcessEnv = {}): P
       ...portVariables({ rest, grpc, peer }),
       PEERS: `1=${HOST}:${peer}`,
       DATA_DIR: join(t.testdir(), "node-1"),
+      ...NO_CHOSEN_ZONE,
       FRONT_PROCESSES: "0",
       ...env,
     },

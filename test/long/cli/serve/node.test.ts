@@ -109,7 +109,13 @@ t.test(
 
 t.test("a node that can't start prints the reason on stderr if logging is off", async (t) => {
   const { port } = await takenPort(t);
-  const env = { PORT: String(port), GRPC_PORT: "0", PEER_PORT: "0", DATA_DIR: join(t.testdir(), "node-1") };
+  const env = {
+    PORT: String(port),
+    GRPC_PORT: "0",
+    PEER_PORT: "0",
+    DATA_DIR: join(t.testdir(), "node-1"),
+    TIME_ZONE: "UTC",
+  };
   const silent = await folioProcess("node", { ...env, LOG_LEVEL: "silent" });
   t.equal(silent.code, 1);
   t.equal(silent.stdout, "");
@@ -148,7 +154,7 @@ t.test("a node doesn't start empty in the file's DATA_DIR while its default fold
   // A node that gets past the check stops at this port.
   const ports = { ...(await freePorts(1, HOST))(1), peer: (await takenPort(t)).port };
   const start = (file: string, env = {}) =>
-    folioProcess(["node", "--env", file], { ...portVariables(ports), ...env }, { cwd });
+    folioProcess(["node", "--env", file], { ...portVariables(ports), TIME_ZONE: "UTC", ...env }, { cwd });
   t.match(await start("lost.env"), {
     code: 2,
     stderr: /"new" is empty, but ".\/data\/node-1" contains a node's data/,
