@@ -1,4 +1,4 @@
-import { isAbsolute, sep } from "node:path";
+import { isAbsolute, resolve, sep } from "node:path";
 import { type Config, defaultDataDir, misspeltVariables } from "../../config/config.js";
 import { ConfigError, quoted } from "../../config/parsers.js";
 import { hasData } from "../../raft/data-dir/local-folders.js";
@@ -7,18 +7,26 @@ import { hasData } from "../../raft/data-dir/local-folders.js";
 
 /**
  * A relative path, which the default is too, names another folder in every working directory. A node that joins may
- * use one, because it gets its counters from the cluster.
+ * use one, because it gets its counters from the cluster. AUTO_REJOIN isn't enough: if all nodes in PEERS start in the
+ * wrong directory, they create a second cluster.
  * @throws ConfigError if the node would create a cluster there
  */
-export function requireFixedDataDir({ dataDir, join }: Pick<Config, "dataDir" | "join">, env: NodeJS.ProcessEnv): void {
+export function requireFixedDataDir(
+  { dataDir, join, autoRejoin }: Pick<Config, "dataDir" | "join" | "autoRejoin">,
+  env: NodeJS.ProcessEnv,
+): void {
   if (join.length > 0 || isAbsolute(dataDir) || hasData(dataDir)) return;
   const misspelt = misspeltVariables(env).find(({ meant }) => meant === "DATA_DIR");
   const unset = misspelt === undefined ? "empty" : `empty, although ${misspelt.given} is set`;
+  const rejoin = autoRejoin
+    ? ` If that data is lost, set DATA_DIR to ${quoted(resolve(dataDir))}, and the node rejoins its cluster.`
+    : "";
   throw new ConfigError(
     "DATA_DIR",
     `DATA_DIR is ${env["DATA_DIR"] ? quoted(dataDir) : unset}; expected an absolute path, such as /var/lib/folio. ` +
       `There is no data in ${quoted(dataDir)}, seen from ${quoted(process.cwd())}, and a new cluster would count from 1. ` +
-      "If this node has run before, set DATA_DIR to the folder that has its data.",
+      "If this node has run before, set DATA_DIR to the folder that has its data." +
+      rejoin,
   );
 }
 

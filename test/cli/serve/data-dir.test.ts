@@ -1,5 +1,5 @@
 import { mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import t, { type Test } from "tap";
 import { findDataDir, requireFixedDataDir } from "../../../src/cli/serve/data-dir.js";
 import { loadConfig } from "../../../src/config/config.js";
@@ -79,6 +79,13 @@ t.test("a node creates a cluster only in a folder with an absolute path", (t) =>
     start({ PEERS: "1=127.0.0.1:7070,2=127.0.0.1:7071" }),
     { message: /expected an absolute path/ },
     "one of several",
+  );
+  t.throws(
+    start({ PEERS: "1=127.0.0.1:7070,2=127.0.0.1:7071", AUTO_REJOIN: "true" }),
+    {
+      message: `If that data is lost, set DATA_DIR to ${JSON.stringify(resolve("data/node-1"))}, and the node rejoins`,
+    },
+    "a node that lost its disk is told how to rejoin",
   );
 
   t.doesNotThrow(start({ DATA_DIR: at("new") }));
