@@ -6,11 +6,11 @@ import { FolioCalls } from "../../client/folio-calls.js";
 // from in-process-transport.ts so that the transport's internal types aren't published too.
 
 /**
- * The calls of an embedded node or TestFolio. They run as an administrator, so they can also draw in a period that is
- * closed to other roles.
+ * The calls of an embedded node or TestFolio. They draw as a drawer, so a soft close stops them, and make every other
+ * call as an administrator.
  */
 export class InProcessCalls extends FolioCalls {
-  /** Returns a client that calls this node in another role, such as "drawer". Closing it does nothing. */
+  /** Returns a client that calls this node in another role, such as "administrator". Closing it does nothing. */
   withRole(role: Role): FolioCalls {
     if (!isRole(role)) throw invalid("role", `must be one of ${ROLES.join(", ")}`);
     return new FolioCalls({

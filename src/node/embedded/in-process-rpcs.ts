@@ -25,7 +25,8 @@ export interface Failure {
 export interface Attempt {
   readonly requestId: string;
   readonly timeoutMs: number;
-  readonly role: Role;
+  /** Undefined unless the program has asked for one with `withRole`. */
+  readonly role: Role | undefined;
 }
 
 export interface InProcessRpcsOptions {
@@ -52,11 +53,13 @@ export class InProcessRpcs {
   }
 
   /** Rejects with a Failure. */
-  async run(rpc: string, request: unknown, { requestId, timeoutMs, role }: Attempt): Promise<unknown> {
+  async run(rpc: string, request: unknown, { requestId, timeoutMs, role: chosen }: Attempt): Promise<unknown> {
+    // `access` is either the role that the RPC requires, or a word such as "open" that requires none.
+    const needed = this.#rpcs[rpc]?.access ?? "open";
+    // An administrator's draws ignore a soft close, so a program has to ask for that.
+    const role = chosen ?? (needed === "drawer" ? "drawer" : "administrator");
     const caller = { principal: PROGRAM, requestId, isAdministrator: role === "administrator" };
     try {
-      // `access` is either the role that the RPC requires, or a word such as "open" that requires none.
-      const needed = this.#rpcs[rpc]?.access ?? "open";
       if (isRole(needed) && !mayActAs(role, needed))
         throw new Problem("FORBIDDEN", `this call requires the role ${needed}, not ${role}`);
       const context = { caller, proposeOptions: { deadlineMs: Math.max(1, Math.floor(timeoutMs)) } };

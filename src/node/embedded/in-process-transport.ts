@@ -50,7 +50,7 @@ export class InProcessTransport implements Transport {
     // `keyed` is the request with a lane's idempotency key if it needs one, so that a retry can't draw twice.
     const answered = this.#idempotencyLanes.run(call.draw, request, deadlineMs, (keyed, leftMs) =>
       withFailover(this.#balancer, { ...LIMITS, deadlineMs: leftMs }, rules, (channel, timeoutMs) =>
-        channel.run(rpc, keyed, { requestId, timeoutMs, role: call.role ?? "administrator" }).catch(failed),
+        channel.run(rpc, keyed, { requestId, timeoutMs, role: call.role }).catch(failed),
       ),
     );
     return (await answered) as ResponseOf<Name>;

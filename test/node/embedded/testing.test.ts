@@ -62,7 +62,7 @@ t.test("draws work in tests that use fake timers", async (t) => {
   t.match(await folio.gaps("INV"), { gaps: [] });
 });
 
-t.test("a soft close stops the drawer role, but not TestFolio, which calls as an administrator", async (t) => {
+t.test("a soft close stops a program's draws, unless it asks for the administrator's role", async (t) => {
   const folio = new TestFolio({ now: "2026-11-20T08:00:00Z" });
   const drawer = folio.withRole("drawer");
   await folio.updateConfig("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
@@ -73,6 +73,10 @@ t.test("a soft close stops the drawer role, but not TestFolio, which calls as an
   t.match(await drawer.next("INV"), { counter: 1 });
   t.match(await drawer.health(), { serving: true });
   drawer.close();
-  t.match(await folio.next("INV", late), { counter: 2 });
+  await t.rejects(folio.next("INV", late), { code: "CONFLICT", message: /closed/ });
+  await t.rejects(folio.reserve("INV", { ...late, ttlSeconds: 60 }), { code: "CONFLICT", message: /closed/ });
+  const document = { ...late, documentRef: "invoice-7" };
+  t.match(await folio.withRole("administrator").next("INV", document), { counter: 2 });
+  t.match(await folio.next("INV", document), { counter: 2 }, "a retry gets its number in any role");
   t.throws(() => folio.withRole("client" as never), { code: "VALIDATION_ERROR", field: "role" });
 });
