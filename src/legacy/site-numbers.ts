@@ -2,8 +2,14 @@ import type { Backend, QueryResult } from "../api/backend.js";
 import { noticeOr, trackCommits } from "../api/endpoint/after-commit.js";
 import { expectResult } from "../api/endpoint/results.js";
 import { KEY_HEADER } from "../api/rest/request-context.js";
-import { noSitesSequence, SITES_SEQUENCE } from "../api/schema/sites.js";
-import { defaultDefinition, type ScopeValues } from "../sequence/public/definitions.js";
+import { Problem } from "../api/schema/problem.js";
+import { noSitesSequence } from "../api/schema/sites.js";
+import {
+  defaultDefinition,
+  hasSampleSettings,
+  type ScopeValues,
+  SITES_SEQUENCE,
+} from "../sequence/public/definitions.js";
 import { type CommandResult, type Found, type Provenance, RESERVED_MS_MAX } from "../sequence/public/requests.js";
 
 /**
@@ -120,13 +126,31 @@ export class SiteNumbers {
     return figures;
   }
 
+  /**
+   * The version of the sites' sequence that a drawer may reset; 0 if it doesn't exist.
+   * @throws Problem FORBIDDEN if an operator has changed its settings, since it may hold real numbers now
+   */
+  async sampleVersion(): Promise<number> {
+    const { answer } = await this.#backend.query({ kind: "definition", prefix: SITES_SEQUENCE }, "linearizable");
+    if (answer.kind === "absent") return 0;
+    if (hasSampleSettings(answer.definition)) return answer.definition.version;
+    const message = `${SITES_SEQUENCE} doesn't have the sample's settings, so resetting it requires an operator's key`;
+    throw new Problem("FORBIDDEN", message);
+  }
+
   /** Restarts the counters at their first number. The audit trail is kept. */
-  async reset(prefix: string, series: readonly ScopeValues[], provenance: Provenance): Promise<void> {
+  async reset(
+    prefix: string,
+    series: readonly ScopeValues[],
+    provenance: Provenance,
+    expectedVersion?: number,
+  ): Promise<void> {
     const { answer } = await this.#backend.query({ kind: "definition", prefix }, "linearizable");
     if (answer.kind === "absent") return;
     const { start, step } = answer.definition;
     const newValue = Math.max(0, start - step);
-    const reset = { kind: "reset", provenance, prefix, period: "", newValue, force: true } as const;
+    const condition = expectedVersion !== undefined && { expectedVersion };
+    const reset = { kind: "reset", provenance, prefix, period: "", newValue, force: true, ...condition } as const;
     await trackCommits(this.#backend, async (backend) => {
       for (const scope of series) {
         const done = await backend.propose({ ...reset, scope, reason: "reset of all sites" });

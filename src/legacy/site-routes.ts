@@ -1,6 +1,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import { type TProperties, Type } from "typebox";
+import { mayActAs } from "../api/auth/roles.js";
 import type { Backend, ProposeOptions } from "../api/backend.js";
 import { trackCommits } from "../api/endpoint/after-commit.js";
 import { confirmAfter } from "../api/endpoint/still-admitted.js";
@@ -11,9 +12,9 @@ import { provenance } from "../api/schema/caller.js";
 import { toProblem } from "../api/schema/problem.js";
 import { withPurpose } from "../api/schema/purpose.js";
 import { idempotencyHeaders } from "../api/schema/requests.js";
-import { SITES_SEQUENCE, utcMillis } from "../api/schema/sites.js";
+import { utcMillis } from "../api/schema/sites.js";
 import { ignoredFieldLog } from "../api/schema/unknown-fields.js";
-import { defaultDefinition } from "../sequence/public/definitions.js";
+import { defaultDefinition, SITES_SEQUENCE } from "../sequence/public/definitions.js";
 import type { AuditRecord } from "../sequence/public/reports.js";
 import type { Gap, GapCursor } from "../sequence/public/requests.js";
 import { drawExample, releaseExample } from "./site-examples.js";
@@ -66,7 +67,7 @@ const RESET_DETAILS =
 
 interface SiteOptions {
   readonly backend: Backend;
-  /** Drawers may reset the sites' default sequence, but no other. */
+  /** Drawers may reset the sites' default sequence while it has the sample's settings, but no other. */
   readonly isDemo: boolean;
   readonly logger: Pick<Logger, "info">;
 }
@@ -108,6 +109,7 @@ class SiteRoutes {
 
   add(app: RestApp): void {
     this.#addChanges(app);
+    this.#addReset(app);
     this.#addReads(app);
   }
 
@@ -207,6 +209,9 @@ class SiteRoutes {
       { config, schema: { ...described("/release", "post", "Release a number"), headers, body: released } },
       (request, reply) => this.#release(request.body, request, reply),
     );
+  }
+
+  #addReset(app: RestApp): void {
     app.post(
       "/reset",
       {
@@ -226,10 +231,13 @@ class SiteRoutes {
       async (request, reply) => {
         const author = provenance({}, requestCaller(request));
         const message = "the counter was restarted; the audit trail is kept";
+        const selector = seriesSelector(request);
+        const isOperator =
+          request.neededRole === "operator" || mayActAs(request.permissions()?.role ?? "reader", "operator");
+        const expectedVersion = isOperator ? undefined : await this.#numbers.sampleVersion();
         return attempt(request, reply, {}, async () => {
-          const selector = seriesSelector(request);
           const series = await findEverySeries(this.#backend, selector, this.#statisticsFor(selector.prefix));
-          await this.#numbers.reset(selector.prefix, series, author);
+          await this.#numbers.reset(selector.prefix, series, author, expectedVersion);
           return { success: true, message, timestamp: utcMillis(Date.now()) };
         });
       },

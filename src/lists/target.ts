@@ -5,8 +5,8 @@ import { parseDefinition, readConfig, readFormats } from "../api-calls/format-hi
 import { collect, items } from "../api-calls/pages.js";
 import type { Body } from "../api-calls/responses.js";
 import { readToday } from "../api-calls/today.js";
-import { describeDifference, isPlaceholder, plainId } from "../sequence/public/advice.js";
-import { tenantOf } from "../sequence/public/names.js";
+import { plainId } from "../sequence/public/advice.js";
+import { type MisspeltTenant, misspeltTenantMessage, misspeltTenants, tenantOf } from "../sequence/public/names.js";
 import { deletedWarning } from "./deleted.js";
 import { readDashTwins } from "./other-formats.js";
 import type { ListedSequence } from "./read-files.js";
@@ -60,12 +60,6 @@ export async function checkShared(client: Api, config: Target["config"]): Promis
   return [`Warning: ${problem}. If the list belongs to tenants, ${remedy}.`];
 }
 
-export interface MisspeltTenant {
-  readonly tenant: string;
-  /** The id that it resembles, and how they differ; absent if it looks like a missing value. */
-  readonly like?: { readonly other: string; readonly difference: string };
-}
-
 /** Compares ids that are about to get a sequence with each other, and with all tenants that the caller can see. */
 export async function findMisspeltTenants(client: Api, ids: readonly string[]): Promise<readonly MisspeltTenant[]> {
   const [first, second] = ids;
@@ -74,22 +68,7 @@ export async function findMisspeltTenants(client: Api, ids: readonly string[]): 
   // enough; for several, all tenants are read.
   const found = items(client, "listTenants", { search: second === undefined ? plainId(first) : undefined });
   const known = new Set((await collect(found)).entries.map(({ tenant }) => tenant));
-  const spellings = new Map<string, string[]>();
-  for (const id of new Set([...known, ...ids])) spellings.set(plainId(id), [...(spellings.get(plainId(id)) ?? []), id]);
-  return ids.flatMap((tenant): MisspeltTenant[] => {
-    if (isPlaceholder(tenant)) return [{ tenant }];
-    // A new id is suspect if it resembles any other. An existing id is only suspect if another differs from it just in
-    // letter case, because a draw with a typo may have created one of the two tenants.
-    const isSuspect = (id: string) => !known.has(tenant) || id.toLowerCase() === tenant.toLowerCase();
-    const other = spellings.get(plainId(tenant))?.find((id) => id !== tenant && isSuspect(id));
-    return other === undefined ? [] : [{ tenant, like: { other, difference: describeDifference(tenant, other) } }];
-  });
-}
-
-/** "differs only in letter case from the existing tenant acme" */
-export function describeMisspelling({ like }: MisspeltTenant): string {
-  if (like === undefined) return "looks like a missing value";
-  return `differs only in ${like.difference} from the existing tenant ${like.other}`;
+  return misspeltTenants(ids, known);
 }
 
 /**
@@ -101,10 +80,7 @@ export function describeMisspelling({ like }: MisspeltTenant): string {
 export async function checkNewSequence(client: Api, config: Body<"getDefinition">): Promise<readonly string[]> {
   const { prefix, version, was_deleted: wasDeleted } = config;
   if (version !== 0) return [];
-  const tenant = tenantOf(prefix);
-  const [finding] = await findMisspeltTenants(client, [tenant]);
+  const [finding] = await findMisspeltTenants(client, [tenantOf(prefix)]);
   if (finding === undefined) return wasDeleted ? [await deletedWarning(client, prefix)] : [];
-  const what = describeMisspelling(finding);
-  const remedy = `correct the id, or create it on purpose with folio tenants add ${tenant}`;
-  throw new CommandFailure(exitCode.notFound, `there is no sequence ${prefix}, and ${tenant} ${what}: ${remedy}`);
+  throw new CommandFailure(exitCode.notFound, misspeltTenantMessage(prefix, finding));
 }

@@ -51,3 +51,35 @@ export function tenantFindings(
     return other === tenant ? [] : [{ kind: "letterCase", tenant, other, message }];
   });
 }
+
+export interface MisspeltTenant {
+  readonly tenant: string;
+  /** The id that it resembles, and how they differ; absent if it looks like a missing value. */
+  readonly like?: { readonly other: string; readonly difference: string };
+}
+
+/** Compares ids that are about to get a sequence with each other, and with the known tenants. */
+export function misspeltTenants(ids: readonly string[], known: ReadonlySet<string>): readonly MisspeltTenant[] {
+  const spellings = new Map<string, string[]>();
+  for (const id of new Set([...known, ...ids])) spellings.set(plainId(id), [...(spellings.get(plainId(id)) ?? []), id]);
+  return ids.flatMap((tenant): MisspeltTenant[] => {
+    if (isPlaceholder(tenant)) return [{ tenant }];
+    // A new id is suspect if it resembles any other. An existing id is only suspect if another differs from it just in
+    // letter case, because a draw with a typo may have created one of the two tenants.
+    const isSuspect = (id: string) => !known.has(tenant) || id.toLowerCase() === tenant.toLowerCase();
+    const other = spellings.get(plainId(tenant))?.find((id) => id !== tenant && isSuspect(id));
+    return other === undefined ? [] : [{ tenant, like: { other, difference: describeDifference(tenant, other) } }];
+  });
+}
+
+/** "differs only in letter case from the existing tenant acme" */
+export function describeMisspelling({ like }: MisspeltTenant): string {
+  if (like === undefined) return "looks like a missing value";
+  return `differs only in ${like.difference} from the existing tenant ${like.other}`;
+}
+
+/** Why a tenant's sequence isn't created. */
+export function misspeltTenantMessage(prefix: string, finding: MisspeltTenant): string {
+  const remedy = `correct the id, or create it on purpose with folio tenants add ${finding.tenant}`;
+  return `there is no sequence ${prefix}, and ${finding.tenant} ${describeMisspelling(finding)}: ${remedy}`;
+}

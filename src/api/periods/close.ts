@@ -10,6 +10,7 @@ import { unfinishedImportsOf } from "../import/unfinished.js";
 import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
 import { withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
+import { checkNewTenant } from "../sequences/new-tenant.js";
 
 const EFFECTS: Readonly<Record<string, string>> = {
   soft: "only administrators can draw numbers for these dates",
@@ -58,7 +59,9 @@ export const CLOSE_PERIOD = defineEndpoint({
       last_day: "2026-11-30",
     },
   },
-  handler: async ({ prefix, period, mode, reason }, { backend, propose }) => {
+  handler: async ({ prefix, period, mode, reason }, context) => {
+    const { backend, propose } = context;
+    await checkNewTenant(prefix, context);
     // Only a year needs a lookup, because it may be a fiscal year, whose days depend on the sequence's settings.
     // With `orShared`, a tenant that doesn't have the sequence yet gets the days from the shared sequence.
     const { days = undefined } = /^[0-9]{4}$/.test(period)

@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
 import type { Consistency } from "../../lib/administration.js";
 import { propertiesOf } from "../../lib/properties.js";
+import { plainId } from "../../sequence/public/advice.js";
 import {
   type Definition,
   defaultDefinition,
@@ -10,24 +11,26 @@ import {
   SETTING_NAMES,
   type SettingChange,
 } from "../../sequence/public/definitions.js";
+import { localName, tenantOf } from "../../sequence/public/names.js";
 import type { Configure, ConfigureDryRun } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
-import { requestProvenance } from "../schema/caller.js";
+import { type Caller, requestProvenance } from "../schema/caller.js";
 import { settingsExample } from "../schema/examples.js";
 import { flagField, prefixField } from "../schema/fields.js";
-import { refusalProblem } from "../schema/problem.js";
+import { Problem, refusalProblem } from "../schema/problem.js";
 import { optional, withPurpose } from "../schema/purpose.js";
 import { noExtraProperties } from "../schema/requests.js";
 import { nullable, nullableText } from "../schema/responses.js";
 import { PUBLIC_NAMES, restName, toSettingChange } from "../schema/setting-names.js";
 import { configureCommand, joinWarnings, readAdvice, repeatsNumbers, startHint } from "./configure.js";
 import { definitionJson, settingProperties } from "./definition-schema.js";
+import { findTenants, newTenantProblem } from "./new-tenant.js";
 import { newZoneProblem } from "./new-zone.js";
+import { completeChange, mayBeIncomplete } from "./omitted-settings.js";
 import { overlapField, sharedNumbers } from "./overlap-check.js";
 import { portalNotices } from "./portal-notices.js";
 import { otherMessages, outsideOverlaps, protectionsField, removedProtections } from "./protections.js";
-import { omitsTenantRequired, withTenantDefault } from "./tenant-default.js";
 import { ZoneCache } from "./zone-transitions.js";
 
 /** A plan has the same limits as a sequences file. */
@@ -107,22 +110,16 @@ export const PLAN_SEQUENCES = defineEndpoint({
   },
   handler: async (request, { backend, caller, shared }) => {
     const provenance = requestProvenance({}, caller);
-    const commands: Configure[] = [];
-    const complete = tenantDefaults(backend, commands);
-    for (const { prefix, ...settings } of request.sequences) {
-      const change = await complete(prefix, toSettingChange(settings));
-      commands.push({ ...configureCommand({ prefix, change }, shared(ZoneCache)), provenance });
-      // Computing a time zone's table of UTC offsets takes about 30 ms, and even the other changes add up.
-      await setImmediate();
-    }
+    const { commands, problems } = await toCommands(backend, request.sequences, provenance, shared(ZoneCache));
     const { outcomes } = (await backend.query({ kind: "dryRun", commands }, "linearizable")).answer;
     const definitions = outcomes.flatMap(({ result }) => (result.kind === "refused" ? [] : [result.definition]));
     const conflicts = (await sharedNumbers(backend, definitions, caller)).messages.values();
     const zoneProblems = await Promise.all(commands.map((command) => newZoneProblem(backend, command, "time_zone")));
+    const tenantProblems = await newTenantProblems(backend, caller, outcomes);
     const sequences = outcomes.map((outcome, index) => {
       const conflict = outcome.result.kind === "refused" ? undefined : conflicts.next().value;
-      const zoneProblem = zoneProblems[index];
-      if (zoneProblem !== undefined) return rejectedOutcome(outcome, zoneProblem.code, zoneProblem.message);
+      const problem = zoneProblems[index] ?? tenantProblems[index] ?? problems[index];
+      if (problem !== undefined) return rejectedOutcome(outcome, problem.code, problem.message);
       const allowsOverlap = request.sequences[index]?.allow_overlap === true;
       return conflict === undefined || allowsOverlap
         ? describeOutcome(outcome)
@@ -153,19 +150,70 @@ export const PLAN_SEQUENCES = defineEndpoint({
   },
 });
 
-/**
- * Returns a function that adds the default of `tenant_required` to a change, unless the cluster or one of the plan's
- * commands so far has defined its sequence.
- */
-function tenantDefaults(backend: Backend, commands: readonly Configure[]) {
+/** `problems` has an entry for each command: the setting that its caller must still choose, if any. */
+async function toCommands(
+  backend: Backend,
+  sequences: readonly Static<typeof sequence>[],
+  provenance: Configure["provenance"],
+  zones: ZoneCache,
+) {
+  const commands: Configure[] = [];
+  const problems: (Problem | undefined)[] = [];
+  const complete = changeCompleter(backend);
+  for (const { prefix, ...settings } of sequences) {
+    const command = configureCommand({ prefix, change: toSettingChange(settings) }, zones);
+    const change = await complete(command);
+    commands.push({ ...command, ...(change instanceof Problem ? {} : { change }), provenance });
+    problems.push(change instanceof Problem ? change : undefined);
+    // Computing a time zone's table of UTC offsets takes about 30 ms, and even the other changes add up.
+    await setImmediate();
+  }
+  return { commands, problems };
+}
+
+/** Returns `completeChange` for the commands of a plan. Call it for each of them in order. */
+function changeCompleter(backend: Backend) {
   let consistency: Consistency = "linearizable";
-  return async (prefix: string, change: SettingChange): Promise<SettingChange> => {
-    if (!omitsTenantRequired(change) || commands.some((command) => command.prefix === prefix)) return change;
+  const earlier = new Map<string, readonly SettingChange[]>();
+  return async (command: Pick<Configure, "prefix" | "change">) => {
+    const { prefix, change } = command;
+    const changes = earlier.get(prefix) ?? [];
+    earlier.set(prefix, [...changes, change]);
+    if (!mayBeIncomplete(command)) return change;
     const { answer } = await backend.query({ kind: "definition", prefix }, consistency);
     // The first read has made this node catch up.
     consistency = "local";
-    return answer.kind === "absent" ? withTenantDefault(change) : change;
+    const stored = answer.kind === "absent" ? undefined : answer.definition;
+    // A plan may list a sequence more than once.
+    const before: Definition | undefined =
+      changes.length === 0 ? stored : Object.assign({}, stored ?? defaultDefinition(prefix, 0), ...changes);
+    return completeChange(backend, command, before, restName);
   };
+}
+
+/** Checks each new copy as the real change would, which also sees the definitions and tenants that come before it. */
+async function newTenantProblems(backend: Backend, caller: Caller, outcomes: readonly ConfigureDryRun[]) {
+  if (outcomes.every(({ prefix, before }) => before !== undefined || tenantOf(prefix) === "")) return [];
+  const planned = new Map<string, Definition>();
+  const isShared = async (prefix: string) => {
+    const { answer } = await backend.query({ kind: "definition", prefix }, "local");
+    return (planned.get(prefix) ?? (answer.kind === "absent" ? undefined : answer.definition))?.perTenant === true;
+  };
+  // Comparing an id only with those that resemble it keeps a long plan fast in a cluster with many tenants.
+  const spellings = new Map<string, Set<string>>();
+  const add = (id: string) => spellings.set(plainId(id), new Set(spellings.get(plainId(id))).add(id));
+  for (const id of await findTenants(backend, caller, "")) add(id);
+  const problems: (Problem | undefined)[] = [];
+  for (const { prefix, before, result } of outcomes) {
+    const tenant = tenantOf(prefix);
+    const isCopy = tenant !== "" && before === undefined && (await isShared(localName(prefix)));
+    const problem = isCopy ? newTenantProblem(prefix, new Set(spellings.get(plainId(tenant))), "prefix") : undefined;
+    problems.push(problem);
+    if (problem !== undefined || result.kind === "refused") continue;
+    if (tenant === "") planned.set(prefix, result.definition);
+    else add(tenant);
+  }
+  return problems;
 }
 
 /** The prefixes that a plan names, for checking a restricted key. The body hasn't been validated yet. */

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { tenantFindings } from "../../sequence/public/advice.js";
 import { ANY, withTenant } from "../../sequence/public/names.js";
-import { type Found, restartRefusal } from "../../sequence/public/requests.js";
+import { restartRefusal } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
@@ -9,7 +9,6 @@ import { definitionsOf } from "../endpoint/results.js";
 import {
   flagField,
   PAGE_LIMIT_DEFAULT,
-  PAGE_LIMIT_MAX,
   pageLimitField,
   reasonField,
   tenantField,
@@ -19,6 +18,7 @@ import { Problem, refusalProblem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 import { nextPage } from "../schema/responses.js";
+import { findTenants } from "./new-tenant.js";
 
 const LIST_TENANTS = defineEndpoint({
   name: "listTenants",
@@ -93,7 +93,7 @@ const ADD_TENANT = defineEndpoint({
       throw new Problem("FORBIDDEN", `${principal} is restricted, so it can't add tenants`, { principal });
     const { existing, missing } = await copiesOf(backend, tenant, mayRestart);
     // Warns about an id that is probably a mistake, such as "undefined", or "Acme" beside "acme".
-    const [finding] = tenantFindings(await idsContaining(backend, tenant), [tenant]);
+    const [finding] = tenantFindings([...(await findTenants(backend, caller, tenant))], [tenant]);
     const [created, restarted]: [string[], string[]] = [[], []];
     // `copiesOf` has checked for deleted sequences, but one can be created and deleted before our command is applied.
     // With `keepsDeleted`, apply refuses to recreate it too.
@@ -114,18 +114,6 @@ const ADD_TENANT = defineEndpoint({
     );
   },
 });
-
-/** The tenants whose id contains the text, in any letter case. */
-async function idsContaining(backend: Backend, search: string): Promise<readonly string[]> {
-  const ids: string[] = [];
-  const query = { kind: "tenants", search, limit: PAGE_LIMIT_MAX, patterns: [withTenant(ANY, ANY)] } as const;
-  for (let after: string | undefined = ""; after !== undefined; ) {
-    const page: Found<"tenants"> = (await backend.query({ ...query, after }, "local")).answer;
-    ids.push(...page.tenants.map(({ tenant }) => tenant));
-    after = page.next;
-  }
-  return ids;
-}
 
 function fieldName(field: string): string {
   return field === "restartDeleted" ? "restart_deleted" : "tenant";

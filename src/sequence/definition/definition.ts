@@ -220,7 +220,7 @@ export const DEFINITION_SETTINGS = {
   },
   tenantRequired: {
     purpose:
-      "Reject draws without a tenant, and draws for a tenant that hasn't been added (requires per_tenant, and is on if a sequence is created with it)",
+      "Reject draws without a tenant, and draws for a tenant that hasn't been added (requires per_tenant, and is turned on with it by default)",
     kind: "flag",
     initial: false,
     needs: "tenantRequired",

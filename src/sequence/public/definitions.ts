@@ -26,6 +26,7 @@ export { maximumAfter, outsideRefusal } from "../definition-checks/letters.js";
 export { type Demand, type DemandedSettings, PROFILES } from "../definition-checks/profile-table.js";
 export { declaresUnused, declareUnusedBy } from "../definition-checks/profiles.js";
 export { changeDefinition } from "../definition-checks/validate.js";
+export { hasSampleSettings, reusesAsSample, SITES_SEQUENCE } from "../sample.js";
 
 // Granted ranges
 

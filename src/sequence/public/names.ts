@@ -2,6 +2,7 @@
 
 // Prefixes, tenants and patterns
 
+export { describeMisspelling, type MisspeltTenant, misspeltTenantMessage, misspeltTenants } from "../tenant-typos.js";
 export {
   ANY,
   fileStem,

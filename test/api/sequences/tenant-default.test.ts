@@ -46,14 +46,12 @@ t.test("SEQUENCES_FILE has the same default", async (t) => {
   );
 });
 
-t.test("leaving tenant_required out never changes a stored definition", async (t) => {
+t.test("leaving tenant_required out never changes a definition that is already shared", async (t) => {
   const post = await startServer(t);
   await post("sequences/OPEN", { per_tenant: true, tenant_required: false });
   await post("sequences/STRICT", { per_tenant: true });
-  await post("sequences/PLAIN", { per_tenant: false });
   t.has(await post("sequences/OPEN", { per_tenant: true }), { body: { tenant_required: false, version: 1 } });
   t.has(await post("sequences/STRICT", { per_tenant: true }), { body: { tenant_required: true, version: 1 } });
-  t.has(await post("sequences/PLAIN", { per_tenant: true }), { body: { tenant_required: false, per_tenant: true } });
   t.has(await post("next", { prefix: "acme:OPEN" }), { status: 200 });
   t.has(await post("sequences/OPEN", { per_tenant: true }, { "if-none-match": "*" }), { status: 412 });
 });
@@ -69,7 +67,7 @@ t.test("a change gives up if other callers always get ahead of it", async (t) =>
   t.has(await post("sequences/SALE", { per_tenant: true }), { status: 503, body: { code: "NOT_EXECUTED" } });
 });
 
-t.test("a plan shows the default only where it creates the sequence", async (t) => {
+t.test("a plan shows the default only where it turns per_tenant on", async (t) => {
   const post = await startServer(t);
   const sequences = [
     { prefix: "NEW", per_tenant: true },
@@ -90,4 +88,55 @@ t.test("folio apply gives new definitions the default, and finds no drift in sto
   t.has(await definition("OLD"), { tenant_required: false, version: 1 });
   t.has(await definition("NEW"), { tenant_required: true });
   t.has(await apply(file, "--check"), { code: 0 });
+});
+
+t.test("sharing an unused sequence requires tenants to be added, and sharing a used one must choose", async (t) => {
+  const { world, run, apply, definition } = await fileKeeper(t);
+  world.configured("SO", {});
+  world.configured("QUO", {});
+  t.has(await run("config set SO --per-tenant"), { code: 0 });
+  t.has(await run("next acmee:SO"), { code: 3 });
+  t.has(await apply(["QUO: { per_tenant: true }"]), { code: 0 });
+  t.has(await definition("QUO"), { tenant_required: true });
+
+  world.number("USED");
+  const rejected = { code: 2, stderr: /USED has issued numbers.*tenant_required/ };
+  t.match(await run("config set USED --per-tenant"), rejected);
+  t.match(await apply(["USED: { per_tenant: true }"], "--dry-run"), rejected);
+  t.has(await definition("USED"), { per_tenant: false });
+  t.has(await run("config set USED --per-tenant --no-tenant-required"), { code: 0 });
+});
+
+t.test(
+  "a change of settings, a reset or a close creates no copy for a mistyped tenant until it is added",
+  async (t) => {
+    const post = await startServer(t);
+    await post("sequences/SALE", { per_tenant: true });
+    await post("tenants/acme", {});
+    const calls = (prefix: string) => [
+      () => post(`sequences/${prefix}`, { description: "sales" }),
+      () => post("reset", { prefix, new_value: 10, reason: "old system" }),
+      () => post(`periods/${prefix}/close`, { period: "2020-01", mode: "soft", reason: "month end" }),
+    ];
+    for (const tenant of ["Acme", "acme.", "undefined"]) {
+      const rejected = { status: 404, body: { detail: `folio tenants add ${tenant}` } };
+      for (const send of calls(`${tenant}:SALE`)) t.match(await send(), rejected);
+    }
+    await post("tenants/Acme", {});
+    for (const send of [...calls("Acme:SALE"), ...calls("globex:SALE")]) t.has(await send(), { status: 200 });
+    t.has(await post("sequences/ACME:OWN", {}), { status: 200 }, "there is no shared OWN that could be added");
+  },
+);
+
+t.test("so does a change over gRPC, and folio apply rejects a file with two spellings as a whole", async (t) => {
+  const folio = new TestFolio();
+  await folio.updateConfig("SALE", { perTenant: true });
+  await folio.addTenant("acme");
+  await t.rejects(folio.updateConfig("ACME:SALE", { start: 5 }), { code: "NOT_FOUND", message: /letter case/ });
+
+  const { run, apply } = await fileKeeper(t);
+  const file = ["SALE: { per_tenant: true }", '"acme:SALE": { start: 5 }', '"Acme:SALE": { start: 7 }'];
+  t.match(await apply(file), { code: 3, stderr: /nothing was changed.*line 4.*folio tenants add Acme/ });
+  t.has(await run("config get SALE"), { code: 3 });
+  t.has(await apply(file.slice(0, 2)), { code: 0 });
 });

@@ -122,41 +122,48 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     t.match((await call("tenants")).tenants, [{ tenant: "acme" }, { tenant: "globex" }]);
   });
 
-  await t.test("an import or a reset stops at a misspelt tenant, and warns of a deleted sequence", async (t) => {
-    const dialog = page.getByRole("dialog");
-    const misspelt = dialog.getByText("ACME differs only in letter case from the existing tenant acme");
-    await go("sequences/ACME:INV");
-    await button("Import a list").click();
-    await choose("Number\nINV-0001\n");
-    await misspelt.waitFor();
-    await button("Cancel").click();
-    await button("Set the next number").click();
-    await fill("Next number", "7");
-    await fill("Reason", "from the old system");
-    await button("Set number").click();
-    await misspelt.waitFor();
-    await button("Cancel").click();
-    t.match((await call("tenants")).tenants, [{ tenant: "acme" }, { tenant: "globex" }]);
+  await t.test(
+    "an import, a reset or the settings form stops at a misspelt tenant, and warns of a deleted sequence",
+    async (t) => {
+      const dialog = page.getByRole("dialog");
+      const misspelt = dialog.getByText("ACME differs only in letter case from the existing tenant acme");
+      await go("sequences/ACME:INV");
+      await button("Import a list").click();
+      await choose("Number\nINV-0001\n");
+      await misspelt.waitFor();
+      await button("Cancel").click();
+      await button("Set the next number").click();
+      await fill("Next number", "7");
+      await fill("Reason", "from the old system");
+      await button("Set number").click();
+      await misspelt.waitFor();
+      await button("Cancel").click();
+      await button("Settings").click();
+      await button("Save").click();
+      await dialog.locator(".failure", { hasText: "ACME differs only in letter case" }).waitFor();
+      await button("Cancel").click();
+      t.match((await call("tenants")).tenants, [{ tenant: "acme" }, { tenant: "globex" }]);
 
-    await go("sequences/acme.:INV");
-    await button("Import a list").click();
-    await choose("Number\nINV-0001\n");
-    await dialog.getByText("from the existing tenant acme").waitFor();
-    await button("Cancel").click();
+      await go("sequences/acme.:INV");
+      await button("Import a list").click();
+      await choose("Number\nINV-0001\n");
+      await dialog.getByText("from the existing tenant acme").waitFor();
+      await button("Cancel").click();
 
-    await call("tenants/gone", {});
-    const deletion = { method: "DELETE", headers: { "x-api-key": ADMIN_KEY } };
-    await fetch(`http://${HOST}:${rest}/api/v1/sequences/gone:INV?reason=left`, deletion);
-    await go("sequences/gone:INV");
-    await see("This copy of INV was deleted");
-    await button("Import a list").click();
-    await choose("Number\nINV-0001\n");
-    await dialog.getByText("gone:INV was deleted").waitFor();
-    await button("Cancel").click();
-    await button("Set the next number").click();
-    await dialog.getByText("gone:INV was deleted").waitFor();
-    await button("Cancel").click();
-  });
+      await call("tenants/gone", {});
+      const deletion = { method: "DELETE", headers: { "x-api-key": ADMIN_KEY } };
+      await fetch(`http://${HOST}:${rest}/api/v1/sequences/gone:INV?reason=left`, deletion);
+      await go("sequences/gone:INV");
+      await see("This copy of INV was deleted");
+      await button("Import a list").click();
+      await choose("Number\nINV-0001\n");
+      await dialog.getByText("gone:INV was deleted").waitFor();
+      await button("Cancel").click();
+      await button("Set the next number").click();
+      await dialog.getByText("gone:INV was deleted").waitFor();
+      await button("Cancel").click();
+    },
+  );
 
   await t.test("an administrator can void one of two numbers with the same text", async (t) => {
     for (const prefix of ["acme:INV", "globex:INV", "acme:INV", "globex:INV"]) await call("next", { prefix });
@@ -410,4 +417,14 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
   });
 
   t.same(forbidden, [], "no page made a request that its key isn't allowed to make");
+
+  await t.test("a new format for the sample INVOICE stops the reuse of released numbers", async (t) => {
+    await call("config/INVOICE", { format_template: "%s%06d", gap_policy: "reuse" });
+    await signIn(ADMIN_KEY);
+    await go("sequences/INVOICE");
+    await button("Settings").click();
+    await fill("Format", "IN-{SEQ:4}");
+    await submit("Change INVOICE", "Save");
+    t.has(await call("config/INVOICE"), { format_template: "IN-{SEQ:4}", gap_policy: "keep" });
+  });
 });

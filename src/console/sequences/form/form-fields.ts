@@ -1,4 +1,5 @@
 import type { Definition } from "../../../api-calls/responses.js";
+import { reusesAsSample } from "../../../sequence/public/definitions.js";
 import { localName, withTenant } from "../../../sequence/public/names.js";
 import type { Connection } from "../../api/connection.js";
 import { loadLists } from "../../import/load-lists.js";
@@ -68,6 +69,17 @@ export function initialFields(definition: Definition | undefined, tenant: string
     ...(definition && hasLetters(definition) && { storedMaximum: String(definition.maximum) }),
     is_active: definition?.is_active ?? true,
   };
+}
+
+/**
+ * Applies an edit. The form always sends its gap policy, so the first edit of the sample's format switches that to
+ * "keep", where the user can see it and switch it back.
+ */
+export function withEdit(definition: Definition | undefined, fields: Fields, change: Partial<Fields>): Fields {
+  const { prefix, format_template: template, gap_policy: gapPolicy } = fields;
+  const isFirstEdit = template === definition?.format_template && (change.format_template ?? template) !== template;
+  const isSample = isFirstEdit && definition.gap_policy === "reuse" && reusesAsSample({ prefix, template, gapPolicy });
+  return { ...fields, ...(isSample && { gap_policy: "keep" }), ...change };
 }
 
 /** Replaces a first or last number that was typed as text with its integer. @throws Error if it doesn't fit the format */

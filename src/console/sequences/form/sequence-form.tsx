@@ -16,6 +16,7 @@ import {
   initialFields,
   RULE_DEFAULTS,
   toSettings,
+  withEdit,
   withIntegers,
   withToken,
 } from "./form-fields.js";
@@ -81,7 +82,7 @@ function useFields(definition: Definition | undefined) {
   const { tenant } = useShared();
   const [fields, setFields] = useState(() => initialFields(definition, tenant));
   const [changedMeanwhile, setChangedMeanwhile] = useState<Partial<Fields>>({});
-  const set = (change: Partial<Fields>) => setFields((before) => ({ ...before, ...change }));
+  const set = (change: Partial<Fields>) => setFields((before) => withEdit(definition, before, change));
   const merge = (before: Definition, now: Definition): void => {
     const [old, stored] = [initialFields(before, tenant), initialFields(now, tenant)];
     const { storedMaximum: _notShown, ...changed } = changedFields(old, stored);

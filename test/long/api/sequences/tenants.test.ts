@@ -130,7 +130,7 @@ t.test(
   "a per_tenant format is checked for overlaps with a tenant's sequences even before that tenant first uses it",
   async (t) => {
     const { callRest, next } = await withTenants(t);
-    const define = (prefix: string, template: string, more: object = { per_tenant: true }) =>
+    const define = (prefix: string, template: string, more: object = { per_tenant: true, tenant_required: false }) =>
       callRest("POST", `/sequences/${prefix}`, { format_template: template, ...more });
     const conflict = (other: string) => ({ status: 409, body: { detail: new RegExp(` and ${other} could`) } });
     t.match(await define("INV", "NEW{YYYY}-{SEQ:4}"), { status: 200 });

@@ -1,0 +1,46 @@
+import { plainId } from "../../sequence/public/advice.js";
+import { ANY, misspeltTenantMessage, misspeltTenants, tenantOf, withTenant } from "../../sequence/public/names.js";
+import type { Found } from "../../sequence/public/requests.js";
+import type { Backend } from "../backend.js";
+import type { EndpointContext } from "../endpoint/context.js";
+import type { Caller } from "../schema/caller.js";
+import { PAGE_LIMIT_MAX } from "../schema/fields.js";
+import { Problem } from "../schema/problem.js";
+
+// A change of settings, a reset or a close gives a tenant its copy of a shared definition. Under a mistyped id, that
+// copy would count from its start, and repeat the real tenant's numbers.
+
+/** @throws Problem NOT_FOUND if a command for this prefix would create a copy, and the tenant's id looks like a mistake */
+export async function checkNewTenant(
+  prefix: string,
+  { backend, caller, writeOptions }: EndpointContext,
+  field = "prefix",
+): Promise<void> {
+  const tenant = tenantOf(prefix);
+  if (tenant === "") return;
+  const { answer } = await backend.query({ kind: "definition", prefix }, "linearizable", writeOptions);
+  if (answer.kind !== "absent" || answer.copy === undefined) return;
+  const problem = newTenantProblem(prefix, await findTenants(backend, caller, plainId(tenant)), field);
+  if (problem !== undefined) throw problem;
+}
+
+/** Why the tenant may not get this copy; undefined if it may. */
+export function newTenantProblem(prefix: string, known: ReadonlySet<string>, field: string): Problem | undefined {
+  const [finding] = misspeltTenants([tenantOf(prefix)], known);
+  if (finding === undefined) return undefined;
+  const message = misspeltTenantMessage(prefix, finding);
+  return new Problem("NOT_FOUND", message, { errors: [{ field, expected: "a tenant that was added", message }] });
+}
+
+/** The tenants that the caller can see, and whose id contains the text in any letter case. This is a local read. */
+export async function findTenants(backend: Backend, caller: Caller, search: string): Promise<Set<string>> {
+  const ids = new Set<string>();
+  const patterns = caller.readablePrefixes ?? [withTenant(ANY, ANY)];
+  const query = { kind: "tenants", search, limit: PAGE_LIMIT_MAX, patterns } as const;
+  for (let after: string | undefined = ""; after !== undefined; ) {
+    const page: Found<"tenants"> = (await backend.query({ ...query, after }, "local")).answer;
+    for (const { tenant } of page.tenants) ids.add(tenant);
+    after = page.next;
+  }
+  return ids;
+}

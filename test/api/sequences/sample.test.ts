@@ -1,0 +1,57 @@
+import t from "tap";
+import { readInitialSequences } from "../../../src/node/bootstrap/initial-sequences.js";
+import { TestFolio } from "../../../src/node/embedded/testing.js";
+import { fileKeeper } from "../../cli/harness/sequences-file.js";
+import { NumberingWorld } from "../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+
+const TEMPLATE = "IN-{YYYY}-{SEQ:4}";
+
+async function seedSamples(world: NumberingWorld): Promise<void> {
+  const { definitions } = await readInitialSequences(
+    { sequencesFile: "cluster/sequences.yaml", timeZone: "Asia/Tokyo" },
+    0,
+  );
+  for (const command of definitions) world.apply(command);
+}
+
+t.test("a new format for the sample INVOICE must say whether released numbers are still reused", async (t) => {
+  const { world, run, apply, definition } = await fileKeeper(t);
+  await seedSamples(world);
+  const rejected = { code: 2, stderr: /INVOICE reuses released numbers.*gap_policy/ };
+  t.match(await run(`config set INVOICE --template ${TEMPLATE}`), rejected);
+  t.has(await run("config set INVOICE --description Invoices --start 100 --template %s%06d"), { code: 0 });
+  t.match(
+    await apply([`INVOICE: { format_template: "${TEMPLATE}" }`], "--dry-run"),
+    rejected,
+    "after other changes too",
+  );
+  t.has(await run(`config set INVOICE --template ${TEMPLATE} --gap-policy reuse`), { code: 0 });
+  t.has(await run("config set INVOICE --template IN-{SEQ:5}"), { code: 0 }, "the choice is only needed once");
+  t.has(await definition("INVOICE"), { gap_policy: "reuse" });
+});
+
+t.test("so must one over gRPC, for an INVOICE that has the default format", async (t) => {
+  const folio = new TestFolio();
+  await folio.updateConfig("INVOICE", { gapPolicy: "reuse" });
+  await t.rejects(folio.updateConfig("INVOICE", { padding: 4 }), { code: "VALIDATION_ERROR", message: /gap_policy/ });
+  t.has(await folio.updateConfig("INVOICE", { template: TEMPLATE, gapPolicy: "keep" }), { gapPolicy: "keep" });
+});
+
+t.test("in a demo, INVOICE can only be reset without a key while it has the sample's settings", async (t) => {
+  for (const change of [{ template: TEMPLATE }, { gapPolicy: "keep" }, { documentRequired: true }, { start: 100 }]) {
+    const world = new NumberingWorld();
+    await seedSamples(world);
+    const { app } = await startTestServer(t, {
+      backend: await domainBackend(t, world),
+      demo: { kill: () => undefined },
+    });
+    const reset = (headers = {}) => call(app, { method: "POST", url: "/api/v1/sequence/reset", headers });
+    world.number("INVOICE");
+    t.has(await reset(), { status: 200 });
+    world.configured("INVOICE", change);
+    t.match(await reset(), { status: 403, body: { detail: /operator/ } });
+    t.has(await reset(ADMIN), { status: 200 });
+  }
+});
