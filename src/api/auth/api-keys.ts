@@ -1,7 +1,14 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import type { NamedKey } from "./caller-name.js";
 import type { Bearer, KnownTokens } from "./jwt.js";
-import { isWellKnownKey, type KeylessSettings, keylessRefusal, LOOPBACK_ONLY, secretNeeded } from "./keyless.js";
+import {
+  type CallSource,
+  isWellKnownKey,
+  type KeylessSettings,
+  keylessRefusal,
+  LOOPBACK_ONLY,
+  secretNeeded,
+} from "./keyless.js";
 import { RateLimiter } from "./rate-limit.js";
 import { isRole, mayActAs, type Role } from "./roles.js";
 
@@ -171,17 +178,16 @@ export class ApiKeys {
    * @param key as presented; undefined or empty if there is none
    * @param bearer a verified token, which takes precedence over the key
    * @param tolerated the greatest lag at which the node's copy of the cluster's keys may still admit this call
-   * @param host the Host header of a REST call
    */
   authorise(
     key: string | undefined,
     needed: Role,
     bearer?: Bearer,
     tolerated: KeyLag = "entries",
-    host?: string,
+    source?: CallSource,
   ): Authorisation {
     const verdict =
-      bearer === undefined ? this.#authoriseKey(key, needed, host) : this.#authoriseBearer(bearer, key, needed);
+      bearer === undefined ? this.#authoriseKey(key, needed, source) : this.#authoriseBearer(bearer, key, needed);
     const { lag = "none" } = this.#cluster;
     if (lag === "none" || !this.#dependsOnCluster(verdict, key, bearer)) return verdict;
     const isTolerated = LAGS.indexOf(lag) <= LAGS.indexOf(tolerated);
@@ -215,7 +221,7 @@ export class ApiKeys {
     return match([...this.#admins, ...this.#clients], sha256(key)) === undefined;
   }
 
-  #authoriseKey(key: string | undefined, needed: Role, host: string | undefined): Authorisation {
+  #authoriseKey(key: string | undefined, needed: Role, source: CallSource | undefined): Authorisation {
     const { roles } = this.#cluster;
     const isForClients = mayActAs("drawer", needed);
     if (!isForClients && this.#admins.length === 0 && !roles.has("operator") && !roles.has("administrator")) {
@@ -223,7 +229,7 @@ export class ApiKeys {
         "FORBIDDEN",
         "administrator requests are disabled: ADMIN_API_KEYS is not set on this node",
       );
-      return this.areMandatory ? disabled : this.#withoutSecret(disabled, key, host);
+      return this.areMandatory ? disabled : this.#withoutSecret(disabled, key, source);
     }
     // `open`: this call needs no credentials, because it only reads or draws and keys aren't mandatory yet.
     const open = isForClients && !this.areMandatory;
@@ -231,14 +237,14 @@ export class ApiKeys {
     // On a node without any key, there is nothing to compare with.
     const hasHolders = !open || this.#admins.length > 0 || roles.size > 0;
     const verdict = hasKey && hasHolders ? this.#compare(key, needed, open) : undefined;
-    if (verdict !== undefined) return isWellKnownKey(key) ? this.#withoutSecret(verdict, key, host) : verdict;
-    if (open) return this.#withoutSecret(this.#anonymous, key, host);
+    if (verdict !== undefined) return isWellKnownKey(key) ? this.#withoutSecret(verdict, key, source) : verdict;
+    if (open) return this.#withoutSecret(this.#anonymous, key, source);
     return hasKey ? unknownKey() : refused("UNAUTHENTICATED", "this request requires an API key in X-API-Key");
   }
 
   /** Lets a verdict about a caller who has shown no secret stand only where none is needed. */
-  #withoutSecret(verdict: Authorisation, key: string | undefined, host: string | undefined): Authorisation {
-    const reason = keylessRefusal(this.#keyless, host);
+  #withoutSecret(verdict: Authorisation, key: string | undefined, source: CallSource | undefined): Authorisation {
+    const reason = keylessRefusal(this.#keyless, source);
     return reason === undefined ? verdict : refused("UNAUTHENTICATED", secretNeeded(key, reason));
   }
 

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
 import { requireMonitoringKey, visibleMetrics } from "../rest/hooks/monitoring-auth.js";
-import { hostHeader } from "../rest/request-context.js";
+import { callSource } from "../rest/request-context.js";
 import type { RestApp, RestOptions } from "../rest/types.js";
 import { nullableInteger, problemResponses } from "../schema/responses.js";
 
@@ -19,7 +19,7 @@ const HEALTH_TAG = { tags: ["health"] };
  * MONITORING_KEYS is set. /livez and /ready never do, because liveness and readiness probes send none.
  */
 export function healthRoutes(app: RestApp, options: RestOptions): void {
-  const { backend, version, monitors } = options;
+  const { backend, version, monitors, proxies } = options;
   const live = Type.Object({ status: Type.String() });
   for (const path of LIVE_PATHS) {
     const summary = "Liveness probe: returns 200 while the process is running";
@@ -66,7 +66,7 @@ export function healthRoutes(app: RestApp, options: RestOptions): void {
   app.get(
     "/health",
     {
-      onRequest: requireMonitoringKey(monitors),
+      onRequest: requireMonitoringKey(monitors, proxies),
       schema: {
         ...HEALTH_TAG,
         operationId: "getHealth",
@@ -98,12 +98,12 @@ export function healthRoutes(app: RestApp, options: RestOptions): void {
   metricsRoute(app, options);
 }
 
-function metricsRoute(app: RestApp, { metrics, monitors, access }: RestOptions): void {
+function metricsRoute(app: RestApp, { metrics, monitors, access, proxies }: RestOptions): void {
   const exposition = { description: "Prometheus text format", type: "string" } as const;
   app.get(
     "/metrics",
     {
-      onRequest: requireMonitoringKey(monitors),
+      onRequest: requireMonitoringKey(monitors, proxies),
       schema: {
         ...HEALTH_TAG,
         operationId: "getMetrics",
@@ -115,7 +115,7 @@ function metricsRoute(app: RestApp, { metrics, monitors, access }: RestOptions):
       },
     },
     async (request, reply) => {
-      const keyless = access.authorise(undefined, "reader", undefined, "entries", hostHeader(request));
+      const keyless = access.authorise(undefined, "reader", undefined, "entries", callSource(request, proxies));
       reply.header("content-type", metrics.contentType);
       return visibleMetrics(await metrics.metrics(), monitors, keyless.ok);
     },

@@ -2,10 +2,11 @@ import type { Metadata, ServerUnaryCall } from "@grpc/grpc-js";
 import { propertiesOf } from "../../lib/properties.js";
 import { type Authorisation, bearerToken, type CallerAccess } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
+import type { CallSource } from "../auth/keyless.js";
 import type { RateLimiter } from "../auth/rate-limit.js";
 import { budgetKey } from "../auth/rate-limit-key.js";
 import type { Role } from "../auth/roles.js";
-import type { TrustedProxies } from "../auth/trusted-proxies.js";
+import { isForwarded, type TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";
 import { checkRestrictions, reservedPrefix, tenantProblem } from "../endpoint/restricted-keys.js";
 import type { Rpc } from "../endpoint/rpc.js";
@@ -34,19 +35,28 @@ export function admit(call: Call, control: AccessControl, needed: Role, bearer?:
 }
 
 export function authoriseCall(call: Call, control: AccessControl, needed: Role, bearer?: Bearer): Authorisation {
-  return control.access.authorise(metadataText(call.metadata, "x-api-key"), needed, bearer);
+  const key = metadataText(call.metadata, "x-api-key");
+  return control.access.authorise(key, needed, bearer, "entries", rpcSource(call, control.proxies));
+}
+
+function rpcSource({ metadata }: Call, proxies: TrustedProxies | undefined): CallSource {
+  const header = (name: string) => {
+    const values = metadata.get(name);
+    return values.length === 0 ? undefined : values.join();
+  };
+  return { isForwarded: isForwarded(header, proxies) };
 }
 
 /** Authorizes a read again, once it has its data. @throws Problem */
 export function confirmCall(
   call: Call,
-  { access }: AccessControl,
+  { access, proxies }: AccessControl,
   needed: Role,
   admitted: Omit<Caller, "requestId">,
   bearer?: Bearer,
 ): void {
   const key = metadataText(call.metadata, "x-api-key");
-  requireStillAdmitted(admitted, access.authorise(key, needed, bearer, "everything"));
+  requireStillAdmitted(admitted, access.authorise(key, needed, bearer, "everything", rpcSource(call, proxies)));
 }
 
 /** Counts one call against the rate limits, and rejects it if it isn't authorized. @throws as `admit` */

@@ -1,6 +1,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { callerKey } from "../auth/caller-key.js";
-import type { TrustedProxies } from "../auth/trusted-proxies.js";
+import type { CallSource } from "../auth/keyless.js";
+import { isForwarded, type TrustedProxies } from "../auth/trusted-proxies.js";
 import type { ProposeOptions } from "../backend.js";
 import type { FinishedRequest } from "../observability/request-metrics.js";
 import { type Caller, toCaller } from "../schema/caller.js";
@@ -20,10 +21,13 @@ export function clientAddress(request: FastifyRequest, proxies: TrustedProxies |
     : proxies.clientAddress(peer, forwardedFor === undefined ? undefined : String(forwardedFor));
 }
 
-/** The Host header as it was sent. `request.host` would follow X-Forwarded-Host, which a web page can set. */
-export function hostHeader({ headers }: Pick<FastifyRequest, "headers">): string {
-  return headers.host ?? "";
+/** @param proxies may be omitted on a plugin's port, which is never behind workers */
+export function callSource({ headers }: Pick<FastifyRequest, "headers">, proxies?: TrustedProxies): CallSource {
+  // `request.host` would follow X-Forwarded-Host, which a web page can set.
+  return { host: headers.host ?? "", isForwarded: isForwarded((name) => headers[name], proxies) };
 }
+
+export { callSource as hostHeader };
 
 /**
  * Reports each finished request, for metrics and logs.

@@ -51,10 +51,10 @@ export class Admission {
     }
   }
 
-  #authorise({ kind, text, host }: Credentials): Authorisation | Promise<Authorisation> {
+  #authorise({ kind, text, source }: Credentials): Authorisation | Promise<Authorisation> {
     const { access } = this.#options;
     if (kind !== "token" || access.tokens === undefined)
-      return access.authorise(text, "drawer", undefined, "entries", host);
+      return access.authorise(text, "drawer", undefined, "entries", source);
     const [token = "", key] = text.split(" ");
     return access.tokens.bearer(token).then((bearer) => access.authorise(key, "drawer", bearer));
   }

@@ -1,6 +1,7 @@
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import type { Authorisation, CallerAccess, KeyLag } from "../../api/auth/api-keys.js";
 import type { Bearer, KnownTokens } from "../../api/auth/jwt.js";
+import type { CallSource } from "../../api/auth/keyless.js";
 import type { Role } from "../../api/auth/roles.js";
 
 /** The key or token that a caller sent. */
@@ -8,8 +9,7 @@ export interface Credentials {
   readonly kind: "none" | "key" | "token";
   /** If a key came with the token, it follows after a space. */
   readonly text: string;
-  /** The Host header of a REST call. */
-  readonly host?: string;
+  readonly source?: CallSource;
 }
 
 const CIPHER = "aes-256-ctr";
@@ -37,10 +37,10 @@ export class SealedCredentials implements CallerAccess {
     _needed: Role,
     bearer?: Bearer,
     _tolerated?: KeyLag,
-    host?: string,
+    source?: CallSource,
   ): Authorisation {
     const sealed = this.#seal(credentialsOf(key ?? "", bearer));
-    return { ok: true, principal: host === undefined ? sealed : `${sealed} ${host}` };
+    return { ok: true, principal: source === undefined ? sealed : `${sealed} ${JSON.stringify(source)}` };
   }
 
   /** The node waits for its keys itself (admission.ts). */
@@ -59,7 +59,7 @@ export class SealedCredentials implements CallerAccess {
   open(principal: string): Credentials {
     const space = principal.indexOf(" ");
     if (space < 0) return this.#unseal(principal);
-    return { ...this.#unseal(principal.slice(0, space)), host: principal.slice(space + 1) };
+    return { ...this.#unseal(principal.slice(0, space)), source: JSON.parse(principal.slice(space + 1)) };
   }
 
   #unseal(text: string): Credentials {

@@ -1,7 +1,7 @@
 import { Agent, type ClientRequest, type IncomingMessage, request as requestOf, type ServerResponse } from "node:http";
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { CallerAccess } from "../../api/auth/api-keys.js";
-import type { TrustedProxies } from "../../api/auth/trusted-proxies.js";
+import { isForwarded, type TrustedProxies } from "../../api/auth/trusted-proxies.js";
 import type { Backend } from "../../api/backend.js";
 import { EVENT_STREAM, retryStream } from "../../api/events/sse.js";
 import { addDrawRoutes } from "../../api/numbers/draw.js";
@@ -102,6 +102,10 @@ function httpProxy(path: string, proxies: TrustedProxies | undefined) {
     }
     // HTTP/1.0 needs no Host header, but the proxied request is HTTP/1.1.
     if (headers.host === undefined) upstream.appendHeader("host", "");
+    // The node must learn that the call has passed a proxy, even if the only header that showed it was dropped above.
+    if (headers["x-forwarded-for"] === undefined && isForwarded((name) => headers[name], proxies)) {
+      upstream.appendHeader("x-forwarded-for", "unknown");
+    }
     upstream.appendHeader("x-forwarded-for", peer);
     // The node enforces the timeouts.
     response.setTimeout(0);

@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import t, { type Test } from "tap";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { LOOPBACK_ONLY } from "../../../src/api/auth/keyless.js";
 import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import { TrustedProxies } from "../../../src/api/auth/trusted-proxies.js";
 import type { RestApp } from "../../../src/api/rest/types.js";
@@ -9,13 +11,14 @@ import { call, startTestServer } from "../harness/rest.js";
 const PROXY = "10.0.0.5";
 const URL = "/api/v1/next/SG";
 const proxies = new TrustedProxies([PROXY]);
+const access = new ApiKeys({ clients: [], admins: [], keyless: { ...LOOPBACK_ONLY, allowAnonymous: true } });
 
 function limiterOf(limit: number): RateLimiter {
   return new RateLimiter({ limit, windowMs: 1000, now: () => 0 });
 }
 
 t.test("callers behind a trusted proxy get their own rate limits and are identified in the log", async (t) => {
-  const { app, log } = await startTestServer(t, { limiter: limiterOf(1), proxies });
+  const { app, log } = await startTestServer(t, { access, limiter: limiterOf(1), proxies });
   const status = async (forwardedFor: string, remoteAddress = PROXY) =>
     (await call(app, { url: URL, remoteAddress, headers: { "x-forwarded-for": forwardedFor } })).status;
   t.equal(await status("203.0.113.1"), 200);
@@ -32,7 +35,7 @@ t.test("callers behind a trusted proxy get their own rate limits and are identif
 });
 
 t.test("X-Forwarded-For is ignored if no proxy is trusted", async (t) => {
-  const { app } = await startTestServer(t, { limiter: limiterOf(1) });
+  const { app } = await startTestServer(t, { access, limiter: limiterOf(1) });
   const answer = (forwardedFor: string) => call(app, { url: URL, headers: { "x-forwarded-for": forwardedFor } });
   t.equal((await answer("203.0.113.1")).status, 200);
   t.equal((await answer("203.0.113.2")).status, 429);
@@ -41,7 +44,7 @@ t.test("X-Forwarded-For is ignored if no proxy is trusted", async (t) => {
 t.test(
   "a page can draw numbers through a trusted proxy even if the proxy's host name differs from the node's",
   async (t) => {
-    const { app } = await startTestServer(t, { proxies });
+    const { app } = await startTestServer(t, { access, proxies });
     const headers = { host: "127.0.0.1:8080", "x-forwarded-host": "folio.example", origin: "http://folio.example" };
     t.equal((await call(app, { url: URL, headers, remoteAddress: PROXY })).status, 200);
     t.equal((await call(app, { url: URL, headers, remoteAddress: "203.0.113.1" })).status, 403);

@@ -10,14 +10,33 @@ const EXPOSED = { host: "0.0.0.0", advertiseAddress: "Folio-0.peers", allowAnony
 const ANONYMOUS = { ...EXPOSED, allowAnonymous: true };
 
 const LOOPBACK = ["localhost", "LOCALHOST:8080", "127.0.0.1:8080", "127.0.0.2", "[::1]", "[::1]:8080"];
-const PRIVATE = ["10.0.0.1", "192.0.2.1:8080", "[fd00::1]:8080", "folio-1:8080", "folio-0.peers:8080", ""];
-const DOMAINS = ["rebound.example:8080", "localhost.example", "127.0.0.1.example", "10.0.0.1.example", "folio."];
+const PRIVATE = [
+  "10.0.0.1",
+  "192.0.2.1:8080",
+  "[fd00::1]:8080",
+  "folio-1:8080",
+  "folio-0.peers:8080",
+  "",
+  "host.docker.internal:8080",
+  "Folio.Localhost",
+];
+const DOMAINS = [
+  "rebound.example:8080",
+  "localhost.example",
+  "127.0.0.1.example",
+  "10.0.0.1.example",
+  "folio.",
+  "folio.internal.example",
+  "folio.notinternal",
+];
 
 t.test(
-  "a call needs no secret only on loopback under a loopback Host, or with ALLOW_ANONYMOUS under no domain",
+  "a call needs no secret only on loopback under a loopback Host, or with ALLOW_ANONYMOUS under no public domain",
   async (t) => {
     const admitted = (settings: typeof EXPOSED) =>
-      [undefined, ...LOOPBACK, ...PRIVATE, ...DOMAINS].filter((host) => keylessRefusal(settings, host) === undefined);
+      [undefined, ...LOOPBACK, ...PRIVATE, ...DOMAINS].filter(
+        (host) => keylessRefusal(settings, host === undefined ? {} : { host }) === undefined,
+      );
     t.strictSame(admitted(LOOPBACK_ONLY), [undefined, ...LOOPBACK]);
     t.strictSame(admitted(EXPOSED), []);
     t.strictSame(admitted(ANONYMOUS), [undefined, ...LOOPBACK, ...PRIVATE]);
@@ -27,7 +46,9 @@ t.test(
 t.test("no domain passes for an address, whatever its first labels and its port are", async (t) => {
   const start = fc.oneof(fc.constantFrom("localhost", "127.0.0.1", "folio-0.peers"), fc.ipV4(), fc.domain());
   const property = fc.property(start, fc.domain(), fc.constantFrom("", ":", ":80", ".:8080"), (first, domain, port) =>
-    [LOOPBACK_ONLY, ANONYMOUS].every((settings) => keylessRefusal(settings, `${first}.${domain}${port}`) !== undefined),
+    [LOOPBACK_ONLY, ANONYMOUS].every(
+      (settings) => keylessRefusal(settings, { host: `${first}.${domain}${port}` }) !== undefined,
+    ),
   );
   holds(t, property);
 });
@@ -40,6 +61,22 @@ t.test("a page that has rebound its domain to this node is rejected, and the mes
       status: 401,
       body: { code: "UNAUTHENTICATED", detail: /Host .* API_KEYS .* ALLOW_ANONYMOUS=true/ },
     });
+  }
+});
+
+t.test("a call with a forwarding header isn't local, unless ALLOW_ANONYMOUS admits other machines", async (t) => {
+  const start = (keyless: typeof EXPOSED) =>
+    startTestServer(t, { access: new ApiKeys({ clients: [], admins: ["admin-demo", "own-admin"], keyless }) });
+  const [local, anonymous] = [await start(LOOPBACK_ONLY), await start(ANONYMOUS)];
+  const url = "/api/v1/next/INV";
+  for (const name of ["forwarded", "via", "x-real-ip", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto"]) {
+    const headers = { host: "127.0.0.1", [name]: "127.0.0.1" };
+    for (const key of [{}, { "x-api-key": "admin-demo" }]) {
+      const rejected = { status: 401, body: { detail: /through a proxy.* API_KEYS .* ALLOW_ANONYMOUS=true/ } };
+      t.match(await call(local.app, { url, headers: { ...headers, ...key } }), rejected, name);
+    }
+    t.equal((await call(local.app, { url, headers: { ...headers, "x-api-key": "own-admin" } })).status, 200, name);
+    t.equal((await call(anonymous.app, { url, headers })).status, 200, name);
   }
 });
 

@@ -52,7 +52,7 @@ t.test("with the page's changes, nginx reaches a node that requires TLS", { skip
   const certs = join(folder, "certs");
   t.has(await folio(["certs", certs, "--hosts", "folio.example"]), { code: 0 });
   const ports = (await freePorts(1, HOST))(1);
-  const settings = { TLS_DIR: join(certs, "node-1"), GRPC_PORT: String(ports.grpc) };
+  const settings = { TLS_DIR: join(certs, "node-1"), GRPC_PORT: String(ports.grpc), ALLOW_ANONYMOUS: "true" };
   const { node, restPort } = await soloNode(join(folder, "data"), 1, "", settings);
   t.teardown(() => node.stop(1000));
   const addresses = { rest: () => `https://${HOST}:${restPort}`, grpc: () => `${HOST}:${ports.grpc}` };
@@ -73,7 +73,9 @@ t.test("with the page's changes, nginx reaches a node that requires TLS", { skip
 });
 
 t.test("Folio behind nginx", { skip: withoutNginx() }, async (t) => {
-  const cluster = await inProcessCluster(t, { env: { ...DEFAULT_CREATION, TRUSTED_PROXIES: HOST } });
+  const cluster = await inProcessCluster(t, {
+    env: { ...DEFAULT_CREATION, TRUSTED_PROXIES: HOST, ALLOW_ANONYMOUS: "true" },
+  });
   await defineSequences(cluster, "INV", "RPC", "CLI", "ROLLING");
   const gateway = await gatewayTo(t, cluster);
   const base = `http://${gateway.rest}/folio`;

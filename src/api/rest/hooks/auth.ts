@@ -8,8 +8,10 @@ import { ROLES, type Role } from "../../auth/roles.js";
 import { checkRestrictions } from "../../endpoint/restricted-keys.js";
 import { requireStillAdmitted } from "../../endpoint/still-admitted.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
-import { clientAddress, hostHeader, readDeadline } from "../request-context.js";
+import { callSource, clientAddress, readDeadline } from "../request-context.js";
 import type { RestApp, RestOptions } from "../types.js";
+
+type AccessControl = Pick<RestOptions, "access" | "proxies">;
 
 /**
  * Adds rate limits and authorization to all routes of this scope. A request counts against the limit before its key is
@@ -19,6 +21,7 @@ export async function controlAccess(
   app: RestApp,
   { access, limiter, proxies, tickets }: Pick<RestOptions, "access" | "limiter" | "proxies" | "tickets">,
 ): Promise<void> {
+  const control = { access, proxies };
   app.decorateRequest("principal", ANONYMOUS);
   app.decorateRequest("earlierPrincipals", undefined);
   app.decorateRequest("isAdministrator", false);
@@ -31,7 +34,8 @@ export async function controlAccess(
   app.decorateRequest("confirmAccess", function (this: FastifyRequest) {
     // The data is no newer than the node's keys, however far both lag behind the cluster.
     const key = presentedKey(this.routeOptions.config, this);
-    requireStillAdmitted(this, access.authorise(key, this.neededRole, this.bearer, "everything", hostHeader(this)));
+    const source = callSource(this, proxies);
+    requireStillAdmitted(this, access.authorise(key, this.neededRole, this.bearer, "everything", source));
   });
   const { tokens } = access;
   const readToken = async (request: FastifyRequest): Promise<void> => {
@@ -41,13 +45,13 @@ export async function controlAccess(
   app.decorateRequest("reauthorize", async function (this: FastifyRequest) {
     await readToken(this);
     const { config } = this.routeOptions;
-    const authorisation = authorise(access, config, this);
+    const authorisation = authorise(control, config, this);
     const problem = authorisation.ok ? restrictionProblem(config, this, authorisation) : authProblem(authorisation);
     if (problem !== undefined) throw problem;
   });
   app.decorateRequest("permissions", function (this: FastifyRequest) {
     for (const role of ROLES.toReversed()) {
-      const found = authorise(access, { access: role, toleratedLag: "everything" }, this);
+      const found = authorise(control, { access: role, toleratedLag: "everything" }, this);
       if (found.ok) return { role, prefixes: [...(found.readablePrefixes ?? [])], sites: [...(found.sites ?? [])] };
     }
     return undefined;
@@ -62,7 +66,7 @@ export async function controlAccess(
     const { config } = route;
     // A route without an access rule would be open to any caller.
     if (config?.access === undefined) throw new Error(`${route.method} ${route.url} has no access rule`);
-    const guard = enforce(access, config);
+    const guard = enforce(control, config);
     const before = [route.preValidation ?? []].flat();
     // Client credentials may come in the body.
     if (config.takesClientCredentials === true) before.push(guard);
@@ -92,9 +96,10 @@ async function openTicket({ query, headers }: FastifyRequest, tickets: RestOptio
   return true;
 }
 
-function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestHookHandler {
+function enforce(control: AccessControl, config: FastifyContextConfig): onRequestHookHandler {
+  const { access } = control;
   return (request, _reply, done) => {
-    const authorisation = authorise(access, config, request);
+    const authorisation = authorise(control, config, request);
     request.neededRole = roleFor(config, request.query);
     // A drawer's GET may draw. Any other only reads, and is authorized again once it has its data.
     const isRead = request.method === "GET" && request.neededRole !== "drawer";
@@ -104,7 +109,7 @@ function enforce(access: CallerAccess, config: FastifyContextConfig): onRequestH
     const startedAt = performance.now();
     access.catchUp(readDeadline(request)?.deadlineMs).then(() => {
       request.waitedMs = performance.now() - startedAt;
-      done(admit(access, request, authorise(access, config, request)));
+      done(admit(access, request, authorise(control, config, request)));
     }, done);
   };
 }
@@ -143,14 +148,18 @@ function restrictionProblem(
   return checkRestrictions(caller, { named, preset: config.defaultPrefix, kind, isChange: config.access !== "reader" });
 }
 
-function authorise(access: CallerAccess, config: FastifyContextConfig, request: FastifyRequest): Authorisation {
+function authorise(
+  { access, proxies }: AccessControl,
+  config: FastifyContextConfig,
+  request: FastifyRequest,
+): Authorisation {
   const needed = roleFor(config, request.query);
   return access.authorise(
     presentedKey(config, request),
     needed,
     request.bearer,
     config.toleratedLag,
-    hostHeader(request),
+    callSource(request, proxies),
   );
 }
 
@@ -208,7 +217,7 @@ function formDecoded(text: string): string {
 
 async function limitRates(
   app: RestApp,
-  { access, limiter, proxies }: Pick<RestOptions, "access" | "proxies"> & { readonly limiter: RateLimiter },
+  { access, limiter, proxies }: AccessControl & { readonly limiter: RateLimiter },
 ): Promise<void> {
   await app.register(rateLimit, {
     max: limiter.options.limit,
@@ -216,7 +225,7 @@ async function limitRates(
     enableDraftSpec: true,
     store: sharedStore(limiter),
     keyGenerator: (request) =>
-      budgetKey(authorise(access, request.routeOptions.config, request), clientAddress(request, proxies)),
+      budgetKey(authorise({ access, proxies }, request.routeOptions.config, request), clientAddress(request, proxies)),
     errorResponseBuilder: (_request, context) =>
       new Problem(
         "RATE_LIMIT_EXCEEDED",

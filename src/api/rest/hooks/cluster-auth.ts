@@ -1,5 +1,6 @@
 import { type ApiKeys, type Authorisation, bearerToken, type KeyLag } from "../../auth/api-keys.js";
 import type { Bearer } from "../../auth/jwt.js";
+import type { CallSource } from "../../auth/keyless.js";
 import type { Role } from "../../auth/roles.js";
 import { tenantProblem } from "../../endpoint/restricted-keys.js";
 import { authProblem, keyLimitProblem, Problem } from "../../schema/problem.js";
@@ -67,8 +68,13 @@ export class ClusterCallers {
   }
 
   /** Judges a caller that `find` doesn't know as the main API does: by a key from the node's settings, or without one. */
-  bySettings(key: string | undefined, needed: Role, host: string, toleratedLag: KeyLag | undefined): Authorisation {
-    return this.#access.authorise(key, needed, undefined, toleratedLag, host);
+  bySettings(
+    key: string | undefined,
+    needed: Role,
+    source: CallSource,
+    toleratedLag: KeyLag | undefined,
+  ): Authorisation {
+    return this.#access.authorise(key, needed, undefined, toleratedLag, source);
   }
 
   async #authorise(key: string | undefined, needed: Role, bearer: Bearer | undefined, options: CheckOptions) {

@@ -1,9 +1,16 @@
 import type { FastifyRequest } from "fastify";
 import { ApiKeys, type KeySettings } from "../../../api/auth/api-keys.js";
-import { DEMO_KEY, isWellKnownKey, keylessRefusal, LOOPBACK_ONLY, secretNeeded } from "../../../api/auth/keyless.js";
+import {
+  type CallSource,
+  DEMO_KEY,
+  isWellKnownKey,
+  keylessRefusal,
+  LOOPBACK_ONLY,
+  secretNeeded,
+} from "../../../api/auth/keyless.js";
 import type { Role } from "../../../api/auth/roles.js";
 import type { CheckOptions, ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
-import { hostHeader } from "../../../api/rest/request-context.js";
+import { callSource } from "../../../api/rest/request-context.js";
 import { Problem } from "../../../api/schema/problem.js";
 
 const ADMIN_KEY_PREFIX = "admin-";
@@ -37,8 +44,8 @@ export class StockAccess {
   }
 
   /** Rejects a caller who can't have sent a secret, unless the node would serve it without a key. @throws Problem */
-  requireSecret(key: string | undefined, host: string): void {
-    const reason = keylessRefusal(this.#keyless, host);
+  requireSecret(key: string | undefined, source: CallSource): void {
+    const reason = keylessRefusal(this.#keyless, source);
     if (reason === undefined) return;
     const isConfigured = [this.#configured, this.#administrators].some((keys) => keys?.authorise(key, "drawer").ok);
     // If the node has client keys, an unknown key is rejected anyway, and ALLOW_ANONYMOUS wouldn't help.
@@ -101,7 +108,7 @@ export async function authenticate(
   const { authorization, "x-api-key": sent } = request.headers;
   const key = typeof sent === "string" ? sent : defaultKey;
   const known = await callers?.find({ authorization, key }, needed, check);
-  if (known === undefined) access.requireSecret(key, hostHeader(request));
+  if (known === undefined) access.requireSecret(key, callSource(request));
   request.keyId = known?.keyId;
   request.isAdministrator = known === undefined ? access.isAdministrator(key) : known.isAdministrator === true;
   // Maps the role that the route needs to the method of StockAccess that checks for it.

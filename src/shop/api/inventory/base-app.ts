@@ -6,7 +6,7 @@ import type { ApiKeys } from "../../../api/auth/api-keys.js";
 import { createPluginApp, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { requireMonitoringKey, visibleMetrics } from "../../../api/rest/hooks/monitoring-auth.js";
-import { hostHeader } from "../../../api/rest/request-context.js";
+import { callSource } from "../../../api/rest/request-context.js";
 import { parseWhenDue } from "../../../api/rest/scheduler.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { rejectBodyFieldsInQuery } from "../../../api/rest/validator.js";
@@ -99,7 +99,7 @@ export function buildMetricsApp(
   setUpListener(app, options ?? {}, DRAIN_MS);
   const onRequest = requireMonitoringKey(monitors);
   app.get("/metrics", { onRequest }, async (request, reply) => {
-    const keyless = options?.callers.bySettings(undefined, "reader", hostHeader(request), "entries");
+    const keyless = options?.callers.bySettings(undefined, "reader", callSource(request), "entries");
     reply.type(registry.contentType);
     return visibleMetrics(await registry.metrics(), monitors, keyless?.ok === true);
   });

@@ -1,9 +1,10 @@
 import { request } from "node:http";
+import { Client, credentials } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { realCluster } from "../../../cluster/harness/real-cluster.js";
 import { fetch, within } from "../../../cluster/harness/wait.js";
 import { mockProvider } from "../../../support/identity-provider.js";
-import { type Call, nodeWithEveryPort } from "./every-call.js";
+import { type Call, type CallHeaders, callRpc, nodeWithEveryPort } from "./every-call.js";
 
 /** The only calls that need no key. Any other route or RPC that a node registers must reject strangers. */
 const OPEN = [
@@ -26,8 +27,11 @@ const OPEN = [
 const PEER_RPCS = /^GRPC_PORT \/folio\.peer\./;
 
 const NO_SECRETS = [undefined, "made-up", "demo", "admin-demo"];
-const LOCAL = "localhost:8080";
-const FOREIGN = "rebound.example:8080";
+const LOCAL = { host: "localhost:8080" };
+const FOREIGN = { host: "rebound.example:8080" };
+/** A web page can set X-Forwarded-Host too, so it must not replace Host. */
+const DISGUISED = { ...FOREIGN, "x-forwarded-host": "localhost" };
+const PROXIED = { ...LOCAL, "x-forwarded-for": "203.0.113.1" };
 const EXPOSED = { HOST: "0.0.0.0" };
 const ANONYMOUS = { ...EXPOSED, ALLOW_ANONYMOUS: "true" };
 const LOGIN = { AUTH_JWT_SECRET: "fedcba9876543210fedcba9876543210", AUTH_CLIENT_SECRET: "own-login" };
@@ -46,22 +50,22 @@ async function start(t: Test, settings: NodeJS.ProcessEnv) {
 async function notRejected(
   calls: readonly Call[],
   keys: readonly (string | undefined)[],
-  host: string,
+  headers: CallHeaders,
   statuses = [401],
 ) {
   const found: string[] = [];
   for (const call of calls) {
-    const answers = await Promise.all(keys.map((key) => call.send(key, host)));
+    const answers = await Promise.all(keys.map((key) => call.send(key, headers)));
     if (answers.some((status) => ![...statuses, 405].includes(status))) found.push(`${call.name}: ${answers}`);
   }
   return found;
 }
 
 /** Lists the calls that reject all of the keys. */
-async function rejected(calls: readonly Call[], keys: readonly (string | undefined)[], host: string) {
+async function rejected(calls: readonly Call[], keys: readonly (string | undefined)[], headers: CallHeaders) {
   const found: string[] = [];
   for (const call of calls) {
-    const answers = await Promise.all(keys.map((key) => call.send(key, host)));
+    const answers = await Promise.all(keys.map((key) => call.send(key, headers)));
     if (answers.every((status) => status === 401 || status === 403)) found.push(`${call.name}: ${answers}`);
   }
   return found;
@@ -74,21 +78,32 @@ function keyless(calls: readonly Call[]): readonly Call[] {
   return calls.filter(({ name }) => names.test(name));
 }
 
-t.test("a node on loopback serves callers without a secret, except under a foreign Host", async (t) => {
-  const { guarded, routes, ports } = await start(t, { TRUSTED_PROXIES: "127.0.0.1" });
-  const guardedPorts = new Set(guarded.map(({ name }) => name.split(" ")[0]));
-  t.same(
-    Object.keys(ports).filter((name) => !guardedPorts.has(name)),
-    ["PEER_PORT", "INVENTORY_METRICS_PORT"],
-  );
-  t.same(await rejected(guarded, NO_SECRETS, LOCAL), []);
-  t.equal(keyless(guarded).length, 7);
-  for (const key of [undefined, "made-up"]) {
-    const sample = keyless(guarded).filter(({ name }) => key === undefined || !name.startsWith("STORE"));
-    t.same(await rejected(sample, [key], LOCAL), []);
-  }
-  t.same(await notRejected(routes, NO_SECRETS, FOREIGN), []);
-});
+t.test(
+  "a node on loopback serves callers without a secret, but not a foreign Host or a proxy",
+  async (t) => {
+    const { guarded, routes, ports } = await start(t, { TRUSTED_PROXIES: "127.0.0.1", AUTO_CREATE: "true" });
+    const guardedPorts = new Set(guarded.map(({ name }) => name.split(" ")[0]));
+    t.same(
+      Object.keys(ports).filter((name) => !guardedPorts.has(name)),
+      ["PEER_PORT", "INVENTORY_METRICS_PORT"],
+    );
+    t.same(await rejected(guarded, NO_SECRETS, LOCAL), []);
+    t.equal(keyless(guarded).length, 7);
+    for (const key of [undefined, "made-up"]) {
+      const sample = keyless(guarded).filter(({ name }) => key === undefined || !name.startsWith("STORE"));
+      t.same(await rejected(sample, [key], LOCAL), []);
+    }
+    t.same(await notRejected(routes, NO_SECRETS, FOREIGN), []);
+    t.same(await notRejected(guarded, NO_SECRETS, PROXIED), []);
+    t.has(await fetch(`http://127.0.0.1:${ports["PORT"]}/api/v1/next/INV?generated_by=ann@example.com`), { status: 200 });
+    for (const port of ["PORT", "INVENTORY_METRICS_PORT"]) {
+      const scrape = async (headers: Record<string, string>) =>
+        (await fetch(`http://127.0.0.1:${ports[port]}/metrics`, { headers })).text();
+      t.match(await scrape({}), 'person="ann@example.com"', port);
+      t.notMatch(await scrape({ via: "1.1 proxy" }), "ann@example.com", port);
+    }
+  },
+);
 
 t.test("a node that other machines can reach rejects callers without a secret, and logs the cures", async (t) => {
   const { guarded, open, ports, log } = await start(t, EXPOSED);
@@ -115,11 +130,11 @@ t.test("beyond loopback, configured well-known keys grant nothing, and real keys
   t.same(await rejected(guarded, OWN_KEYS, FOREIGN), []);
 });
 
-t.test("ALLOW_ANONYMOUS admits callers without a secret, except under a domain name", async (t) => {
+t.test("ALLOW_ANONYMOUS admits callers without a secret, except under a public domain name", async (t) => {
   const { guarded, routes } = await start(t, ANONYMOUS);
-  t.same(await rejected(guarded, ["demo", "admin-demo"], "10.0.0.1:8080"), []);
-  t.same(await rejected(keyless(guarded), [undefined], "folio-1:8080"), []);
-  t.same(await notRejected(routes, NO_SECRETS, FOREIGN), []);
+  t.same(await rejected(guarded, ["demo", "admin-demo"], { host: "10.0.0.1:8080" }), []);
+  t.same(await rejected(keyless(guarded), [undefined], { ...PROXIED, host: "folio-1:8080" }), []);
+  t.same(await notRejected(routes, NO_SECRETS, DISGUISED), []);
 });
 
 t.test("ALLOW_ANONYMOUS never weakens keys that are set", async (t) => {
@@ -141,21 +156,38 @@ t.test("API_KEYS=demo makes a key mandatory on loopback", async (t) => {
   t.same(await rejected(keyless(guarded), ["demo"], LOCAL), []);
 });
 
-t.test("a front process passes Host on, for draws and for the calls that it proxies", async (t) => {
-  const env = { FRONT_PROCESSES: "1", AUTO_CREATE: "true", ADMIN_API_KEYS: "own-admin,admin-demo" };
-  const origin = (await realCluster(t, { nodes: 1, env })).rest(1);
-  const statusOf = (path: string, host: string, key: string | undefined) => {
-    const headers = { host, ...(key !== undefined && { "x-api-key": key }) };
-    const answered = new Promise((resolve, reject) => {
-      request(`${origin}/api/v1${path}`, { headers, agent: false }, (response) => resolve(response.resume().statusCode))
-        .on("error", reject)
-        .end();
-    });
-    return within(`the response to ${path}`, answered);
-  };
+t.test("front processes pass on Host and a proxy's traces, and don't count as a proxy themselves", async (t) => {
+  const env = { FRONT_PROCESSES: "2", AUTO_CREATE: "true", ADMIN_API_KEYS: "own-admin,admin-demo" };
+  const cluster = await realCluster(t, { nodes: 1, env });
+  const client = new Client(cluster.grpc(1), credentials.createInsecure());
+  t.teardown(() => client.close());
+  const route = (path: string): Call => ({
+    name: path,
+    send: (key, sent) => {
+      const options = { headers: { ...sent, ...(key !== undefined && { "x-api-key": key }) }, agent: false };
+      const answered = new Promise<number>((resolve, reject) => {
+        request(`${cluster.rest(1)}/api/v1${path}`, options, (response) => resolve(response.resume().statusCode ?? 0))
+          .on("error", reject)
+          .end();
+      });
+      return within(`the response to ${path}`, answered);
+    },
+  });
+  const rpc = (name: string, message?: Uint8Array): Call => ({
+    name,
+    send: (key, sent) => callRpc(client, `/sequentialid.SequentialIDService/${name}`, key, sent, message),
+  });
+  // Workers serve the first of each pair, and pass the second on. They check a draw's fields before its key.
+  const routes = [route("/next/INV"), route("/cluster")];
+  const calls = [...routes, rpc("GetNext", Buffer.from("\n\x03INV")), rpc("GetStatus")];
   const keys = [...NO_SECRETS, "own-admin"];
-  for (const path of ["/next/INV", "/cluster"]) {
-    t.same(await Promise.all(keys.map((key) => statusOf(path, LOCAL, key))), [200, 200, 200, 200, 200], path);
-    t.same(await Promise.all(keys.map((key) => statusOf(path, FOREIGN, key))), [401, 401, 401, 401, 200], path);
+  const statuses = (call: Call, headers: CallHeaders) => Promise.all(keys.map((key) => call.send(key, headers)));
+  const rejecting = [401, 401, 401, 401, 200];
+  for (const call of routes) t.same(await statuses(call, FOREIGN), rejecting, call.name);
+  for (const call of calls) {
+    t.same(await statuses(call, LOCAL), [200, 200, 200, 200, 200], call.name);
+    for (const name of ["x-forwarded-for", "x-forwarded-host", "forwarded"]) {
+      t.same(await statuses(call, { ...LOCAL, [name]: "127.0.0.1" }), rejecting, `${call.name} with ${name}`);
+    }
   }
 });

@@ -32,8 +32,11 @@ export interface Call {
   /** Such as "USERS_PORT GET /api/v1/users" or "GRPC_PORT /sequentialid.SequentialIDService/GetNext". */
   readonly name: string;
   /** @returns the HTTP status, or its equivalent for gRPC */
-  send(key: string | undefined, host: string): Promise<number>;
+  send(key: string | undefined, headers: CallHeaders): Promise<number>;
 }
+
+/** An RPC has no Host, and sends the others as metadata. */
+export type CallHeaders = { readonly host: string } & Readonly<Record<string, string>>;
 
 /** Starts a node with all its ports, until the test ends. It is only called over loopback. */
 export async function nodeWithEveryPort(t: Test, settings: NodeJS.ProcessEnv) {
@@ -64,11 +67,11 @@ export async function nodeWithEveryPort(t: Test, settings: NodeJS.ProcessEnv) {
     const variable = PORTS.find((name) => ports[name] === String(port));
     return {
       name: `${variable} ${method} ${url}`,
-      send: (key, host) => callRoute({ agent, port, method, url }, key, host),
+      send: (key, headers) => callRoute({ agent, port, method, url }, key, headers),
     };
   });
   const rpcs = found.rpcs.map(
-    (path): Call => ({ name: `GRPC_PORT ${path}`, send: (key) => callRpc(client, path, key) }),
+    (path): Call => ({ name: `GRPC_PORT ${path}`, send: (key, headers) => callRpc(client, path, key, headers) }),
   );
   return { routes, rpcs, ports, log: () => readFileSync(node.logPath, "utf8") };
 }
@@ -105,13 +108,11 @@ interface Route {
 }
 
 /** The body is broken and the query is unknown, so a call that is admitted gets 400 instead of running. */
-function callRoute({ url, ...route }: Route, key: string | undefined, host: string): Promise<number> {
+function callRoute({ url, ...route }: Route, key: string | undefined, sent: CallHeaders): Promise<number> {
   const path = `/${url.replace(/^\//, "").replaceAll(/:\w+|\*/g, "1")}?no_such_field=1`;
   const body = ["POST", "PUT", "PATCH", "DELETE"].includes(route.method) ? "{" : undefined;
   const headers = {
-    host,
-    // A web page can set this header too, so it must not count.
-    "x-forwarded-host": "localhost",
+    ...sent,
     ...(key !== undefined && { "x-api-key": key }),
     ...(body !== undefined && { "content-type": "application/json", "content-length": body.length }),
   };
@@ -129,9 +130,16 @@ const STATUSES: ReadonlyMap<status, number> = new Map([
   [status.UNIMPLEMENTED, 404],
 ]);
 
-/** Sends one empty message. On the wire, every kind of RPC is a stream in both directions. */
-function callRpc(client: Client, path: string, key: string | undefined): Promise<number> {
-  const metadata = new Metadata();
+/** Sends one message, by default an empty one. On the wire, every kind of RPC is a stream in both directions. */
+export function callRpc(
+  client: Client,
+  path: string,
+  key: string | undefined,
+  headers: CallHeaders,
+  message: Uint8Array = Buffer.alloc(0),
+): Promise<number> {
+  const { host: _host, ...others } = headers;
+  const metadata = Metadata.fromHttp2Headers(others);
   if (key !== undefined) metadata.set("x-api-key", key);
   const same = (bytes: Buffer) => bytes;
   const stream = client.makeBidiStreamRequest(path, same, same, metadata);
@@ -141,6 +149,6 @@ function callRpc(client: Client, path: string, key: string | undefined): Promise
     // The status says the same.
     stream.on("error", () => undefined);
   });
-  stream.end(Buffer.alloc(0));
+  stream.end(Buffer.from(message));
   return within(`the response to ${path}`, answered).finally(() => stream.cancel());
 }
