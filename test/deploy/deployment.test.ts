@@ -5,6 +5,7 @@ import t from "tap";
 import { parse } from "yaml";
 import { backupCommand } from "../../src/cli/backup/backup.js";
 import { inventoryPorts, localPorts, storePorts } from "../../src/cli/launcher/ports.js";
+import { adaptToContainer } from "../../src/cli/serve/container-env.js";
 import { loadConfig, variableNames } from "../../src/config/config.js";
 import { peerHost, requirePeerTls } from "../../src/config/peer-port.js";
 import { readSequencesFile } from "../../src/node/bootstrap/sequences-file.js";
@@ -281,6 +282,20 @@ t.test("every node accepts all the settings in .env.example", async (t) => {
     );
     t.match(config, { timeZone: "Europe/Berlin", autoCreate: false, apiKeys: [{ name: "erp" }] }, name);
   }
+});
+
+t.test("Compose and the manifests default to the container's time zone, and the image alone has none", async (t) => {
+  const zones = (dotEnv: NodeJS.ProcessEnv) =>
+    startedBy(compose(dotEnv), "five").map(([, node]) => environmentOf(node, dotEnv)["TIME_ZONE"]);
+  for (const dotEnv of [{}, { TIME_ZONE: "" }]) t.same(zones(dotEnv), Array(5).fill("local"));
+  for (const name of ["TIME_ZONE", "FOLIO_TIME_ZONE"]) t.same(zones({ [name]: "UTC" }), Array(5).fill("UTC"), name);
+  const zoneIn = (variables: NodeJS.ProcessEnv) => {
+    const env: NodeJS.ProcessEnv = { ...imageEnvironment(), ...variables };
+    adaptToContainer(env);
+    return env["TIME_ZONE"];
+  };
+  t.match(read("cluster/kubernetes/folio.yaml"), "name: FOLIO_STATEFULSET");
+  t.same([zoneIn({ FOLIO_STATEFULSET: "default/folio" }), zoneIn({})], ["local", undefined]);
 });
 
 t.test("changing a Compose-only variable in .env doesn't reconfigure or restart any node", async (t) => {

@@ -13,6 +13,8 @@ const PER_CONTAINER =
 /** Adapts the environment of a process in Folio's image, in place. */
 export function adaptToContainer(env: NodeJS.ProcessEnv): void {
   removePrefixes(env);
+  // The Compose file and the manifests can't name this default: they also start the last release, which rejects it.
+  if (env["FOLIO_COMPOSE"] || env["FOLIO_STATEFULSET"]) env["TIME_ZONE"] ||= "local";
   try {
     Object.assign(env, connectionDefaults(nodeEnvironment(env)));
   } catch (error) {
