@@ -10,4 +10,8 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: folio }
   endpoints:
-    - { port: http, path: /metrics, interval: 15s }
+    - port: http
+      path: /metrics
+      interval: 15s
+      # If the nodes' MONITORING_KEYS is one key without a name, this line sends it:
+      # authorization: { credentials: { name: folio, key: MONITORING_KEYS } }

@@ -17,6 +17,8 @@ storageClass: ""
 # USERS_PORT, ORDERS_PORT, AUDIT_LOGS_PORT and INVENTORY_PORT also become ports of the service.
 settings:
   LOG_LEVEL: info
+  # A new cluster needs the time zone in which it dates its numbers.
+  # TIME_ZONE: Europe/Berlin
   # Instead of `tls`, if your network enforces the chart's NetworkPolicy. Any pod that reaches the peer port can join the cluster.
   # ALLOW_PLAIN_PEERS: true
   # Lets any client draw while the cluster has no client keys.
@@ -80,3 +82,6 @@ numberRows:
 host: ""
 # true: a ServiceMonitor, and a PodMonitor for numberRows, for the Prometheus operator.
 monitoring: false
+# A secret whose MONITORING_KEYS is one key without a name. It replaces the nodes' monitoring keys, and the ServiceMonitor
+# sends it. "": the ServiceMonitor sends no key.
+monitoringKeySecret: ""

@@ -55,6 +55,40 @@ t.test("the chart only renders a peer port without TLS if the settings allow tha
   t.match(read(manifests, "folio.yaml"), /^# ALLOW_PLAIN_PEERS is set.*^ {2}ALLOW_PLAIN_PEERS: "true"$/ms);
 });
 
+t.test("only the installation of a new cluster needs a time zone", { skip }, async (t) => {
+  // Helm's `lookup` finds nothing without a Kubernetes cluster, so patch its result into a copy of the chart.
+  const withVolumes = (names: readonly string[], isInstall = true) => {
+    const chart = temporaryFolder(t);
+    cpSync(CHART, chart, { recursive: true });
+    const list = JSON.stringify({ items: names.map((name) => ({ metadata: { name } })) });
+    const nodes = read(chart, "templates/nodes.yaml")
+      .replace('lookup "v1" "PersistentVolumeClaim" .Release.Namespace ""', `fromJson ${JSON.stringify(list)}`)
+      .replace(".Release.IsInstall", String(isInstall));
+    writeFileSync(join(chart, "templates/nodes.yaml"), nodes);
+    return (values: object) => () => render(values, "folio", chart);
+  };
+  const install = withVolumes(["data-other-1"]);
+  for (const TIME_ZONE of [null, ""]) t.throws(install({ settings: { TIME_ZONE } }), /settings.TIME_ZONE is missing/);
+  t.doesNotThrow(install({ settings: { TIME_ZONE: "UTC" } }));
+  t.doesNotThrow(install({ restore: { safetyDistance: 1 } }), "a backup has its own zone");
+  t.doesNotThrow(install({ restore: { preview: true } }), "so has its preview");
+  t.doesNotThrow(withVolumes(["data-folio-2"])({}), "a reinstall keeps the cluster");
+  t.doesNotThrow(withVolumes([], false)({}), "an upgrade needs none");
+});
+
+t.test("the ServiceMonitor sends the monitoring key that the nodes get, and none by default", { skip }, async (t) => {
+  const values = { monitoring: true, learners: 1 };
+  t.notMatch(JSON.stringify(render(values)), /MONITORING_KEYS|authorization/);
+  const resources = render({ ...values, monitoringKeySecret: "watch", settings: { TLS_DIR: "/tls" } });
+  const credentials = { name: "watch", key: "MONITORING_KEYS" };
+  const endpoints = [{ port: "http", scheme: "https", authorization: { credentials } }];
+  t.has(byName(resources)["ServiceMonitor folio"], { spec: { endpoints } });
+  t.same(
+    podsOf(resources).map(({ pod }) => pod.spec.containers[0]?.env.find(({ name }) => name === credentials.key)),
+    Array(2).fill({ name: credentials.key, valueFrom: { secretKeyRef: credentials } }),
+  );
+});
+
 t.test("the chart renders with a wildcard host and with a restore from one file", { skip }, async (t) => {
   const restore = { safetyDistance: 1_000_000, file: "one.backup" };
   const found = byName(render({ host: "*.example.com", restore }));
@@ -276,7 +310,8 @@ t.test("before a sync, the hook removes the voters that are about to go, and no 
   const [three, five] = [3, 5].map((replicas) => byName(render({ replicas })));
   const run = (before: Rendered, next: Rendered, voters: number, cluster = {}) =>
     runHook(t, before, next, { VOTERS: `${voters}`, STATUS: JSON.stringify(cluster, undefined, 2) });
-  t.match(run(undefined, three, 0), /^0 This is the first sync/);
+  t.match(run(undefined, three, 0), /^1 settings.TIME_ZONE is missing/, "only the first sync needs a time zone");
+  t.match(run(undefined, byName(render({ settings: { TIME_ZONE: "UTC" } })), 0), /^0 This is the first sync/);
   t.equal(run(five, three, 5), "0 resize 3");
   t.equal(run(three, five, 3), "0 resize 3", "it doesn't wait for pods that the sync has yet to start");
   t.equal(run(five, five, 3), "0 resize 5", "voters that are still joining stay");

@@ -44,6 +44,10 @@
 {{- if eq (get (include "folio.settings" (index . 0) | fromYaml) (index . 1)) "true" }}true{{ end }}
 {{- end }}
 
+{{- define "folio.missingZone" -}}
+settings.TIME_ZONE is missing; expected the time zone in which a new cluster dates its numbers, such as Europe/Berlin or UTC
+{{- end }}
+
 {{- define "folio.pod" -}}
 {{- $userId := .Values.userId | default 1000 -}}
 securityContext:
@@ -134,6 +138,10 @@ env:
   # Required, so that a missing secret is noticed. With "", clients need keys from `folio keys create`, or ALLOW_ANONYMOUS.
   - name: API_KEYS
     valueFrom: { secretKeyRef: { name: {{ .Release.Name }}, key: API_KEYS } }
+{{- with .Values.monitoringKeySecret }}
+  - name: MONITORING_KEYS
+    valueFrom: { secretKeyRef: { name: {{ quote . }}, key: MONITORING_KEYS } }
+{{- end }}
 {{- if .Values.tls }}
   - { name: PEER_TLS_DIR, value: /tls }
 {{- end }}

@@ -59,6 +59,9 @@ spec:
             - |
               {{- if $isSync }}
               # PEERS comes from the last sync's ConfigMap, and lists the pods that it started.
+              {{- if not $.Values.settings.TIME_ZONE }}
+              if [ -z "${PEERS+set}" ]; then echo '{{ include "folio.missingZone" $ }}' && exit 1; fi
+              {{- end }}
               if [ -z "${PEERS+set}" ]; then echo 'This is the first sync, so there are no voters to check.' && exit; fi
               pods=$(echo "$PEERS" | tr , '\n' | wc -l)
               {{- else if eq $task "upgrade" }}

@@ -18,6 +18,15 @@
 {{- if not .Values.tls }}{{ fail (printf "tls is false, so %s. Set tls=true, or %s" $risk $permit) }}{{ end }}
 {{- if include "folio.isOn" (list . "TLS_OPTIONAL") }}{{ fail (printf "settings.TLS_OPTIONAL is true, so %s. Remove that setting, or %s" $risk $permit) }}{{ end }}
 {{- end }}
+{{- /* Only a new cluster needs a time zone. Argo CD renders every sync as an installation, but without `lookup`, so members.yaml checks its first sync. */}}
+{{- if and .Release.IsInstall (not .Values.settings.TIME_ZONE) (not (include "folio.restore" . | fromJson)) (not (.Values.restore | default dict).preview) }}
+{{- $claims := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}
+{{- $isNew := not (empty $claims) }}
+{{- range $claims.items }}
+{{- if regexMatch (printf "^data-%s-[0-9]$" $.Release.Name) .metadata.name }}{{ $isNew = false }}{{ end }}
+{{- end }}
+{{- if $isNew }}{{ fail (include "folio.missingZone" .) }}{{ end }}
+{{- end }}
 {{- /* Kubernetes can't change the size in a StatefulSet, and its own error doesn't say what to do. */}}
 {{- range dig "spec" "volumeClaimTemplates" list (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) }}
 {{- $size := .spec.resources.requests.storage }}
