@@ -311,7 +311,7 @@ t.test("a cluster of the last release, without client keys or TLS, upgrades unde
   });
 });
 
-t.test("one container needs only keys, and keeps its peer port to itself", { skip }, async (t) => {
+t.test("one container needs only keys and a time zone, and keeps its peer port to itself", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   const single = new PageCommands("One container");
   // The user may have a container or a volume with the page's name.
@@ -320,14 +320,14 @@ t.test("one container needs only keys, and keeps its peer port to itself", { ski
   const run = single
     .find(/^docker run/)
     .replaceAll(/(?<=--name |-v )folio/g, name)
-    .replace("=CLIENT_KEY", `=${CLIENT_KEY}`)
-    .replace("=KEY", `=${ADMIN_KEY}`);
+    .replace("=ZONE", "=Asia/Tokyo");
   await terminal.type(single.find(/^docker build/));
   try {
     await terminal.type(run);
     await eventually("the node is ready", () => serves(rest(1)));
     await terminal.type(`docker exec ${name} folio config set SG --template '{PREFIX}{SEQ:4}'`);
-    t.equal(await draw(1), 1);
+    const key = await terminal.type(single.find(/printenv/).replace(" folio ", ` ${name} `));
+    t.equal(await draw(1, "SG", key), 1);
     t.match(await draw(1, "SG", ""), "node 1: 401");
     // The table is in hexadecimal: 127.0.0.1:7070.
     t.same((await terminal.read(`docker exec ${name} cat /proc/net/tcp`)).match(/\w+:1B9E(?= 0+:0000 0A)/g), [

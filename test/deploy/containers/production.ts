@@ -15,7 +15,6 @@ import { useStandIns } from "./stand-ins.js";
 // Starts the production setup of docs/operations/containers.md, and takes it through a restore drill and two disasters
 // while the applications keep running.
 
-const CLIENT_KEY = "CLIENT_SECRET";
 const SEQUENCES = 'sequences:\n  INV: { format_template: "INV{SEQ:6}", document_required: true }\n';
 /** Long, because tests share the machine. */
 const TIMEOUTS = "ELECTION_TIMEOUT_MS=2000\nHEARTBEAT_MS=200\n";
@@ -29,6 +28,7 @@ interface Setup {
   readonly terminal: Terminal;
   /** The authority of the nodes' certificates. */
   readonly ca: string;
+  readonly apiKey: string;
   readonly applications: Applications;
   readonly numberRows: Awaited<ReturnType<typeof startNumberRows>>;
 }
@@ -37,6 +37,8 @@ export async function surviveDisasters(t: Test, page: PageCommands): Promise<voi
   const folder = clonedFolder(t, TIMEOUTS);
   const terminal = new Terminal(t, folder);
   const archive = join(folder, "archive");
+  for (const keys of [/"ADMIN_API_KEYS=/, /"API_KEYS=/, /"MONITORING_KEYS=/]) await terminal.type(page.find(keys));
+  const apiKey = await terminal.read("sed -n 's/^API_KEYS=erp: //p' .env");
   appendFileSync(join(folder, ".env"), productionSettings().replace("/mnt/backups/folio", archive));
   writeFileSync(join(folder, "sequences.yaml"), SEQUENCES);
   mkdirSync(archive);
@@ -52,10 +54,10 @@ export async function surviveDisasters(t: Test, page: PageCommands): Promise<voi
     const ca = readFileSync(join(folder, "certs/ca.crt"), "utf8");
     const proxy = { rest: [`https://127.0.0.1:${PORTS.rest}`], grpc: [`localhost:${PORTS.grpc}`] };
     const database = await postgres(t);
-    const applications = await Applications.start(t, { ...proxy, ca, apiKey: CLIENT_KEY, deadlineMs: 8000 }, database);
-    const numberRows = await startNumberRows(t, folder, database, CLIENT_KEY);
+    const applications = await Applications.start(t, { ...proxy, ca, apiKey, deadlineMs: 8000 }, database);
+    const numberRows = await startNumberRows(t, folder, database, apiKey);
     for (const step of [serve, refuseBrokenProxy, drill, loseTwoVolumes, loseAllVolumes, growToFive]) {
-      await step({ t, page, folder, terminal, ca, applications, numberRows });
+      await step({ t, page, folder, terminal, ca, apiKey, applications, numberRows });
       noteVolumes();
     }
     await numberRows.stop();
@@ -64,8 +66,8 @@ export async function surviveDisasters(t: Test, page: PageCommands): Promise<voi
 }
 
 /** @returns the body of a node's response, or the error as text */
-function get({ ca }: Setup, id: number, path: string): Promise<string> {
-  const request = { headers: { "x-api-key": CLIENT_KEY }, signal: AbortSignal.timeout(WAIT_MS) };
+function get({ ca, apiKey }: Setup, id: number, path: string): Promise<string> {
+  const request = { headers: { "x-api-key": apiKey }, signal: AbortSignal.timeout(WAIT_MS) };
   return trustedFetch(ca)(new URL(`https://127.0.0.1:${localPorts(id).rest}${path}`), request)
     .then((response) => response.text())
     .catch(String);

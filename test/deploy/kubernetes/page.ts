@@ -9,7 +9,7 @@ import { root } from "../../docs/page.js";
 import { Applications } from "../../long/cluster/disaster/applications.js";
 import { appendLog } from "../../runner/node-logs.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
-import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
+import { eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { sync } from "./argo-cd.js";
 import { Tunnels } from "./tunnels.js";
 
@@ -19,7 +19,8 @@ import { Tunnels } from "./tunnels.js";
 const page = new PageCommands("Kubernetes");
 const IMAGE = process.env["FOLIO_TEST_IMAGE"] ?? "folio:local";
 const [S3_KEY, S3_SECRET, S3_URL] = ["an-s3-key", "an-s3-secret", "http://s3:8333"];
-const PLACEHOLDERS: Readonly<Record<string, string>> = { KEY: ADMIN_KEY, CLIENT_KEY, IMAGE, S3_KEY, S3_SECRET, S3_URL };
+const ZONE = "UTC";
+const PLACEHOLDERS: Readonly<Record<string, string>> = { ZONE, IMAGE, S3_KEY, S3_SECRET, S3_URL };
 const THREE = [1, 2, 3];
 const SERVICE = ["folio"];
 const FIRST_PODS = THREE.map((id) => `folio-${id}.folio-peers`);
@@ -71,6 +72,10 @@ class Release {
     return this.terminal.type(`${line} ${options}`.trim());
   }
 
+  clientKey(): Promise<string> {
+    return this.terminal.read(page.find(/get secret/));
+  }
+
   async members() {
     return parseMembers(await this.terminal.read(`${page.find(/folio members$/)} 2>/dev/null`));
   }
@@ -107,7 +112,8 @@ class Release {
   async startLoad(hosts: readonly string[]): Promise<void> {
     const source = readFileSync(fileURLToPath(new URL("load.js", import.meta.url)), "utf8");
     const command = ["node", "--input-type=module", "--eval", source, ...hosts];
-    const container = { name: "load", image: IMAGE, command, env: [{ name: "API_KEY", value: CLIENT_KEY }] };
+    const env = [{ name: "API_KEY", value: await this.clientKey() }];
+    const container = { name: "load", image: IMAGE, command, env };
     const spec = { restartPolicy: "Never", terminationGracePeriodSeconds: 1, containers: [container] };
     const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "load", labels: { app: "load" } }, spec };
     await this.terminal.read("kubectl create -f -", JSON.stringify(pod));
@@ -157,6 +163,8 @@ async function install(release: Release): Promise<void> {
   await terminal.type(
     `kubectl apply --dry-run=server ${manifests.map((name) => `-f cluster/kubernetes/${name}.yaml`).join(" ")}`,
   );
+  const withoutZone = await terminal.attempt(`helm install folio cluster/kubernetes/chart ${PLAIN_PEERS}`);
+  release.t.match(withoutZone, { code: 1, output: "settings.TIME_ZONE is missing" });
   // Without TLS, which a later step must then turn on.
   const notes = await release.type(/image=IMAGE/, `${VALUES} ${PLAIN_PEERS} --set tls=false,learners=1`);
   release.t.match(notes, /has no backup.*backups.to=/s);
@@ -256,8 +264,9 @@ async function loseMajority(release: Release): Promise<void> {
   t.equal(advice, documented);
   const lostAt = (await release.draws()).length;
   const survivor = await release.podIds([3]);
+  const key = await release.clientKey();
   for (const command of [/numberRows.replicas=0/, /patch secret/]) await release.type(command);
-  await terminal.read(`kubectl patch secret folio -p "stringData: {API_KEYS: ${CLIENT_KEY}}"`);
+  await terminal.read(`kubectl patch secret folio -p "stringData: {API_KEYS: '${key}'}"`);
   t.equal(await release.podIds([3]), survivor, "these work without a majority, and don't restart the survivor");
   t.match(await terminal.type(advice, "yes\n"), /What may be lost.*only the data of folio-3.*is recovered/s);
   t.notMatch(await terminal.read("kubectl get pods,configmaps -o name"), "recovery", "it leaves nothing behind");
@@ -273,16 +282,18 @@ const RESTORE = /^helm install .*restore=/;
 const REINSTALL = "helm install folio cluster/kubernetes/chart -f values.yaml";
 
 /** Starts callers of the service, and the chart's `number-rows` on a database of this machine. */
-async function startApplications({ t, terminal, namespace }: Release) {
+async function startApplications(release: Release) {
+  const { t, terminal, namespace } = release;
+  const apiKey = await release.clientKey();
   const database = await postgres(t);
   const tunnels = new Tunnels(t, namespace);
   const [rest, grpc] = [await tunnels.toService(8080), await tunnels.toService(9090)];
-  const endpoints = { rest: [rest], grpc: [grpc], apiKey: CLIENT_KEY, deadlineMs: 15_000 };
+  const endpoints = { rest: [rest], grpc: [grpc], apiKey, deadlineMs: 15_000 };
   const applications = await Applications.start(t, endpoints, database);
   tunnels.toSocket(5432, join(database.host, `.s.PGSQL.${database.port}`));
   await terminal.read("kubectl expose pod load --name database --port 5432");
   const url = `postgres://${database.user}@database/${database.database}?sslmode=disable`;
-  const variables = `--from-literal 'DATABASE_URL=${url}' --from-literal FOLIO_API_KEY=${CLIENT_KEY}`;
+  const variables = `--from-literal 'DATABASE_URL=${url}' --from-literal FOLIO_API_KEY=${apiKey}`;
   await terminal.read(`kubectl create secret generic folio-number-rows ${variables}`);
   await terminal.type("helm upgrade folio cluster/kubernetes/chart --reuse-values --set numberRows.table=invoices");
   await applications.allGoOn();
@@ -400,10 +411,11 @@ async function restoreFromArchive(release: Release): Promise<void> {
 async function syncRendered(release: Release): Promise<void> {
   const { t, terminal } = release;
   const values = `${VALUES} ${PLAIN_PEERS} --set image=${IMAGE},minReadySeconds=0,userId=1000650000,storageClass=$(${DEFAULT_CLASS})`;
-  const withRestore = `${values} --set restore.safetyDistance=1000`;
+  const withZone = `${values} --set settings.TIME_ZONE=${ZONE}`;
+  const withRestore = `${withZone} --set restore.safetyDistance=1000`;
   const volumes = () => terminal.read("kubectl get pvc -o 'jsonpath={.items[*].metadata.uid}'");
   await release.type(/secret generic folio /);
-  t.match(await sync(terminal, values), "first sync");
+  t.match(await sync(terminal, withZone), "first sync");
   await release.hasVoters(THREE);
   await release.startLoad(SERVICE);
   const [volumesBefore, podsBefore] = [await volumes(), await release.podIds(THREE)];

@@ -52,7 +52,7 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "README.md", line: /^docker compose /, test: "test/docs/contents.test.ts", word: "PageCommands" },
   {
     page: "docs/operations/containers.md",
-    line: /^(docker |cluster\/compose.sh |echo FOLIO_)/,
+    line: /^(docker |cluster\/compose.sh |echo )/,
     test: "test/deploy/containers/page.ts",
     word: "page.unused",
   },
