@@ -7,7 +7,7 @@ import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { describeExit, NodeProcess } from "../../src/cli/launcher/node-process.js";
 import { commandOfVersion, hasCommit, LAST_RELEASE } from "../cluster/harness/earlier-version.js";
 import { exitOf, fetch, serves, until, WAIT_MS } from "../cluster/harness/wait.js";
-import { root } from "./container-files.js";
+import { read, root } from "./container-files.js";
 import { byName, render } from "./kubernetes/render.js";
 import { ADMIN_KEY, CLIENT_KEY } from "./terminal.js";
 
@@ -34,7 +34,8 @@ function composeVariables(t: Test): Map<number, Variables> {
 }
 
 function chartVariables(replicas: number): Map<number, Variables> {
-  const found = byName(render({ replicas, learners: 1, backups: { to: "s3://bucket/folio" } }));
+  const sequences = read("cluster/sequences.yaml");
+  const found = byName(render({ replicas, sequences, learners: 1, backups: { to: "s3://bucket/folio" } }));
   const variables = (workload: string): Variables => {
     const own = found[workload]?.spec?.template?.spec.containers[0]?.env ?? [];
     return {
