@@ -90,8 +90,9 @@ export function toRequest(command: Command, books: Books, allowsOverlap: boolean
       const condition = expectedVersion === 0 ? { "if-none-match": "*" } : { "if-match": `"${expectedVersion}"` };
       const fields = {
         ...Object.fromEntries(settings),
-        // Unlike a command, a request that creates a per-tenant definition would require tenants by default.
-        ...(change.perTenant && !books.sequence(prefix) && { tenant_required: change.tenantRequired ?? false }),
+        // Unlike a command, a request that turns on `per_tenant` would require tenants by default.
+        ...(change.perTenant &&
+          !books.sequence(prefix)?.settings.perTenant && { tenant_required: change.tenantRequired ?? false }),
         ranges: change.ranges?.map(publicRange),
         allow_overlap: allowsOverlap,
       };
