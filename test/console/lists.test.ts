@@ -53,8 +53,7 @@ t.test("the console blocks a wrong check digit, and asks before it takes email a
   await define("CK", "CK-{SEQ:4}{CHECK:luhn}");
   const { write } = await prepareImport(request(url, "CK", "Number\nCK-00018\nCK-00026\nCK-00035"));
   await t.rejects(write({ reason: "old" }), /Correct the near misses first/);
-  await t.rejects(prepareImport(request(url, "CK", "Number,Reference\nCK-00018,ann@example.com")), {
-    question: { text: /email addresses in Reference/ },
-  });
+  const addresses = prepareImport(request(url, "CK", "Number,Reference\nCK-00018,ann@example.com"));
+  t.match(await addresses.catch((error: unknown) => error), { question: { text: /email addresses in Reference/ } });
   t.same(await imported("CK"), []);
 });
