@@ -21,6 +21,7 @@ async function openConsole(t: Test): Promise<Page> {
     HOST,
     ADMIN_API_KEYS: ADMIN_KEY,
     AUTO_CREATE: true,
+    TIME_ZONE: "UTC",
     ORDERS_ENABLED: true,
     DEMO_ENABLED: true,
   };

@@ -26,3 +26,19 @@ t.test(
     t.same(await exited, [0, null]);
   },
 );
+
+t.test("a new cluster takes the machine's time zone, and prints it", async (t) => {
+  const offset = String(await freeOffset());
+  const parameters = ["cluster", "--data-dir", join(t.testdir(), "cluster"), "--port-offset", offset];
+  const child = spawn(process.execPath, [cliEntry, ...parameters], { env: { ...process.env, TZ: "Asia/Tokyo" } });
+  const exited = once(child, "exit");
+  t.teardown(() => child.kill("SIGTERM"));
+  let output = "";
+  child.stdout.on("data", (chunk) => {
+    output += chunk;
+  });
+  await until(() => /Time zone .*\n/.test(output) || child.exitCode !== null);
+  t.match(output, /Time zone +Asia\/Tokyo\n/);
+  child.kill("SIGTERM");
+  await exited;
+});
