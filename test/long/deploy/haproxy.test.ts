@@ -6,6 +6,8 @@ import t, { type Test } from "tap";
 import { isInstalled } from "../../../bench/lib/child.js";
 import { ServerProcess } from "../../../bench/systems/server-process.js";
 import { freePorts } from "../../../cluster/free-ports.js";
+import { ApiKeys } from "../../../src/api/auth/api-keys.js";
+import { LOOPBACK_ONLY } from "../../../src/api/auth/keyless.js";
 import { TrustedProxies } from "../../../src/api/auth/trusted-proxies.js";
 import { GetNextRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
 import { responseOf, startTestServer as startGrpc } from "../../api/harness/grpc.js";
@@ -44,7 +46,8 @@ async function haproxy(t: Test, node: { readonly rest: string; readonly grpc: nu
 }
 
 t.test("behind HAProxy, a node sees each caller's address, and no caller can name another", { skip }, async (t) => {
-  const options = { proxies: new TrustedProxies([PROXY]), logRequests: true };
+  const access = new ApiKeys({ clients: [], admins: [], keyless: { ...LOOPBACK_ONLY, allowAnonymous: true } });
+  const options = { access, proxies: new TrustedProxies([PROXY]), logRequests: true };
   const [rest, grpc] = [await startRest(t, options), await startGrpc(t, options)];
   const { port } = new URL(await rest.app.listen({ host: "127.0.0.1", port: 0 }));
   const proxy = await haproxy(t, { rest: port, grpc: grpc.port });
