@@ -4,7 +4,7 @@ import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { dayOrTime, isRelative, noteZone, resolveDates } from "../../cli/base/dates.js";
 import { defineCommand, type OptionsOf } from "../../cli/base/define-command.js";
 import { count, counter, pageLimit } from "../../cli/base/option-values.js";
-import { isInteractive, requireYes } from "../../cli/base/prompt.js";
+import { requireConsent } from "../../cli/base/prompt.js";
 import { writeWarnings } from "../../cli/base/typed-counters.js";
 import { LISTING, remoteWrite } from "../../cli/effects.js";
 import type { ExitCodes } from "../../cli/exit-codes.js";
@@ -48,7 +48,7 @@ export function stockChangeCommands() {
       "the count includes sold items that haven't shipped yet (this is the default once any order has shipped)",
     )
     .option("--no-subtract-unshipped", "the count excludes sold items")
-    .option("-y, --yes", "skip the confirmation prompt if stores have shares of the product");
+    .option("-y, --yes", "confirm that the count leaves out the stores' shares; a script needs this if there are any");
   const move = changeCommand("move", "move stock between stores", {
     ...STOCK_CHANGE_CODES,
     3: "no such product or store, or the node doesn't serve the shop",
@@ -67,7 +67,7 @@ export function stockChangeCommands() {
     ),
     withStockServer(counted, ["folio stock count SKU-001 17 --reason 'yearly count'"]).action(
       async (id, pieces, options) => {
-        if (!options.yes && isInteractive()) await confirmShares(id, pieces, options);
+        if (!options.yes) await confirmShares(id, pieces, options);
         await change({ product_id: id, counted: pieces, subtract_unshipped: options.subtractUnshipped }, options);
       },
     ),
@@ -110,8 +110,11 @@ async function confirmShares(id: string, counted: number, options: ChangeOptions
   const product = await unless(["NOT_FOUND"], connectToStock(options).call(call));
   const setAside = Number(propertiesOf(propertiesOf(product)["data"])["set_aside"] ?? 0);
   if (setAside === 0) return;
-  const question = `For ${escapeInvisible(id)}, ${sharesOnTop(counted, setAside)}.\nDoes your count leave the shares out?`;
-  await requireYes(question, "nothing was changed: count again without the stores' shares");
+  writeWarnings([`for ${escapeInvisible(id)}, ${sharesOnTop(counted, setAside)}`]);
+  await requireConsent(
+    "Does your count leave the shares out?",
+    "nothing was changed: count again without the stores' shares",
+  );
 }
 
 async function change(wanted: object, options: ChangeOptions, force?: true): Promise<void> {

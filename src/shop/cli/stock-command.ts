@@ -6,6 +6,7 @@ import type { ConnectionOptions } from "../../cli/base/connection.js";
 import { defineCommand, type OptionsOf } from "../../cli/base/define-command.js";
 import { asCommandFailure } from "../../cli/base/file-errors.js";
 import { counter } from "../../cli/base/option-values.js";
+import { requireConsent } from "../../cli/base/prompt.js";
 import { checkFirst, LISTING, LOCAL_WRITE } from "../../cli/effects.js";
 import { CONNECTED_CODES, FILE_EXISTS, NO_SHOP, PARTLY_DONE, READ_CODES, WRITE_CODES } from "../../cli/exit-codes.js";
 import { warn, withFileName } from "../../cli/import/list-options.js";
@@ -92,11 +93,17 @@ async function readStockFile(path: string, options: ListOptions, skipBadRows: bo
     const list = await parseStockFile(await readListFile(path), options);
     // Notes go to standard error, because scripts read the counts from the first line of the output.
     warn([...list.notes, ...list.warnings]);
-    const error = badRowsError(list, skipBadRows, "pass --skip-bad-rows");
-    if (error === undefined) return list;
-    printFaults(list.faults);
-    throw error;
+    requireGoodRows(list, skipBadRows);
+    return list;
   });
+}
+
+/** @throws ListError after it has listed the bad rows, unless they may be skipped */
+function requireGoodRows(list: Parameters<typeof badRowsError>[0], skipBadRows: boolean): void {
+  const error = badRowsError(list, skipBadRows, "pass --skip-bad-rows");
+  if (error === undefined) return;
+  printFaults(list.faults);
+  throw error;
 }
 
 async function parseStockFile(file: Buffer, options: ListOptions): Promise<ProductList> {
@@ -238,6 +245,10 @@ function declareImport() {
     .option("--samples", "import 100 sample products instead of a file")
     .option("--update", "also update existing products")
     .option("--dry-run", "show how the file is read and what would happen, without changing anything")
+    .option(
+      "-y, --yes",
+      "confirm that the quantities leave out the stores' shares; a script needs this if there are any",
+    )
     .option("--skip-bad-rows", "import the valid rows, and list the others; a repeated id keeps its first row")
     .addOption(
       new Option("--decimal-mark <mark>", "how to read a quantity or price such as 1.200").choices(
@@ -276,10 +287,17 @@ async function importProducts(path: string | undefined, options: ImportOptions):
   // Don't fall back to the preset key `demo`, which may not create products.
   const client = connectToStock({ apiKey: "", ...options });
   const mode = { update, isPreview, skipBadRows };
-  const plan = await planImport(list.rows, eachListed(client, "/products"), mode);
-  const { products, expected, notes, faults } = plan;
-  const skipped = [...list.faults, ...faults];
+  const { plan, skipped } = await withFileName(path ?? "the samples", async () => {
+    const plan = await planImport(list.rows, eachListed(client, "/products"), mode);
+    const skipped = [...list.faults, ...plan.faults];
+    requireGoodRows({ rows: plan.products, faults: skipped }, skipBadRows);
+    return { plan, skipped };
+  });
+  const { products, expected, notes } = plan;
   printFaults(skipped);
+  const shares = shareWarnings(plan);
+  warn(shares);
+  if (shares.length > 0 && !isPreview && !options.yes) await requireConsent("Do your quantities leave the shares out?");
   const put = async (part: readonly ListedProduct[]) => {
     const body = { products: part, update, reason };
     const { data } = await callList<ProductResult>(client, {
@@ -291,12 +309,7 @@ async function importProducts(path: string | undefined, options: ImportOptions):
     return data;
   };
   const results = isPreview ? expected : await sendProducts(products, put);
-  warn([
-    ...notes,
-    ...shareWarnings(plan),
-    ...missingValueWarnings(products, results),
-    ...missingNameAdvice(products, results),
-  ]);
+  warn([...notes, ...missingValueWarnings(products, results), ...missingNameAdvice(products, results)]);
   writeLine(countResults(results, mode));
   if (skipped.length > 0) writeLine(`${countBadRows(skipped)} ${isPreview ? "would be " : ""}left out`);
   printLeftOut(products, results, update);

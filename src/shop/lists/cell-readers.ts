@@ -31,8 +31,6 @@ export interface AmbiguousCell {
   readonly text: string;
   /** The decimal mark that its value implies: a comma if 5.000 is 5000. */
   readonly mark: DecimalMark;
-  /** false if the column may be misread. */
-  readonly isCertain: boolean;
 }
 
 /**
@@ -50,13 +48,11 @@ export function readerOf(
 }
 
 function countReader({ name }: ListField, texts: readonly string[], { decimalMark, markOption, prices }: NumberStyle) {
-  const { mark, isCertain } =
-    decimalMark === undefined
-      ? notationOf(texts, sharedMark(prices.map(bareAmount)))
-      : { mark: decimalMark, isCertain: true };
-  // Removes thousands separators. If nothing settles the mark, it reads 1.200 as 1200, and 24.000 only beside such a
-  // number. The first argument tells whether a text is a valid document number, which a quantity never is.
-  const ungrouped = numberRepairer(() => false, texts);
+  const mark = decimalMark ?? notationOf(texts, sharedMark(prices.map(bareAmount)));
+  // Removes thousands separators, unless one could be the decimal mark. The first argument tells whether a text is a
+  // valid document number, which a quantity never is.
+  const repair = numberRepairer(() => false, texts);
+  const ungrouped = (text: string) => (mark === undefined && AMBIGUOUS.test(text) ? text : repair(text));
   const read: Reader = (cell, isDecimal) => {
     const text = bareNumber(cell);
     const written = AMBIGUOUS.test(text) ? mark : markOf(text);
@@ -72,7 +68,7 @@ function countReader({ name }: ListField, texts: readonly string[], { decimalMar
   if (text === undefined) return { read };
   const isDecimal = Number(read(text)) < 1000;
   const implied: DecimalMark = text.includes(".") === isDecimal ? "point" : "comma";
-  return { read, ambiguous: { text, mark: implied, isCertain } };
+  return { read, ambiguous: { text, mark: implied } };
 }
 
 function textReader({ name, lengthMax = TEXT_LENGTH_MAX }: ListField): Reader {

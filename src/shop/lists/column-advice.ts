@@ -68,6 +68,14 @@ export function columnAdvice(table: AdvisedTable, options: AdviceOptions): reado
   });
 }
 
+/** Whether the prices have no column, or only zeros in one that the user didn't choose while another could have them. */
+export function lacksPrices(table: AdvisedTable, options: ColumnOptions): boolean {
+  const column = table.columns.find(({ field }) => field.name === "price");
+  if (column === undefined) return true;
+  if (options.named?.price !== undefined || hasFigures(textsIn(table.rows, column.index))) return false;
+  return advise("", column.field, table, options).length > 0;
+}
+
 function hasFigures(texts: readonly string[]): boolean {
   return texts.some((text) => /[1-9]/.test(text));
 }

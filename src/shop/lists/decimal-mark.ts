@@ -29,18 +29,18 @@ export function sharedMark(texts: readonly string[]): DecimalMark | undefined {
   return other === undefined ? mark : undefined;
 }
 
-interface Notation {
-  /** "none" if the column has no decimals; undefined if nothing decides. */
-  readonly mark: DecimalMark | "none" | undefined;
-  readonly isCertain: boolean;
-}
-
-/** Settles a column of counts: by its own decimals, then by its plain integers, and then by the prices. */
-export function notationOf(texts: readonly string[], ofPrices: DecimalMark | undefined): Notation {
+/**
+ * Settles a column of counts: by its own decimals, then by its plain integers, and then by the prices.
+ * @returns "none" if the column has no decimals; undefined if nothing decides
+ */
+export function notationOf(
+  texts: readonly string[],
+  ofPrices: DecimalMark | undefined,
+): DecimalMark | "none" | undefined {
   const own = sharedMark(texts);
-  if (own !== undefined) return { mark: own, isCertain: true };
-  if (!texts.some((text) => /^\d+$/.test(text))) return { mark: ofPrices, isCertain: ofPrices !== undefined };
+  if (own !== undefined) return own;
+  if (!texts.some((text) => /^\d+$/.test(text))) return ofPrices;
   // Spreadsheets drop trailing zeros, so 1.125 kg can stand beside 5.
   const decimal = DECIMAL_MARKS[ofPrices ?? "point"];
-  return { mark: "none", isCertain: !texts.some((text) => AMBIGUOUS.test(text) && text.includes(decimal)) };
+  return texts.some((text) => AMBIGUOUS.test(text) && text.includes(decimal)) ? undefined : "none";
 }

@@ -1,5 +1,6 @@
 // Previews and imports a product list, for the command line and the console.
 
+import { ListError } from "../../lists/spreadsheet/errors.js";
 import { abridge } from "../../lists/spreadsheet/rows.js";
 import { PRODUCT_FIELDS, type ProductResponse, sharesOnTop } from "../domain/inventory/product-fields.js";
 import type { RowFault } from "./bad-rows.js";
@@ -26,27 +27,29 @@ interface PlanOptions extends Pick<ColumnOptions, "optionOf"> {
 interface ImportPlan {
   /** The products to send. */
   readonly products: readonly ListedProduct[];
-  /** For a preview: the result that each product would get. */
+  /** For a preview or an update: the result that each product would get. */
   readonly expected: readonly ProductResult[];
   readonly notes: readonly string[];
-  /** The rows that `skipBadRows` left out. */
+  /** The rows that are left out because they would create a wrong product. */
   readonly faults: readonly RowFault[];
-  /** For a preview: the products that it is based on. */
+  /** For a preview or an update: the products that it is based on. */
   readonly stored: Stored;
 }
 
 type Stored = ReadonlyMap<string, ProductResponse>;
 
-/** Decides what to send for each row. @param existing all products, sorted by id; only read as far as necessary */
+/**
+ * Decides what to send for each row.
+ * @param existing all products, sorted by id; only read as far as necessary
+ * @throws ListError if the list would create products, but seems to lack their prices
+ */
 export async function planImport(
   rows: readonly ProductRow[],
   existing: AsyncIterable<ProductResponse>,
   { update, isPreview, skipBadRows = false, optionOf = columnOption }: PlanOptions,
 ): Promise<ImportPlan> {
-  const needsAll =
-    isPreview ||
-    skipBadRows ||
-    (update && rows.some(({ forNew = {}, suffix }) => suffix || Object.keys(forNew).length > 0));
+  const isDoubtful = (row: ProductRow) => row.prices === "missing" || faultIfNew(row) !== undefined;
+  const needsAll = isPreview || update || skipBadRows || rows.some(isDoubtful);
   const stored: Stored =
     needsAll || rows.some((row) => row.mayBeMarked) ? await readStored(existing, needsAll) : new Map();
   const listed = new Set(rows.map(({ product }) => product.product_id));
@@ -61,22 +64,53 @@ export async function planImport(
     for (const name of differences(whole, { ...before, ...change })) withheld.add(name);
     return change;
   });
-  const isValid = ({ product_id: id, name }: ListedProduct) => name !== undefined || stored.has(id);
+  const isNew = (index: number) => !stored.has(all[index]?.product_id ?? "");
+  if (rows.some((row, index) => row.prices === "missing" && isNew(index) && all[index]?.name !== undefined)) {
+    throw missingPricesError(optionOf);
+  }
   // An import that would leave out every row must still fail.
-  const skips = skipBadRows && all.some(isValid);
-  const products = skips ? all.filter(isValid) : all;
-  const faults = all.flatMap((product, index) => {
-    if (!skips || isValid(product)) return [];
-    return { line: rows[index]?.line ?? 0, cause: "New product without a name", detail: product.product_id };
+  const skipsNameless = skipBadRows && all.some(({ name }, index) => name !== undefined || !isNew(index));
+  const found = rows.map((row, index) => {
+    if (!isNew(index)) return undefined;
+    const { product_id: id = "", name } = all[index] ?? {};
+    const nameless =
+      skipsNameless && name === undefined ? { cause: "New product without a name", detail: id } : undefined;
+    const fault = nameless ?? faultIfNew(row);
+    return fault && { ...fault, line: row.line };
   });
+  const products = all.filter((_, index) => found[index] === undefined);
+  const faults = found.filter((fault) => fault !== undefined);
   const notes = [...withheld].map(
     (name) =>
       `Existing products keep their ${fieldWord(name)}, although the list differs. To change it, name its column with ${optionOf(name)}.`,
   );
-  const expected = isPreview
-    ? products.map((one) => ({ product_id: one.product_id, ...predict(one, stored.get(one.product_id), update) }))
-    : [];
+  const expected =
+    isPreview || update
+      ? products.map((one) => ({ product_id: one.product_id, ...predict(one, stored.get(one.product_id), update) }))
+      : [];
   return { products, expected, notes: update ? notes : [], faults, stored };
+}
+
+/** Why a row mustn't create a product, although it may update one. */
+function faultIfNew({ product, forNew, prices, looksLikeTotal }: ProductRow): Omit<RowFault, "line"> | undefined {
+  const { product_id: id, price, available } = { ...forNew, ...product };
+  if (looksLikeTotal) {
+    const detail = `${id} looks like a row of totals. If it is a product, create it in the console first`;
+    return { cause: "Row of totals", detail };
+  }
+  // A shop's export also lists the parents of variants, which have neither a price nor pieces to sell.
+  if (prices !== "listed" || price !== undefined || !available) return undefined;
+  const detail = `product ${id}: price: expected an amount, or 0 if it is free`;
+  return { cause: "New product in stock without a price", detail };
+}
+
+function missingPricesError(optionOf: typeof columnOption): ListError {
+  const option = optionOf("price");
+  const none = optionOf === columnOption ? `pass ${option} ''` : "choose “none”";
+  return new ListError(
+    "no prices were found, so the new products would be invoiced for 0. " +
+      `Nothing was imported: choose their column with ${option}, or ${none} if the list has no prices`,
+  );
 }
 
 /**
@@ -191,7 +225,7 @@ export function missingValueWarnings(products: readonly ListedProduct[], results
   });
 }
 
-/** Warns of previewed quantities that the stores' shares would come on top of, as they do after a count. */
+/** Warns of changed quantities that the stores' shares would come on top of, as they do after a count. */
 export function shareWarnings({ products, expected, stored }: ImportPlan): readonly string[] {
   const affected = products.flatMap(({ product_id: id, available }, index) => {
     const { set_aside: setAside = 0, available: before } = stored.get(id) ?? {};

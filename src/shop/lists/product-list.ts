@@ -7,7 +7,7 @@ import { abridge, type Line, type Row, type Sheet, textsIn } from "../../lists/s
 import { TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import { REPEATED_ID, type RowFault } from "./bad-rows.js";
 import { type NumberStyle, type Reader, readerOf } from "./cell-readers.js";
-import { type AdviceOptions, columnAdvice } from "./column-advice.js";
+import { type AdviceOptions, columnAdvice, lacksPrices } from "./column-advice.js";
 import { AMBIGUOUS, type DecimalMark } from "./decimal-mark.js";
 import {
   chooseColumns,
@@ -36,6 +36,10 @@ export interface ProductRow {
   readonly suffix?: string;
   /** An apostrophe before the id is only a spreadsheet's mark for text. In JSON and in Folio's exports, ids are exact. */
   readonly mayBeMarked?: boolean;
+  /** What the row's sheet says about prices: it has them, it seems to lack them, or the user left them out. */
+  readonly prices?: "listed" | "missing" | "declined";
+  /** The id is a word such as "Total", in a list that may have such a row. */
+  readonly looksLikeTotal?: boolean;
 }
 
 export interface ProductList {
@@ -122,11 +126,18 @@ function sentences(texts: readonly string[]): string {
 
 /** All that is wrong with the columns. An error lists it all, so that the second run can be right. */
 function problemsOf(table: ProductTable, options: ListOptions): readonly string[] {
+  return [...table.ties.map(({ message }) => message), ...columnAdvice(advisedTable(table, options), options)];
+}
+
+function advisedTable(table: ProductTable, options: ListOptions) {
   const { header, columns, ties } = table;
   const rows = table.rows.length > 0 ? table.rows : table.withoutId;
-  const tied = ties.map(({ field }) => field);
-  const advice = columnAdvice({ header, rows, columns, tied, style: styleOf(table, options) }, options);
-  return [...ties.map(({ message }) => message), ...advice];
+  return { header, rows, columns, tied: ties.map(({ field }) => field), style: styleOf(table, options) };
+}
+
+function pricesOf(table: ProductTable, options: ListOptions): NonNullable<ProductRow["prices"]> {
+  if (options.named?.price === "") return "declined";
+  return lacksPrices(advisedTable(table, options), options) ? "missing" : "listed";
 }
 
 function noHeaderError([sheet]: readonly Sheet[], options: ListOptions, notes: readonly string[]): ListError {
@@ -254,10 +265,8 @@ function readersOf(table: ProductTable, options: ListOptions, warn: Note): Colum
   // Each column settles its own mark, so 5.000 may be 5000 in one while 1.000 is 1 in the next.
   const areMixed = new Set(readers.flatMap(({ ambiguous }) => ambiguous?.mark ?? [])).size > 1;
   for (const { ambiguous, read, index } of readers) {
-    if (ambiguous === undefined || (ambiguous.isCertain && !areMixed)) continue;
-    const advice = areMixed
-      ? `, but another column is read with the other decimal mark. If they have the same, set ${markOption}`
-      : `. If it has decimals, set ${markOption}`;
+    if (ambiguous === undefined || !areMixed) continue;
+    const advice = `, but another column is read with the other decimal mark. If they have the same, set ${markOption}`;
     warn(`Warning: ${ambiguous.text} in "${names[index]}" is read as ${read(ambiguous.text)}${advice}.`);
   }
   return readers;
@@ -272,6 +281,7 @@ function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
   const checked = new Map(columns.filter(({ isForNew }) => !isForNew).map(({ index }) => [index, names[index] ?? ""]));
   const readers = readersOf(table, options, warn);
   const mayBeMarked = !isJson && names[idIndex] !== "product_id";
+  const prices = pricesOf(table, options);
   const products = rows.map((row) => {
     const { product, forNew, problems } = readRow(row, readers, table);
     if (problems.length === 0) cellCheck.check(row, checked);
@@ -281,6 +291,9 @@ function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
       problems,
       forNew,
       mayBeMarked,
+      prices,
+      // JSON has no row of totals, and only a product from Folio's own export has a version.
+      looksLikeTotal: !isJson && product.version === undefined && TOTAL_LABEL.test(plainName(row.cells[idIndex] ?? "")),
       ...(named.name ? { product: withSuffix(product, suffix) } : { product, suffix }),
     };
   });
@@ -290,11 +303,9 @@ function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
     );
   }
   for (const warning of cellCheck.warnings) warn(warning);
-  // This import creates the products, so a second one with the right column would otherwise skip them.
+  // If this import creates the products, a second one with the right column would skip them.
   const again = update ? "" : `. Once the products exist, you also need ${updateOption}`;
   for (const advice of rows.length > 0 ? problemsOf(table, options) : []) warn(`Warning: ${advice}${again}.`);
-  const totals = rows.filter(({ cells }) => TOTAL_LABEL.test(plainName(cells[idIndex] ?? "")));
-  if (totals.length > 0) warn(`Warning: what looks like a total is read as a product, in ${describeRows(totals)}.`);
   return products;
 }
 

@@ -52,7 +52,7 @@ t.test("the CLI adds, removes, counts and transfers stock, and the history recor
   t.match(await stock("history", ...table), { stdout: /3 from s1.*4 to s1/s });
 });
 
-t.test("a count of a product with shares asks at a terminal, and warns a script", async (t) => {
+t.test("a count of a product with shares asks at a terminal, and a script needs --yes", async (t) => {
   const { server, stock, load, write } = await start(t);
   await load(await write("list.csv", "product_id,name,available,price\nA/1,Lamp,10,1\n"));
   const atTerminal = (answer: string, ...words: string[]) =>
@@ -63,10 +63,57 @@ t.test("a count of a product with shares asks at a terminal, and warns a script"
   t.match(await atTerminal("n\n", "A/1", "10"), { code: 2, stderr: /the total is 14.*\[y\/N\].*nothing was changed/s });
   t.match(await atTerminal("y\n", "A/1", "6"), { code: 0, stdout: "6 of A/1 are available (0)" });
   t.match(await atTerminal("", "A/1", "5", "--yes"), { code: 0, stderr: /^Warning: .*the total is 9/ });
-  const script = await stock("count", "A/1", "10");
+  t.match(await stock("count", "A/1", "10"), { code: 2, stderr: /the total is 14.*nothing was changed.*--yes/s });
+  const script = await stock("count", "A/1", "10", "--yes");
   t.match(script, { code: 0, stderr: /^Warning: .*the total is 14/ });
   t.has(JSON.parse(script.stdout), { available: 10, set_aside: 4, total: 14 });
-  t.match((await stock("count", "A/1", "6", "-o", "csv")).stdout, /,pieces,held,set_aside,total\r\n.*,4,10\r\n$/);
+  t.match(
+    (await stock("count", "A/1", "6", "--yes", "-o", "csv")).stdout,
+    /,pieces,held,set_aside,total\r\n.*,4,10\r\n$/,
+  );
+});
+
+t.test("a list that changes the quantity of a product with shares needs --yes", async (t) => {
+  const { stock, load, write } = await start(t);
+  await load(await write("list.csv", "sku,name,stock,price\nA,Lamp,10,1\n"));
+  await stock("move", "A", "4", "--to", "s1");
+  t.match(await load(await write("same.csv", "sku,stock,price\nA,6,2\n"), "--update"), {
+    code: 0,
+    stdout: "1 changed",
+  });
+  const counts = await write("counts.csv", "sku,stock\nA,10\n");
+  t.match(await load(counts, "--update"), { code: 2, stderr: /the total is 14.*nothing was changed.*--yes/s });
+  t.match(await load(counts, "--update", "--dry-run"), { code: 0, stderr: "the total is 14" });
+  t.match(await load(counts, "--update", "--yes"), { code: 0, stdout: "1 changed" });
+});
+
+t.test("new products need prices, unless the user says that the list has none", async (t) => {
+  const { load, write } = await start(t);
+  const asked = { code: 2, stdout: /^$/, stderr: /Nothing was imported: .*--price-column ''/ };
+  for (const list of [
+    "sku,name,stock,Selling Price\nA,Lamp,3,19.90\n",
+    "sku,name,price,list_price\nA,Lamp,0.0,19.90\n",
+    "sku,name\nA,Lamp\n",
+  ]) {
+    t.match(await load(await write("list.csv", list)), asked, list);
+  }
+  const list = await write("list.csv", "sku,name,stock\nA,Lamp,3\n");
+  t.match(await load(list, "--price-column", ""), { code: 0, stdout: "1 of 1 products created" });
+  t.match(await load(list, "--update"), { code: 0 }, "existing products keep their price");
+  const gaps = await write("gaps.csv", "sku,name,stock,price\nA,Lamp,3,\nB,Mug,3,\nC,Gift,3,0\nD,Tea,3,2\n");
+  t.match(await load(gaps), { code: 2, stderr: /without a price \(1\):\n {2}line 3: product B/ });
+  t.match(await load(gaps, "--skip-bad-rows"), { code: 0, stdout: "2 of 3 products created\n1 bad row left out" });
+});
+
+t.test("a row of totals is a bad row, unless there is such a product", async (t) => {
+  const { folder, stock, load, write } = await start(t);
+  const list = await write("list.csv", "sku,name,stock,price\nTOTAL-5W30,Oil,15,64.40\nTotal,2 products,15,64.40\n");
+  t.match(await load(list), { code: 2, stderr: /line 3: Total looks like a row of totals/ });
+  t.match(await load(list, "--skip-bad-rows"), { code: 0, stdout: "1 of 1 products created\n1 bad row left out" });
+  await load(await write("list.json", '[{"sku":"Total","name":"Total oil","price":9}]'));
+  t.match(await load(list, "--update"), { code: 0, stdout: "0 of 2 products created, 1 changed" });
+  await stock("export", join(folder, "stock.csv"));
+  t.match(await (await start(t)).load(join(folder, "stock.csv")), { code: 0, stdout: "2 of 2 products created" });
 });
 
 t.test("an exported product list can be edited and re-imported as CSV, XLSX or JSON", async (t) => {
@@ -102,6 +149,8 @@ t.test("an ambiguous product list is rejected with the line number", async (t) =
   const { load, write } = await start(t);
   for (const [list, message] of [
     ["sku,price\nA,1.234\n", /line 2: product A: price: expected two decimal places.*found 1.234/],
+    ["sku,stock\nA,1.200\n", /line 2: product A: available: .*--decimal-mark, found 1.200/],
+    ["sku,stock,price\nA,1.200,1.50\nB,5,2\n", /line 2: product A: available: .*--decimal-mark, found 1.200/],
     ["sku,stock\nA,many\n", /line 2: product A: available: expected a non-negative integer, found many/],
     ["sku,stock,quantity\nA,1,2\n", /both stock and quantity could be the available column/],
     ["sku,name\nA,one\nB,two\nA,three\n", /line 4: A also appears on line 2/],

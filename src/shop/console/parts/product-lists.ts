@@ -64,7 +64,7 @@ export async function prepareProducts(connection: Connection, file: File, choice
   const { products, expected, notes } = plan;
   const shares = shareWarnings(plan);
   const faults = [...list.faults, ...plan.faults];
-  const error = badRowsError(list, skipBadRows, "tick “Leave out bad rows”", optionOf);
+  const error = badRowsError({ rows: products, faults }, skipBadRows, "tick “Leave out bad rows”", optionOf);
   const summarise = (results: readonly ProductResult[], isPreview: boolean): string => {
     const kept = results.filter(({ result }) => result === "kept").length;
     const others = [kept > 0 && `${kept} left unchanged`, faults.length > 0 && `${countBadRows(faults)} left out`];

@@ -11,6 +11,8 @@ import { startStockServer } from "../../../shop/api/inventory/stock-edge.js";
 import { PRESTASHOP, SHOPIFY, WOOCOMMERCE } from "../../../shop/product-exports.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
 
+const NO_PRICES = ["--price-column", ""];
+
 async function start(t: Test) {
   const path = join(temporaryFolder(t), "products.csv");
   const { app } = await startStockServer(t);
@@ -76,9 +78,11 @@ t.test("a PrestaShop export is imported with its prices, whether or not it has p
 t.test("neither an empty column nor a yes-or-no column is chosen", async (t) => {
   const { load, stock } = await start(t);
   await load("SKU,Name,In stock?,Stock,Price,Preis\nA,Lamp,1,,,2\n");
-  await load("SKU,Name,In stock,Stock\nB,Mug,7,\n");
+  await load("SKU,Name,In stock,Stock\nB,Mug,7,\n", ...NO_PRICES);
   t.same(await stock(), ["A: 0 Lamp at 2", "B: 7 Mug at 0"]);
-  t.match(await load("SKU,ID,Name\n,A,Other\n,C,Cup\n", "--update"), { stdout: "1 of 2 products created, 0 changed" });
+  t.match(await load("SKU,ID,Name\n,A,Other\n,C,Cup\n", "--update", ...NO_PRICES), {
+    stdout: "1 of 2 products created, 0 changed",
+  });
 });
 
 t.test("a shop's own columns change existing products only when named, and ids with an apostrophe match", async (t) => {
@@ -107,16 +111,16 @@ t.test("a column can be named, given by its position, or left out", async (t) =>
 
 t.test("a dry run writes nothing, and predicts the import's result", async (t) => {
   const { load, stock } = await start(t);
-  await load("sku,name\nSAME,a\nEDITED,a\nSTALE,a\n");
+  await load("sku,name\nSAME,a\nEDITED,a\nSTALE,a\n", ...NO_PRICES);
   const before = await stock();
   const list = "sku,name,version\nSAME,a,7\nEDITED,b,1\nSTALE,b,7\nNEW,b,\nNAMELESS,,\n";
   const rejected = { code: 4, stderr: /no price.*: NEW\n.*2 (were|would be) rejected: STALE .* NAMELESS/s };
-  t.match(await load(list, "--update", "--dry-run"), {
+  t.match(await load(list, "--update", "--dry-run", ...NO_PRICES), {
     ...rejected,
     stdout: "1 of 5 products would be created, 1 changed",
   });
   t.same(await stock(), before);
-  t.match(await load(list, "--update"), { ...rejected, stdout: "1 of 5 products created, 1 changed" });
+  t.match(await load(list, "--update", ...NO_PRICES), { ...rejected, stdout: "1 of 5 products created, 1 changed" });
   t.match(await load(`sku,name\nA,${"x".repeat(201)}`, "--dry-run"), { code: 2, stderr: /line 2: .*at most 200/ });
 });
 
@@ -141,33 +145,33 @@ t.test("the notes name every column once, and every row is either read or counte
 /** Reads a column of quantities, beside one price. A bad row is null. */
 async function readQuantities(cells: readonly string[], price = "") {
   const lines = cells.map((cell, index) => `P${index};Tea;${cell};${price}`);
-  const { rows, warnings } = await readProductList(Buffer.from(["sku;name;stock;price", ...lines].join("\n")));
+  const { rows, faults } = await readProductList(Buffer.from(["sku;name;stock;price", ...lines].join("\n")));
   const values = cells.map((_, index) => rows.find(({ line }) => line === index + 2)?.product.available ?? null);
-  return { values, warns: warnings.some((warning) => warning.includes("--decimal-mark")) };
+  return { values, asks: faults.some(({ detail }) => detail.includes("--decimal-mark")) };
 }
 
 t.test("a quantity column settles its own decimal mark, and otherwise the prices do", async (t) => {
-  for (const [cells, price, values, warns] of [
+  for (const [cells, price, values, asks] of [
     [["24.000", "0.750"], "1.50", [24, null], false],
     [["24,000", "0,750", "5"], "1.50", [24, null, 5], false],
     [["100.0000", "0.0000", "1,200.000", "1 200.000"], "", [100, 0, 1200, 1200], false],
     [["24.000", "1.234.567"], "1.50", [24_000, 1_234_567], false],
     [["1,200", "5"], "", [1200, 5], false],
     [["1.000", "5", "1'200"], "1,50", [1000, 5, 1200], false],
-    [["1,200", "5"], "1,50", [1200, 5], true],
+    [["1,200", "5"], "1,50", [null, 5], true],
     [["24.000", "1.200"], "$1.50", [24, null], false],
     [["24.000"], "1,50 €", [24_000], false],
-    [["24.000", "1.200"], "2", [24_000, 1200], true],
-    [["24.000"], "2", [null], false],
+    [["24.000", "1.200"], "2", [null, null], true],
+    [["24.000"], "2", [null], true],
     [["0.750", "0,750", "1.2.2026", "-1"], "", [null, null, null, null], false],
   ] as const) {
-    t.strictSame(await readQuantities(cells, price), { values, warns }, `${cells.join(" | ")} at ${price}`);
+    t.strictSame(await readQuantities(cells, price), { values, asks }, `${cells.join(" | ")} at ${price}`);
   }
 });
 
 t.test("columns of quantities that get different decimal marks each get a warning", async (t) => {
   const read = async (first: string, decimalMark?: "point") => {
-    const file = `sku;stock;reorder level;price\nA;${first};1.50\nB;20;;1.50`;
+    const file = `sku;stock;reorder level;price\nA;${first};1.50\nB;1.234.567;;1.50`;
     const { rows, warnings } = await readProductList(Buffer.from(file), { decimalMark });
     return [rows[0]?.product.available, rows[0]?.product.reorder_level, ...warnings];
   };
@@ -178,7 +182,7 @@ t.test("columns of quantities that get different decimal marks each get a warnin
     /1.000 in "reorder level" is read as 1,.*--decimal-mark/,
   ]);
   t.same(await read("5.000;1.000", "point"), [5, 1]);
-  t.same(await read("5,000;1.000"), [5000, 1], "both have a decimal point");
+  t.same(await read("5.000;1,500,000"), [5000, 1_500_000], "only one column is ambiguous");
 });
 
 t.test("quantities are read as they were written, in any locale and with any number of decimals", async (t) => {
@@ -193,7 +197,7 @@ t.test("quantities are read as they were written, in any locale and with any num
       const cells = values.map((value) =>
         value.toLocaleString(locale, { minimumFractionDigits: decimals, useGrouping }),
       );
-      deepEqual(await readQuantities(cells, (1.5).toLocaleString(locale)), { values, warns: false });
+      deepEqual(await readQuantities(cells, (1.5).toLocaleString(locale)), { values, asks: false });
     },
   );
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 300 }));
@@ -229,7 +233,7 @@ t.test("a number in a workbook or in JSON keeps its decimals, whatever the decim
       );
     }
   }
-  const { rows } = await readProductList(Buffer.from(json.replace("1.125", '"1.125"')));
+  const { rows } = await readProductList(Buffer.from(json.replace("1.125", '"1,125"')));
   t.equal(rows[0]?.product.available, 1125, "text may still have a thousands separator");
 });
 
@@ -248,19 +252,19 @@ t.test("one run reports every bad row by cause, and a second imports the rest", 
   t.same(await stock(), ["A: 1 Cola at 2"]);
   t.match(await load("sku,stock\nE,-1\n", "--skip-bad-rows"), { code: 2 }, "it fails if no row is left");
   t.match(await load("sku,stock\nE,1\n", "--skip-bad-rows"), { code: 4 });
-  t.match(await load('[{"sku":"F","name":["a"]},{"sku":"G","name":"Gum"}]', "--skip-bad-rows"), {
+  t.match(await load('[{"sku":"F","name":["a"]},{"sku":"G","name":"Gum","price":1}]', "--skip-bad-rows"), {
     code: 0,
     stderr: /Unreadable cell \(1\)/,
   });
 });
 
-t.test("prices that are all 0, and a row that looks like a total, get warnings", async (t) => {
+t.test("prices that are all 0 stop an import if another column could have them, unless theirs is named", async (t) => {
   const { load } = await start(t);
   const odoo = "id,name,price,list_price\n1,Desk,0.0,750\n";
-  t.match(await load(odoo), { code: 0, stderr: /Warning: "price" .*"list_price".*--price-column/ });
+  t.match(await load(odoo), { code: 2, stderr: /Warning: "price" .*"list_price".*--price-column/ });
+  t.match(await load(odoo, "--price-column", "price"), { code: 0 });
   t.notMatch((await load(`${odoo}2,Pen,1,2\n`)).stderr, "--price-column");
-  const list = "sku,name,stock,price\nTOTAL-5W30,Oil,120,9\nTotal,,120,\n";
-  t.match((await load(list)).stderr, /Warning: .*a total.*1 row \(line 3\)/);
+  t.match(await load("sku,name,price\nGIFT,Gift,0\n"), { code: 0 });
 });
 
 /** The first option that the messages suggest for each field, and --update if they ask for it. */
@@ -272,10 +276,10 @@ function suggestedOptions(stderr: string): readonly string[] {
 
 t.test("the options that the first run prints make the second run right", async (t) => {
   for (const [list, code] of [
-    ["SKU,Item Name,Weight,Selling Price,Stock On Hand\nA,Lamp,1.5,USD 19.90,7\n", 0],
-    ["Handle,SKU,Name,Track stock,Cost,Price [Shop],In stock [Shop]\nlamp,A,Lamp,Y,8.00,19.90,7.000\n", 0],
-    ["sku,name,price,qty,list_price,qty_available\nA,Lamp,0.0,0,19.9,7\n", 0],
-    ["sku,name,stock,\nA,Lamp,7,19.90\n", 0],
+    ["SKU,Item Name,Weight,Selling Price,Stock On Hand\nA,Lamp,1.5,USD 19.90,7\n", 2],
+    ["Handle,SKU,Name,Track stock,Cost,Price [Shop],In stock [Shop]\nlamp,A,Lamp,Y,8.00,19.90,7.000\n", 2],
+    ["sku,name,price,qty,list_price,qty_available\nA,Lamp,0.0,0,19.9,7\n", 2],
+    ["sku,name,stock,\nA,Lamp,7,19.90\n", 2],
     ["SKU,Label,Net price,Stock level\nA,Lamp,19.90,7\n", 4],
     ["Handle,Title,Variant SKU,Net price,Stock level\nA,Lamp,,19.90,7\n", 2],
     ["Our range\nPart code,Title,Net price,Stock level\nA,Lamp,19.90,7\n", 2],
@@ -313,9 +317,9 @@ t.test("a list without names, or with repeated ids, is imported by following the
   const { load, stock } = await start(t);
   const nameless = "SKU,Qty\nA,3\n";
   t.match(await load(nameless), { code: 4, stderr: /set both --id-column and --name-column/ });
-  t.match(await load(nameless, "--id-column", "SKU", "--name-column", "SKU"), { code: 0 });
+  t.match(await load(nameless, "--id-column", "SKU", "--name-column", "SKU", ...NO_PRICES), { code: 0 });
   const repeating = "SKU,Name,Variant\nT,Green,T-1\nT,Black,T-2\nT,White,T-3\n";
   t.match(await load(repeating), { code: 2, stderr: /2 of 3 rows repeat an id.*--id-column.*--skip-bad-rows/ });
-  t.match(await load(repeating, "--id-column", "Variant"), { code: 0 });
+  t.match(await load(repeating, "--id-column", "Variant", ...NO_PRICES), { code: 0 });
   t.same(await stock(), ["A: 3 A at 0", "T-1: 0 Green at 0", "T-2: 0 Black at 0", "T-3: 0 White at 0"]);
 });
