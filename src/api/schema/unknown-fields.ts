@@ -41,8 +41,6 @@ interface UnknownFieldRules {
   readonly sentBack?: readonly string[];
   /** `sentBack` applies only if the object has all these fields, which show that the client got it from a response. */
   readonly readIf?: readonly string[];
-  /** Fields to ignore even though they look like typos of known ones. */
-  readonly harmless?: readonly string[];
   /** For a query's schema: the body's fields. They are rejected with the hint to send them in the body. */
   readonly misplaced?: readonly string[];
 }
@@ -128,8 +126,7 @@ function rejection(
   callFields: readonly string[],
   fallback: OlderService,
 ): FieldError | undefined {
-  const { properties = {}, [RULES]: { older = fallback, sentBack = [], harmless = [], misplaced = [] } = {} } = node;
-  if (harmless.includes(name)) return undefined;
+  const { properties = {}, [RULES]: { older = fallback, sentBack = [], misplaced = [] } = {} } = node;
   const known = Object.keys(properties);
   const normalized = plainName(name);
   const isSameName = (one: string) => plainName(one) === normalized;

@@ -5,6 +5,7 @@ import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
 import { Problem } from "../../api/schema/problem.js";
 import { propertiesOf } from "../../lib/properties.js";
 import type { StockPort } from "./inventory/backend.js";
+import { requireCoveredRoute } from "./orders/access.js";
 import { auditEndpoints } from "./orders/audit-routes.js";
 import type { OrdersPort } from "./orders/backend.js";
 import { PLAIN } from "./orders/dialects.js";
@@ -51,6 +52,7 @@ function register(app: RestApp, options: ShopDependencies & Reporting): void {
   releaseHeld(app, options);
   // Shop data isn't separated by tenant, so a tenant's key or token is rejected.
   app.addHook("preValidation", (request, _reply, done) => done(tenantProblem(request)));
+  app.addHook("preValidation", async (request) => requireCoveredRoute(request, request, options.orders));
   const resends = new Resends();
   app.addHook("preHandler", async ({ id, isRestricted, method, routeOptions, principal, body }) => {
     resends.check(id);

@@ -45,7 +45,7 @@ interface OrdersBackendOptions extends OrderPartsOptions {
   readonly admitDraw: AdmitDraw;
   /** The seller printed on invoices. */
   readonly seller?: string | undefined;
-  /** The currency of the prices in stock; "" if they apply in any currency. */
+  /** The currency of the prices in stock; "" for that of the first order with lines. */
   readonly currency: string;
   /** The cluster's steady time in ms. The default is this machine's clock. */
   readonly steadyNow?: (() => number) | undefined;
@@ -99,6 +99,10 @@ export class OrdersBackend implements OrdersPort {
     this.#parts = new OrderParts(options);
   }
 
+  get invoicePrefix(): string {
+    return this.#options.invoicePrefix;
+  }
+
   async change(body: Parameters<OrdersPort["change"]>[0], author: Author): Promise<Outcome> {
     return (await this.#propose([orderPart(body, author)])) as Outcome;
   }
@@ -148,7 +152,7 @@ export class OrdersBackend implements OrdersPort {
 
   /** Builds the command for an order with line items, priced from stock, or returns why it is rejected. */
   async #withCart({ cart: asked, ...created }: NewCart): Promise<CreateOrder | Outcome> {
-    const { seller, queries, currency } = this.#options;
+    const { seller, queries } = this.#options;
     const request = createHash("sha256")
       .update(JSON.stringify([asked, created.holdMs]))
       .digest("base64url");
@@ -158,11 +162,8 @@ export class OrdersBackend implements OrdersPort {
     if (queries.orderWithReference(created.reference) !== undefined) {
       return { ...created, ...nothing, cart: empty };
     }
-    const unpriced = asked.lines.findIndex(({ unitPrice }) => unitPrice === undefined);
-    if (unpriced !== -1 && currency !== "" && currency !== asked.currency) {
-      const expected = `an amount in ${asked.currency}, because inventory prices are in ${currency}`;
-      return refuses("invalid", `lines[${unpriced}].unit_price: expected ${expected}`).outcome;
-    }
+    const mismatch = await this.#currencyMismatch(asked);
+    if (mismatch !== undefined) return mismatch;
     const wares = await this.#parts.findProducts(asked.lines);
     if ("refusal" in wares) return wares;
     const cart = pricedCart(asked, wares, request);
@@ -171,6 +172,18 @@ export class OrdersBackend implements OrdersPort {
     const totalPrice = decimalOf(totalsOf(cart).total, cart.currency);
     const takesStock = cart.lines.some((line) => line.takesStock);
     return { ...created, ...nothing, productId, quantity, totalPrice, takesStock, cart, seller };
+  }
+
+  /** Rejects a cart that would take a price from stock in another currency than the stock's. */
+  async #currencyMismatch({ lines, currency }: NewCart["cart"]): Promise<Outcome | undefined> {
+    const unpriced = lines.findIndex(({ unitPrice }) => unitPrice === undefined);
+    if (unpriced === -1) return undefined;
+    const { queries, currency: configured } = this.#options;
+    const ofStock = configured || (await queries.firstCurrency());
+    if (ofStock === undefined || ofStock === currency) return undefined;
+    const source = configured ? "" : ", like the shop's first order with lines. If they aren't, set ORDERS_CURRENCY";
+    const expected = `an amount in ${currency}, because inventory prices are in ${ofStock}${source}`;
+    return refuses("invalid", `lines[${unpriced}].unit_price: expected ${expected}`).outcome;
   }
 
   setStatus(id: number, { status, reason = "", revision: seen }: StatusChange, author: Author): Promise<Outcome> {

@@ -5,16 +5,41 @@ import { CART, openShop, SINGLE } from "./whole-shop.js";
 const NOTES = "/api/v1/orders/1/credit-notes";
 const HEADER = "folio-ignored-fields";
 
-t.test("a response lists every request field that was ignored", async (t) => {
-  const { orders, place, stock } = await openShop(t);
-  const plain = await orders("POST", "/api/v1/orders", CART);
-  t.strictSame([Object.keys(plain.body), plain.headers[HEADER]], [["success", "data"], undefined]);
-  const credited = await orders("POST", `${NOTES}?dry=1`, { reduce_by: 5 });
-  t.match(credited, { status: 201, body: { ignored_fields: ["reduce_by", "dry"] } });
-  t.equal(credited.headers[HEADER], "reduce_by, dry");
+t.test("the routes and request shapes that Folio added reject every unknown field", async (t) => {
+  const { orders, place, stock, lamps } = await openShop(t);
   await place();
-  const nested = await orders("POST", "/api/v1/orders", { ...CART, lines: [{ ...CART.lines[0], "größe\n": 1 }] });
-  t.match(nested, { status: 201, headers: { [HEADER]: /^lines\[\]\.gr%C3%B6%C3%9Fe\S+$/ } });
+  const [line] = CART.lines;
+  const allotments = [{ storeId: "s1", productId: "LAMP", quantity: 1, till: 3 }];
+  const administer = (...[method, url, body]: Parameters<typeof stock.call>) =>
+    stock.call(method, url, body, "admin-demo");
+  for (const [field, response] of [
+    ["positions", await orders("POST", NOTES, { positions: [{ line: 1, quantity: 1 }] })],
+    ["dry", await orders("POST", `${NOTES}?dry=1`, {})],
+    ["dry_run", await orders("POST", "/api/v1/orders", { ...CART, dry_run: true })],
+    ["dry_run", await orders("POST", "/api/v1/orders?dry_run=true", CART)],
+    ["name", await orders("POST", "/api/v1/orders", { ...CART, lines: [{ ...line, name: "A red lamp" }] })],
+    ["language", await orders("GET", "/api/v1/orders/1/invoice?language=de")],
+    ["till", await stock.call("POST", "/api/v1/stock/changes", { product_id: "LAMP", pieces: 1, till: 3 })],
+    ["till", await administer("PUT", "/v1/admin/allotments/set", { allotments })],
+    ["colour", await administer("PUT", "/api/v1/products", { products: [{ product_id: "A", colour: "red" }] })],
+  ] as const) {
+    t.equal(response.status, 400, field);
+    t.match(JSON.stringify(response.body), `${field} is not a field of this request`);
+  }
+  t.same([lamps(), (await orders("GET", `${NOTES}/1`)).status], [8, 404], "nothing has changed");
+  const { lines } = Object((await orders("GET", "/api/v1/orders/1")).body.data);
+  await place({ ...CART, lines });
+});
+
+t.test("a response in an older service's shape lists every request field that was ignored", async (t) => {
+  const { orders, stock } = await openShop(t);
+  const plain = await orders("POST", "/api/v1/orders", SINGLE);
+  t.strictSame([Object.keys(plain.body), plain.headers[HEADER]], [["success", "data"], undefined]);
+  const placed = await orders("POST", "/api/v1/orders?dry=1", { ...SINGLE, till: 5 });
+  t.match(placed, { status: 201, body: { ignored_fields: ["till", "dry"] } });
+  t.equal(placed.headers[HEADER], "till, dry");
+  const escaped = await orders("POST", "/api/v1/orders", { ...SINGLE, "größe\n": 1 });
+  t.match(escaped, { status: 201, headers: { [HEADER]: /^gr%C3%B6%C3%9Fe\S+$/ } });
   const deleted = await orders("DELETE", "/api/v1/orders/2?restock=true", { why: "a test" });
   t.strictSame(
     Object(deleted.body).ignored_fields,
@@ -57,10 +82,9 @@ for (const rejectsUnknownFields of [false, true]) {
 t.test("in strict mode, a request with an unknown field is rejected and changes nothing", async (t) => {
   const { orders, place, replica, lamps } = await openShop(t, { rejectsUnknownFields: true });
   await place();
-  t.match(await orders("POST", NOTES, { reduce_by: 5 }), { status: 400, body: { error: { message: /reduce_by/ } } });
-  t.equal((await orders("GET", `${NOTES}/1`)).status, 404);
+  const rejected = await orders("POST", "/api/v1/orders", { ...SINGLE, till: 5 });
+  t.match(rejected, { status: 400, body: { error: { message: /till/ } } });
   const stock = await startStockServer(t, { replica, rejectsUnknownFields: true });
-  t.equal((await stock.call("POST", "/api/v1/stock/changes", { product_id: "LAMP", pieces: 1, till: 3 })).status, 400);
   t.match(await stock.call("GET", "/v1/inventory/LAMP?till=3"), { status: 400, body: { message: /till/ } });
   t.equal(lamps(), 8);
 

@@ -1,10 +1,12 @@
 import type { FastifyRequest } from "fastify";
 import { ANONYMOUS, bearerToken } from "../../../api/auth/api-keys.js";
+import { mayRead } from "../../../api/endpoint/restricted-keys.js";
 import type { CheckOptions, ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { hostHeader } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { authProblem, Problem } from "../../../api/schema/problem.js";
 import type { LoginTokens } from "../users/token-issuer.js";
+import type { OrdersPort } from "./backend.js";
 
 declare module "fastify" {
   interface FastifyContextConfig {
@@ -22,6 +24,26 @@ export interface ServiceAccess {
   readonly tokens?: LoginTokens | undefined;
   /** Verifies the node's own keys and tokens. */
   readonly callers: ClusterCallers;
+  readonly orders: OrdersPort;
+}
+
+/**
+ * Keeps customers' names and addresses from a key that is restricted to sequences. Users belong to no sequence. Orders
+ * and their audit log belong to that of the invoices.
+ * @throws Problem FORBIDDEN
+ */
+export function requireCoveredRoute(
+  { routeOptions: { url = "" } }: FastifyRequest,
+  caller: { readonly principal: string; readonly readablePrefixes?: readonly string[] | undefined },
+  { invoicePrefix }: OrdersPort,
+): void {
+  const { principal, readablePrefixes } = caller;
+  if (readablePrefixes === undefined) return;
+  const [, records] = /^\/api\/v1\/(users|orders|audit-logs)\b/.exec(url) ?? [];
+  if (records === undefined || (records !== "users" && mayRead(caller, invoicePrefix))) return;
+  const why = records === "users" ? "users require an unrestricted key" : "orders require the invoices' sequence";
+  const message = `the API key ${principal} is restricted to ${readablePrefixes.join(", ")}, but ${why}`;
+  throw new Problem("FORBIDDEN", message, { principal });
 }
 
 /**
@@ -70,7 +92,7 @@ function admitLogin(request: FastifyRequest, login: { readonly subject: string; 
  */
 async function nodeCaller(
   request: FastifyRequest,
-  { tokens, callers }: ServiceAccess,
+  { tokens, callers, orders }: ServiceAccess,
   check: CheckOptions,
   loginFault?: string,
 ) {
@@ -78,7 +100,10 @@ async function nodeCaller(
   const credentials = { authorization, key: typeof sent === "string" ? sent : undefined };
   const { access: needed = "drawer" } = request.routeOptions.config;
   const known = await callers.find(credentials, needed, check);
-  if (known !== undefined) return known;
+  if (known !== undefined) {
+    requireCoveredRoute(request, known, orders);
+    return known;
+  }
   const found = callers.bySettings(credentials.key, needed, hostHeader(request), check.toleratedLag);
   const lacksKey = found.ok ? found.principal === ANONYMOUS : found.refusal.code === "UNAUTHENTICATED";
   if (tokens !== undefined && lacksKey) {

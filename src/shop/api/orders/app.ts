@@ -19,7 +19,6 @@ import { logRefusals, type Reporting } from "../wire/errors.js";
 import { reportIgnoredFields, type UnknownFieldOptions } from "../wire/unknown-fields.js";
 import { controlServiceAccess, type ServiceAccess } from "./access.js";
 import { auditEndpoints } from "./audit-routes.js";
-import type { OrdersPort } from "./backend.js";
 import { PLAIN, WITH_TOKENS } from "./dialects.js";
 import { orderEndpoints } from "./order-routes.js";
 import { fault } from "./responses.js";
@@ -29,7 +28,6 @@ export type ServiceName = "user-service" | "order-service" | "audit-log-service"
 export interface ServiceOptions extends ListenerOptions, Reporting, ServiceAccess, UnknownFieldOptions {
   /** The older service that this port replaces. */
   readonly service: ServiceName;
-  readonly orders: OrdersPort;
   /** The external user service; undefined if users are stored here. */
   readonly directory?: UserDirectory | undefined;
   /** The origins of other web pages that may call; default: none. */

@@ -75,6 +75,8 @@ type PlainCommand = Exclude<
 
 /** The API's interface to users and orders. Every method rejects with OperatingFailure only (src/lib/errors.ts). */
 export interface OrdersPort {
+  /** The sequence that numbers invoices and credit notes. */
+  readonly invoicePrefix: string;
   change(command: PlainCommand, author: Author): Promise<Outcome>;
   /** Creates an order, draws its invoice number and takes its pieces: all or nothing. */
   place(order: NewOrder | NewCart, author: Author): Promise<Outcome>;

@@ -3,13 +3,13 @@ import type { TSchema } from "typebox";
 import type { RestApp } from "../../../api/rest/types.js";
 import { tolerantValidator } from "../../../api/rest/validator.js";
 import { invalidFields } from "../../../api/schema/problem.js";
-import { ignoredFieldLog, type OlderService } from "../../../api/schema/unknown-fields.js";
+import { ignoredFieldLog, type OlderService, withUnknownFields } from "../../../api/schema/unknown-fields.js";
 import { displayName } from "../../../api/schema/validator.js";
 
-// Clients of the older services send extra fields, so the shop's routes ignore unknown fields and report them. This
-// file also picks out the ones that are too risky to ignore, such as `discount` on a route that has none.
+// Clients of the older services send extra fields, so their request shapes, whose schemas have `older` rules, ignore
+// unknown fields and report them. The shapes that Folio added reject every unknown field.
 
-/** Words that suggest an amount of money. Ignoring such a field could bill the wrong price. */
+/** Words that suggest an amount of money. A list that ignored such a filter would return the wrong records. */
 const MONEY = new Set([
   ..."price tax vat gst discount rebate coupon voucher promo amount sum total subtotal net gross".split(" "),
   ..."cost fee charge surcharge tip refund credit shipping currency percent percentage rate".split(" "),
@@ -52,16 +52,20 @@ function isRiskyToIgnore(name: string, known: readonly string[]): boolean {
   return words.some((word) => MONEY.has(word) || MONEY.has(word.replace(/(?<=x)es$|s$/, "")));
 }
 
-/** Rejects an unknown field if ignoring it could give a wrong price, quantity or result. Others are ignored. */
-const RISKY_NAMES: OlderService = {
-  instead: { format: "the Accept header chooses between JSON and HTML" },
-  rejects: isRiskyToIgnore,
-};
+/** Marks the query of an older service's list, which only rejects an unknown name if it could change the result. */
+export function olderListQuery<Schema extends TSchema>(schema: Schema): Schema {
+  return withUnknownFields(schema, { older: { instead: FORMAT_HINT, rejects: isRiskyToIgnore } });
+}
+
+const FORMAT_HINT = { format: "the Accept header chooses between JSON and HTML" };
+
+/** The rules for schemas without `older` rules. */
+const REJECT_ALL: OlderService = { instead: FORMAT_HINT, rejects: () => true };
 
 /** Maps a validated body or query object to the names of its fields that the route ignores. */
 const IGNORED = new WeakMap<object, readonly string[]>();
 
-/** Compiles a route's schemas. Unknown fields are logged and kept for `ignoredFields`, unless they are probable mistakes. */
+/** Compiles a route's schemas. The unknown fields that a schema tolerates are logged and kept for `ignoredFields`. */
 export function lenientValidator(
   logger: Parameters<typeof ignoredFieldLog>[0],
   reject: Parameters<typeof tolerantValidator>[1],
@@ -73,7 +77,7 @@ export function lenientValidator(
       ignored.push(field);
       log(call)(field);
     };
-    const validate = tolerantValidator(onIgnored, reject, RISKY_NAMES)(part);
+    const validate = tolerantValidator(onIgnored, reject, REJECT_ALL)(part);
     return (value: unknown) => {
       ignored = [];
       const result = validate(value);
@@ -107,16 +111,18 @@ export interface UnknownFieldOptions {
 /** Makes this scope's responses name ignored fields in a header, or rejects such calls. */
 export function reportIgnoredFields(app: RestApp, { rejectsUnknownFields }: UnknownFieldOptions): void {
   app.addHook("preHandler", async (request, reply) => {
+    if (rejectsUnknownFields) return rejectIgnoredFields(request);
     const ignored = ignoredFields(request);
-    if (ignored.length === 0) return;
-    if (rejectsUnknownFields) {
-      const errors = ignored
-        .slice(0, 10)
-        .map((field) => ({ field, expected: "absent", message: `${field} is not a field of this request` }));
-      throw invalidFields(errors);
-    }
-    setIgnoredHeader(reply, ignored);
+    if (ignored.length > 0) setIgnoredHeader(reply, ignored);
   });
+}
+
+/** @throws Problem if the request has a field that its route would ignore */
+export function rejectIgnoredFields(request: FastifyRequest): void {
+  const errors = ignoredFields(request)
+    .slice(0, 10)
+    .map((field) => ({ field, expected: "absent", message: `${field} is not a field of this request` }));
+  if (errors.length > 0) throw invalidFields(errors);
 }
 
 /**

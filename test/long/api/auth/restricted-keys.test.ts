@@ -79,7 +79,8 @@ t.test("no REST route leaks another sequence to a restricted key", async (t) => 
 t.test("no REST route rejects a restricted key because of a sequence that it has access to", async (t) => {
   // The legacy multi-site routes default to the sequence INVOICE, so the key needs that too.
   const { document, asShop } = await restrictedServer(t, ["INV", "INVOICE"]);
-  for (const one of callsAbout("INV", document)) {
+  // Users belong to no sequence.
+  for (const one of callsAbout("INV", document).filter(({ url }) => !String(url).startsWith("/api/v1/users"))) {
     const { body } = await asShop(one);
     t.notMatch(body, /restricted to INV/, `${one.method} ${String(one.url)}`);
   }

@@ -108,8 +108,10 @@ const NAMESAKES = [
 ].map((row) => row.split(" "));
 /** Names that suggest an amount of money. The routes in `OWN` must reject them anywhere in a request. */
 const OTHER_NAMES = ["amount", "vat", "Taxes", "coupon_code", "shippingCost"];
-/** Unknown but harmless fields, which every route must accept and ignore. */
+/** Unknown but harmless fields, which the older services' request shapes must ignore, and Folio's must reject. */
 const BALLAST = { colour: "red", note: "by truck", timestamp: 17, metadata: "{}", snapshot: true, _: 1 };
+/** The lists in `OWN` that the older services had too, with fewer filters. */
+const OLDER_LISTS = /^GET \/api\/v1\/(users|orders|audit-logs)$/;
 
 /** Splits an object into one object per field. */
 function alone(fields: Fields): Fields[] {
@@ -219,7 +221,8 @@ t.test("no stock or order route silently ignores a misspelled or misplaced field
       const [list, item] = listIn(body) ?? [];
       const loaded = { ...body, ...BALLAST, ...(list && { [list]: [{ ...item, ...BALLAST }] }) };
       const withBallast = await effectOf(route, { body: loaded, query: { _: 1 } });
-      if (!meant.startsWith("done") || withBallast !== meant) wrong.push({ meant, withBallast });
+      const expected = isOwn && !OLDER_LISTS.test(route) ? "400" : meant;
+      if (!meant.startsWith("done") || withBallast !== expected) wrong.push({ meant, withBallast });
       for (const slip of slipsOf(body, isOwn, valid)) {
         if (![meant, "400"].includes(await effectOf(route, slip))) wrong.push(slip);
       }
@@ -232,10 +235,10 @@ t.test("no stock or order route silently ignores a misspelled or misplaced field
   }
 });
 
-t.test("an order's line items may include product names, and `lines` may be null", async (t) => {
+t.test("a line that was read from an order may include its product's name, and `lines` may be null", async (t) => {
   const { orders } = await openShop(t);
   const statusOf = async (body: object) => (await orders("POST", "/api/v1/orders", body)).status;
-  t.equal(await statusOf({ ...CART, shipping_address: "x", lines: [{ ...LINE, line: 1, name: "A lamp" }] }), 201);
+  t.equal(await statusOf({ ...CART, lines: [{ ...LINE, line: 1, name: "A lamp" }] }), 201);
   t.equal(await statusOf({ ...SINGLE, lines: null }), 201);
   t.equal(await statusOf({ ...CART, product_id: null, quantity: null, hold_seconds: null }), 201);
 });

@@ -2,7 +2,11 @@ import t from "tap";
 import { ApiKeys, type KeyLag } from "../../../../src/api/auth/api-keys.js";
 import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
 import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
-import { startServices } from "./services.js";
+import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
+import { startTestServer } from "../../../api/harness/rest.js";
+import { stockOf } from "../inventory/stock-edge.js";
+import { openShop } from "../whole-shop.js";
+import { callsOf, startServices } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
 const USERS = "/api/v1/users";
@@ -64,6 +68,35 @@ t.test("a read returns nothing if its key was revoked while it waited for the da
     return list(...parts);
   };
   t.match(await users("GET", USERS, undefined, { "x-api-key": "erp" }), { status: 401 });
+});
+
+t.test("a key that is restricted to sequences reads no users, and orders only if it covers the invoices", async (t) => {
+  const { replica, place } = await openShop(t);
+  await place();
+  for (const [prefixes, ofUsers, ofOrders] of [
+    [["PO"], 403, 403],
+    [["PO", "INV"], 403, 200],
+    [[], 200, 200],
+  ] as const) {
+    const holder = { name: "erp", role: "reader", formerNames: [], limits: { ...NO_LIMITS, prefixes } };
+    const find = () => ({ id: "1", holder, key: { digest: "" } });
+    const keys = { roles: new Set(["reader"]), isClosed: true, find, findById: find };
+    const access = new ApiKeys({ clients: [], admins: [] }, keys);
+    const { users, orders, audits, backend } = await startServices(t, { replica, callers: new ClusterCallers(access) });
+    const plugins = [shopRoutes({ orders: backend, stock: stockOf(replica) })];
+    const main = callsOf((await startTestServer(t, { access, plugins })).app);
+    for (const [own, paths, status] of [
+      [users, ["users", "users/1"], ofUsers],
+      [orders, ["orders", "orders/1", "orders/1/invoice"], ofOrders],
+      [audits, ["audit-logs", "audit-logs/1"], ofOrders],
+      [main, ["products", "stock/changes"], 200],
+    ] as const) {
+      for (const path of paths) {
+        const read = (port: typeof main) => port("GET", `/api/v1/${path}`, undefined, { "x-api-key": "erp" });
+        t.same([(await read(own)).status, (await read(main)).status], [status, status], `${path} for [${prefixes}]`);
+      }
+    }
+  }
 });
 
 t.test("only pages of ALLOWED_ORIGINS can read responses or change anything", async (t) => {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { CART, openShop } from "../whole-shop.js";
+import { CART, openShop, SINGLE, serveShop } from "../whole-shop.js";
 
 const HTML = { accept: "text/html" };
 const INVOICE = "/api/v1/orders/1/invoice";
@@ -13,8 +13,23 @@ t.test("inventory prices are used only for orders in the shop's currency", async
   });
   await place();
   await place({ ...CART, currency: "JPY", lines: [{ ...CART.lines[0], unit_price: 160 }] });
-  // A shop without a configured currency uses its inventory prices for orders in any currency.
-  await (await openShop(t)).place({ ...CART, currency: "JPY" });
+});
+
+t.test("without a configured currency, inventory prices are in that of the first order with lines", async (t) => {
+  const { orders, place, replica } = await openShop(t);
+  await place(SINGLE);
+  t.equal((await orders("POST", "/api/v1/orders", { ...CART, currency: "USD", user_id: 9 })).status, 404);
+  await place();
+  await place({ ...CART, currency: "JPY", lines: [{ ...CART.lines[0], unit_price: 160 }] });
+  await orders("DELETE", "/api/v1/orders/2");
+  t.match(await orders("POST", "/api/v1/orders", { ...CART, currency: "JPY" }), {
+    status: 400,
+    body: { error: { message: /^lines\[0\].unit_price: expected an amount in JPY, .* are in EUR.*ORDERS_CURRENCY/ } },
+  });
+  await place({ ...CART, idempotency_key: "cart-1" });
+  const configured = await serveShop(t, { replica, currency: "USD" });
+  await configured.place({ ...CART, currency: "USD" });
+  await configured.place({ ...CART, idempotency_key: "cart-1" });
 });
 
 t.test(

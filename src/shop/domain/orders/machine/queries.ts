@@ -25,6 +25,8 @@ export class OrdersQueries {
   readonly #pause: () => Promise<void>;
   /** The in-memory indexes. They are built by the first query that needs them, and kept up to date from then on. */
   #lists: Promise<Lists> | undefined;
+  /** The search for the first order with lines. Its result is kept once there is one, since orders are never removed. */
+  #firstCurrency: Promise<string | undefined> | undefined;
 
   /** @param pause yields to the event loop */
   constructor(state: StateStore, machine: OrdersMachine, pause: () => Promise<void>) {
@@ -70,6 +72,28 @@ export class OrdersQueries {
         order.invoiceNumber === invoiceNumber || order.creditNotes.some(({ number }) => number === invoiceNumber),
     );
     return { items: exact, newer: 0, total: exact.length };
+  }
+
+  /** The currency of the first order with lines, even a deleted one; undefined if there is none. @throws StorageFailure */
+  async firstCurrency(): Promise<string | undefined> {
+    this.#firstCurrency ??= this.#findFirstCurrency();
+    let currency: string | undefined;
+    try {
+      currency = await this.#firstCurrency;
+      return currency;
+    } finally {
+      if (currency === undefined) this.#firstCurrency = undefined;
+    }
+  }
+
+  /** Doesn't use the lists, because an order would then wait for all earlier ones to be read after each restart. */
+  async #findFirstCurrency(): Promise<string | undefined> {
+    this.#machine.tables.writeBack();
+    for await (const { value } of this.#rows(ALL_ORDERS)) {
+      const { cart } = Order.decode(value);
+      if (cart !== undefined) return cart.currency;
+    }
+    return undefined;
   }
 
   /** How many pieces are held for carts, or sold and not shipped. @throws StorageFailure */

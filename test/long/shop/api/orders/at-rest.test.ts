@@ -46,13 +46,13 @@ async function start(t: Test, more: Partial<ShopDependencies> = {}) {
   };
 }
 
-/** The cluster's one API key, "h", which is restricted to the sequence CN. */
+/** The cluster's one API key, "h", which is restricted to the sequence INV. */
 const HELD: ClusterKeys = {
   roles: new Set(["operator"]),
   isClosed: true,
   find: (digest) => {
     if (digest !== createHash("sha256").update("h").digest("hex")) return undefined;
-    const limits = { prefixes: ["CN"], sites: [], callsPerMinute: 0 };
+    const limits = { prefixes: ["INV"], sites: [], callsPerMinute: 0 };
     return { id: "h", holder: { name: "shop", role: "operator", formerNames: [], limits }, key: { digest } };
   },
   findById: () => undefined,
