@@ -1,3 +1,5 @@
+import { localName } from "./tenants.js";
+
 /** A description of each kind of suspicious id, worded to complete "… looks like". */
 export const SUSPICIOUS_IDS = {
   expression: "an unevaluated expression",
@@ -22,13 +24,23 @@ export function suspiciousId(id: string): SuspiciousId | undefined {
 }
 
 /**
- * Whether a suspicious id can't tell documents apart. One with a digit, such as "order-17-null", can be a real id, and
- * only deserves a warning. The digits of the all-zero UUID don't count.
+ * Whether an id or key is a placeholder, which can't tell documents apart. A rejection is for good, so this is a closed
+ * list. Other suspicious ids, such as "order-17-null" or "ymoTphq-", can be real, and only deserve a warning.
+ * @param prefix the sequence that the id is for, if any
  */
-export function isMissingId(id: string): boolean {
+export function isMissingId(id: string, prefix = ""): boolean {
+  const text = id.trim();
+  if (text.endsWith("undefined") || text.endsWith("[object Object]")) return true;
+  if (endsInSeparator(text) && isKnownPrefix(text, prefix)) return true;
   // This runs for every draw, and nearly every id ends it here.
-  if (id === "" || /[1-9]/.test(id)) return false;
-  return suspiciousId(id) !== undefined && !id.replace(/0{8}(-?0000){4}0{8}/, "").includes("0");
+  if (text === "" || /[1-9]/.test(text)) return false;
+  // A digit can make an id unique, but those of the all-zero UUID don't.
+  return (NO_VALUE.test(text) || EXPRESSION.test(text)) && !text.replace(/0{8}(-?0000){4}0{8}/, "").includes("0");
+}
+
+/** The start of the message that rejects a placeholder. */
+export function missingValueProblem(subject: string, text: string): string {
+  return `${subject} is ${JSON.stringify(text)}, which looks like a missing value`;
 }
 
 /** Whether a tenant, site, partition or document type is what JavaScript prints for a missing one. NA is a real site. */
@@ -88,7 +100,23 @@ const WORDS_MAX = 3;
  * base64url id in 32 ends in "-" or "_". So the text before it must also read as a few words.
  */
 function isBarePrefix(text: string): boolean {
-  if (text === "" || !SEPARATORS.includes(text.slice(-1))) return false;
+  if (!endsInSeparator(text)) return false;
   const words = text.split(BETWEEN_WORDS).slice(0, -1);
   return words.length <= WORDS_MAX && words.every((word) => WORD.test(word));
+}
+
+function endsInSeparator(text: string): boolean {
+  return text !== "" && SEPARATORS.includes(text.slice(-1));
+}
+
+/** The words that programs put before a row's id. The empty one covers an id that has nothing but separators. */
+// biome-ignore format: several to a line
+const PREFIX_WORDS = new Set([
+  "", "bill", "cart", "credit", "creditnote", "doc", "document", "inv", "invoice", "order", "payment", "receipt", "sale",
+]);
+
+function isKnownPrefix(text: string, prefix: string): boolean {
+  const bare = (name: string) => name.split(BETWEEN_WORDS).join("").toLowerCase();
+  const word = bare(text);
+  return PREFIX_WORDS.has(word) || word === bare(prefix) || word === bare(localName(prefix));
 }

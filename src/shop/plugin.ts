@@ -32,6 +32,8 @@ async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>)
     requestDeadlineMs: config.requestDeadlineMs,
     admitDraw: numbers.admit.bind(numbers),
     onProposed: measureCommands(host, machines.inventory),
+    // The steady time, by which idempotency keys and the holds of unconfirmed orders expire.
+    steadyNow: () => systemClock.wall() + replica.setBackMs,
   };
   const products = new InventoryQueries(state, machines.inventory, pauseRead);
   const queries = new OrdersQueries(state, machines.orders, pauseRead);
@@ -43,8 +45,6 @@ async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>)
     trail: new AuditTrail(state, pauseRead),
     products,
     numbers,
-    // The steady time, by which the holds of unconfirmed orders expire.
-    steadyNow: () => systemClock.wall() + replica.setBackMs,
   });
   // If STORE_ID is set, this node also runs a store (a branch of the shop).
   const store = await openStore(host, stock);

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: unevaluated templates are the subject
-import { createHash } from "node:crypto";
+import { createCipheriv, createHash } from "node:crypto";
 import t from "tap";
-import { type SuspiciousId, suspiciousId } from "../../src/sequence/suspicious-ids.js";
+import { isMissingId, type SuspiciousId, suspiciousId } from "../../src/sequence/suspicious-ids.js";
 
 /**
  * The nil UUID. Like the other examples, it suggests a bug in the caller that gives different documents the same id.
@@ -54,4 +54,19 @@ t.test("random ids in the usual encodings are not suspicious", async (t) => {
     return [hex, `{${hex}}`, uuid, `{${uuid.toUpperCase()}}`, `invoice-${uuid}`, ...short];
   });
   t.same(ids.flat().filter(suspiciousId), []);
+});
+
+t.test("at most ten in 10 million random ids of 10 characters are placeholders", async (t) => {
+  // Nanoids and base64url ids have the same 64 characters. A cipher with a fixed key is a fast seeded source of them.
+  const random = createCipheriv("aes-128-ctr", Buffer.alloc(16, "seed"), Buffer.alloc(16));
+  const rejected: string[] = [];
+  let tried = 0;
+  while (tried < 10_000_000) {
+    const text = random.update(Buffer.alloc(750_000)).toString("base64url");
+    for (let start = 0; start < text.length; start += 10, tried++) {
+      const id = text.slice(start, start + 10);
+      if (isMissingId(id, "INV")) rejected.push(id);
+    }
+  }
+  t.ok(rejected.length <= 10, `${rejected.length} are rejected: ${rejected.slice(0, 20).join(" ")}`);
 });

@@ -1,14 +1,27 @@
-import { isMissingId, isMissingName } from "../../sequence/public/advice.js";
+import { isMissingId, isMissingName, missingValueProblem } from "../../sequence/public/advice.js";
 import { scopeKeyOf, seriesFields } from "../../sequence/public/definitions.js";
 import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
-import type { Command, Draw, Query, QueryAnswer, QueryKind, Refused, Reserve } from "../../sequence/public/requests.js";
+import type {
+  Command,
+  Confirm,
+  Draw,
+  Query,
+  QueryAnswer,
+  QueryKind,
+  Refused,
+  Reserve,
+} from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 
 // A program that prints a missing value sends the same text, such as "undefined", for every document or tenant. They
 // would all get one number, or share one counter. Apply accepts such texts, so they are rejected before the proposal.
 
+/** The commands that give a number to a document or a key. */
+type Numbering = Draw | Reserve | Confirm;
+
 /** Whether the command needs `placeholderRefusal`. This runs for every draw, and reads nothing. */
-export function hasPlaceholder(command: Command): command is Draw | Reserve {
+export function hasPlaceholder(command: Command): command is Numbering {
+  if (command.kind === "confirm") return missingId(command) !== undefined;
   if (command.kind !== "draw" && command.kind !== "reserve") return false;
   const { site, partition, documentType } = command.scope;
   return (
@@ -26,18 +39,18 @@ export function hasPlaceholder(command: Command): command is Draw | Reserve {
  */
 export async function placeholderRefusal(
   backend: Pick<Backend, "query">,
-  command: Draw | Reserve,
+  command: Numbering,
   options?: ProposeOptions,
 ): Promise<Refused | undefined> {
   const read: Read = async (query) => (await backend.query(query, "linearizable", options)).answer;
   const id = missingId(command);
   if (id !== undefined && !(await isRetry(read, command))) {
-    const problem = `${id.field} is ${JSON.stringify(id.text)}, which looks like a missing value`;
+    const problem = missingValueProblem(id.field, id.text);
     return refusal(id.field, `${problem}, so other documents would get the same number: send the document's own id`);
   }
-  const name = await newMissingName(read, command);
+  const name = command.kind === "confirm" ? undefined : await newMissingName(read, command);
   if (name === undefined) return undefined;
-  const problem = `the ${name.what} is ${JSON.stringify(name.text)}, which looks like a missing value`;
+  const problem = missingValueProblem(`the ${name.what}`, name.text);
   const first = name.what === "tenant" ? "run folio tenants add, and " : "";
   return refusal(
     name.field,
@@ -47,20 +60,23 @@ export async function placeholderRefusal(
 
 type Read = <Kind extends QueryKind>(query: Query<Kind>) => Promise<QueryAnswer<Kind>>;
 
-function missingId(command: Draw | Reserve): { readonly field: string; readonly text: string } | undefined {
-  if (command.kind === "draw" && isMissingId(command.documentRef)) {
+function missingId(command: Numbering): { readonly field: string; readonly text: string } | undefined {
+  const { prefix } = command;
+  if (command.kind !== "reserve" && isMissingId(command.documentRef, prefix)) {
     return { field: "documentRef", text: command.documentRef };
   }
+  if (command.kind === "confirm") return undefined;
   const { idempotencyKey = "" } = command;
-  return isMissingId(idempotencyKey) ? { field: "idempotencyKey", text: idempotencyKey } : undefined;
+  return isMissingId(idempotencyKey, prefix) ? { field: "idempotencyKey", text: idempotencyKey } : undefined;
 }
 
-async function isRetry(read: Read, command: Draw | Reserve): Promise<boolean> {
-  if (command.kind === "draw" && command.documentRef !== "") {
+async function isRetry(read: Read, command: Numbering): Promise<boolean> {
+  if (command.kind !== "reserve" && command.documentRef !== "") {
     const found = await read({ kind: "document", prefix: command.prefix, documentRef: command.documentRef });
     if (found.kind === "document" && found.drawn !== undefined) return true;
   }
-  return Boolean(command.idempotencyKey) && (await read({ kind: "keyInUse", command })).isInUse;
+  if (command.kind === "confirm" || !command.idempotencyKey) return false;
+  return (await read({ kind: "keyInUse", command })).isInUse;
 }
 
 /** The placeholder that would get its first counter. Scope fields that don't select the counter are only recorded. */

@@ -35,6 +35,7 @@ import type { AuditEntry, AuditFilter, Page, Window } from "../domain/orders/pag
 import type { CreditedLine, CreditNote, Order, User } from "../domain/orders/state.js";
 import { creditReference, type NumberPart, OrderParts, type OrderPartsOptions } from "./order-parts.js";
 import { type OnProposed, orderPart, type Part, proposeParts } from "./parts.js";
+import { placeholderKeyProblem } from "./placeholder-keys.js";
 
 interface OrdersBackendOptions extends OrderPartsOptions {
   readonly replica: Pick<Replica, "propose" | "read" | "level">;
@@ -112,7 +113,7 @@ export class OrdersBackend implements OrdersPort {
     for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
       // Catch up first. A node that lags may not know the product yet, and would sell it without reducing its stock.
       await this.#caughtUp();
-      const value = "cart" in created ? await this.#withCart(created) : await this.#withProduct(created);
+      const value = await this.#creation(created);
       if ("refusal" in value) return value;
       const order = orderPart({ $case: "createOrder", value }, author);
       const draw = value.holdMs === undefined ? this.#parts.draw(reference, author) : undefined;
@@ -134,6 +135,18 @@ export class OrdersBackend implements OrdersPort {
       "changed_meanwhile",
       "the ordered products kept changing while the order was being placed: try again",
     ).outcome;
+  }
+
+  /** Builds the command for an order, or returns why it is rejected. */
+  async #creation(created: NewOrder | NewCart): Promise<CreateOrder | Outcome> {
+    const isNew = this.#options.queries.orderWithReference(created.reference) === undefined;
+    const badKey = isNew ? this.#placeholderRefusal(created.reference) : undefined;
+    return badKey ?? ("cart" in created ? await this.#withCart(created) : await this.#withProduct(created));
+  }
+
+  #placeholderRefusal(key: string): Outcome | undefined {
+    const problem = placeholderKeyProblem(key, this.#options.invoicePrefix);
+    return problem === undefined ? undefined : refuses("invalid", problem).outcome;
   }
 
   /** Builds the command for an order of one product, or returns why it is rejected. */
@@ -284,6 +297,8 @@ export class OrdersBackend implements OrdersPort {
       const { revision, creditNotes } = seen;
       const known = creditNotes.find((note) => note.reference === reference);
       const isNew = known === undefined;
+      const badKey = isNew ? this.#placeholderRefusal(reference) : undefined;
+      if (badKey !== undefined) return badKey;
       const isInvoiced = seen.status !== CANCELLED && seen.invoiceNumber !== "";
       // An order without lines can't be cancelled once it is credited. Apply then says that nothing is left to credit.
       const isCancellable = seen.cart !== undefined || liveNotes(seen).length === 0;

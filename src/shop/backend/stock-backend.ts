@@ -1,3 +1,4 @@
+import type { Change } from "../../generated/folio/inventory/v1/inventory.js";
 import { type AdmitDraw, caughtUpAndLive } from "../../node/replica-calls.js";
 import type { Replica, TransactionResults } from "../../raft/host.js";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
@@ -6,13 +7,14 @@ import { type Count, type DrawRights, type StockPort, undecided } from "../api/i
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";
 import type { FeedPage, HistoryFilter, HistoryPage } from "../domain/inventory/history.js";
-import { keyProblemsIn } from "../domain/inventory/keyed-request.js";
+import { findKey, keyAtStore, keyProblemsIn } from "../domain/inventory/keyed-request.js";
 import { INVENTORY_MACHINE_ID, type InventoryMachine } from "../domain/inventory/machine/inventory-machine.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 import { type Outcome, readable, refused } from "../domain/inventory/outcome.js";
 import type { EventPage, Product, ProductPage, Share } from "../domain/inventory/state.js";
 import type { OrdersQueries } from "../domain/orders/machine/queries.js";
 import { type OnProposed, type Part, proposeParts, sequencePart, stockPart } from "./parts.js";
+import { placeholderKeyProblem } from "./placeholder-keys.js";
 
 /** Long lists are split into parts of this many items, so that applying one entry doesn't delay Raft's heartbeats. */
 const ITEMS_PER_ENTRY = 100;
@@ -35,6 +37,8 @@ interface StockBackendOptions {
   readonly requestDeadlineMs: number;
   readonly onProposed?: OnProposed;
   readonly admitDraw: AdmitDraw;
+  /** The cluster's steady time in ms. */
+  readonly steadyNow: () => number;
 }
 
 /** Reads and changes stock for the API. */
@@ -63,6 +67,34 @@ export class StockBackend implements StockPort {
     deadlineMs?: number,
     rights: DrawRights = {},
   ): Promise<readonly Outcome[]> {
+    const { author, body } = command;
+    const storeId = author?.storeId ?? "";
+    if (body.$case !== "update" || !body.value.changes.some((change) => hasPlaceholder(change, storeId))) {
+      return this.#change(command, numberFrom, deadlineMs, rights);
+    }
+    await this.caughtUp(deadlineMs);
+    const refusals = body.value.changes.map((change) => this.placeholderRefusal(change, storeId));
+    const changes = body.value.changes.filter((_, place) => refusals[place] === undefined);
+    const rest = { ...command, body: { ...body, value: { ...body.value, changes } } };
+    const outcomes = (changes.length === 0 ? [] : await this.#change(rest, numberFrom, deadlineMs, rights)).values();
+    return refusals.flatMap((refusal) => refusal ?? outcomes.next().value ?? []);
+  }
+
+  /** Rejects a change whose key is a placeholder, unless this node knows that key: a retry must get its result. */
+  placeholderRefusal(change: Pick<Change, "idempotencyKey">, storeId: string): Outcome | undefined {
+    const { machine, steadyNow } = this.#options;
+    const problem = placeholderKeyProblem(callersKey(change, storeId));
+    if (problem === undefined) return undefined;
+    const isRetry = findKey(machine.tables, { key: change.idempotencyKey, storeId, now: steadyNow() }) !== undefined;
+    return isRetry ? undefined : refused("invalid_request", problem);
+  }
+
+  async #change(
+    command: StockCommand,
+    numberFrom: string | undefined,
+    deadlineMs: number | undefined,
+    rights: DrawRights,
+  ): Promise<readonly Outcome[]> {
     const { requestDeadlineMs } = this.#options;
     if (numberFrom === undefined) {
       const parts = inParts(command);
@@ -87,12 +119,11 @@ export class StockBackend implements StockPort {
    * sold units are subtracted once the shop has shipped an order.
    */
   async count(productId: string, commandWith: Parameters<StockPort["count"]>[1], withSold?: boolean): Promise<Count> {
-    const { orders, requestDeadlineMs } = this.#options;
+    const { orders } = this.#options;
     for (let attempt = 1; ; attempt++) {
       const { version = 0, setAside = 0 } = (await this.product(productId)) ?? {};
       const pieces = await orders.unshipped(productId, withSold);
-      const part = stockPart(commandWith({ pieces, version }));
-      const [outcome] = (await this.#propose([part], requestDeadlineMs)) as readonly Outcome[];
+      const [outcome] = await this.change(commandWith({ pieces, version }));
       if (outcome?.refusal !== STALE_COUNT || attempt === COUNT_ATTEMPTS_MAX) return { outcome, setAside };
     }
   }
@@ -202,6 +233,16 @@ export class StockBackend implements StockPort {
   caughtUp(deadlineMs = this.#options.requestDeadlineMs): Promise<void> {
     return caughtUpAndLive(this.#options.replica, deadlineMs);
   }
+}
+
+/** A change's key as its caller sent it, without the prefix that a store's own port adds. */
+function callersKey({ idempotencyKey: key }: Pick<Change, "idempotencyKey">, storeId: string): string {
+  const prefix = keyAtStore(storeId, "");
+  return key.startsWith(prefix) ? key.slice(prefix.length) : key;
+}
+
+function hasPlaceholder(change: Change, storeId: string): boolean {
+  return placeholderKeyProblem(callersKey(change, storeId)) !== undefined;
 }
 
 /** The field that holds each command's list. Other commands are a single change. */

@@ -7,7 +7,7 @@ import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.
 import { folio } from "../../cli/harness/command-line.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
-import { draw, NOBODY, NumberingWorld } from "../../sequence/world.js";
+import { confirm, draw, NumberingWorld, reserve } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 
 const ZERO_UUID = "00000000-0000-0000-0000-000000000000";
@@ -22,6 +22,22 @@ t.test("an id is a placeholder if it looks like a missing value and has no digit
   for (const id of ["", "order-17-null", "order-0-null", "nullable", "annual-fee", "0", `1${ZERO_UUID.slice(1)}`]) {
     t.notOk(hasPlaceholder(draw("INV", { documentRef: id })), id);
   }
+});
+
+t.test("an id that ends in undefined or [object Object] is a placeholder despite its digits", async (t) => {
+  for (const id of ["credit-1-undefined", "2026/undefined ", "order-17-[object Object]"]) {
+    t.ok(hasPlaceholder(draw("INV", { documentRef: id })), id);
+  }
+  t.notOk(hasPlaceholder(draw("INV", { documentRef: "undefined-17" })));
+});
+
+t.test("a bare prefix is a placeholder only if it is the sequence's own, or a word such as invoice", async (t) => {
+  const isRejected = (prefix: string) => (id: string) => hasPlaceholder(draw(prefix, { documentRef: id }));
+  const bare = ["RE-", "re_", "Order # ", "creditNote:", "credit-note-", "-"];
+  t.same(bare.filter(isRejected("RE")), bare);
+  t.same(["RE-", "acme:RE-", "acme-"].filter(isRejected("acme:RE")), ["RE-", "acme:RE-"]);
+  t.same(["B2B-", "B2B-1-"].filter(isRejected("B2B")), ["B2B-"]);
+  t.same(["RE-", "invoice", "invoice-7-", "BiqJrhvxcoy_", "Qksygerdu_", "ymoTphq-"].filter(isRejected("PO")), []);
 });
 
 t.test("a tenant, site, partition or type is a placeholder if JavaScript prints a missing value so", async (t) => {
@@ -41,11 +57,10 @@ t.test("a placeholder that an earlier version accepted keeps its number and its 
   world.configured("CN", { perTenant: true });
   world.configured("S", { scope: "site", template: "{SITE}{YYYY}-{SEQ}", resetRule: "yearly" });
   const fieldOf = async (command: Draw | Reserve) => (await placeholderRefusal(backend, command))?.field;
-  const reserve = { kind: "reserve", provenance: NOBODY, count: 1, limitMs: 60_000, late: false } as const;
   const cases: readonly (readonly [Draw | Reserve, string])[] = [
     [draw("INV", { documentRef: "invoice-undefined" }), "documentRef"],
     [draw("INV", { idempotencyKey: "undefined" }), "idempotencyKey"],
-    [{ ...reserve, prefix: "INV", scope: EMPTY_SCOPE, documentDate: "", idempotencyKey: "null" }, "idempotencyKey"],
+    [reserve("INV", 60_000, { idempotencyKey: "null" }), "idempotencyKey"],
     [draw("null:INV"), "prefix"],
     [draw("S", at("undefined")), "site"],
   ];
@@ -89,6 +104,27 @@ t.test("a draw with an id or site like undefined is rejected, unless a reset cre
 
   t.match(await admin("reset S 0 --site null --reason real"), { code: 0 });
   t.match(await client.next("S", { site: "null" }), { fullNumber: "null-1" });
+});
+
+t.test("a reservation can't be confirmed for a placeholder, and stays open for the real id", async (t) => {
+  t.capture(console, "warn", () => undefined);
+  const folio = new TestFolio();
+  const { reservationId } = await folio.reserve("INV", { ttlSeconds: 60 });
+  await t.rejects(folio.confirm({ reservationId }, { documentRef: "invoice-undefined" }), {
+    code: "VALIDATION_ERROR",
+    field: "document_ref",
+  });
+  t.match(await folio.confirm({ reservationId }, { documentRef: "invoice-7" }), { replayed: false });
+});
+
+t.test("a confirmation for a placeholder that an earlier version accepted can be retried", async (t) => {
+  const world = new NumberingWorld();
+  const backend = await domainBackend(t, world);
+  const reservation = Object(world.apply(reserve("INV", 60_000))).messageId;
+  const command = confirm({ prefix: "INV", reservation, documentRef: "invoice-undefined" });
+  t.equal((await placeholderRefusal(backend, command))?.field, "documentRef");
+  t.equal(world.apply(command).kind, "confirmed");
+  t.equal(await placeholderRefusal(backend, command), undefined);
 });
 
 t.test("a real tenant whose id is null can draw after the steps that its rejection names", async (t) => {

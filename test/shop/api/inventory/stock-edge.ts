@@ -84,6 +84,7 @@ export function stockOf(node: LoneReplica, replica: Pick<Replica, "propose" | "r
     orders,
     requestDeadlineMs: 1000,
     admitDraw,
+    steadyNow: () => node.time,
   });
 }
 
