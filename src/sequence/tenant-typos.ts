@@ -13,13 +13,13 @@ export function plainId(id: string): string {
 }
 
 /** How two ids with the same `plainId` differ. */
-export function describeDifference(id: string, other: string): string {
+function describeDifference(id: string, other: string): string {
   if (id.toLowerCase() === other.toLowerCase()) return "letter case";
   return id.replace(/^0+/, "") === other.replace(/^0+/, "") ? "leading zeros" : "punctuation, zeros or letter case";
 }
 
 /** The words that programs print for a missing id, alone or at the end of a template such as org_${id}. */
-export function isPlaceholder(id: string): boolean {
+function isPlaceholder(id: string): boolean {
   return /(^|[._-])(undefined|null|NULL|None|NaN|nil)$/.test(id);
 }
 

@@ -27,8 +27,6 @@ export function callSource({ headers }: Pick<FastifyRequest, "headers">, proxies
   return { host: headers.host ?? "", isForwarded: isForwarded((name) => headers[name], proxies) };
 }
 
-export { callSource as hostHeader };
-
 /**
  * Reports each finished request, for metrics and logs.
  * @param noRoute the route label of requests that matched none

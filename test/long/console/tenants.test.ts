@@ -11,7 +11,7 @@ const ADMIN_KEY = "a-key-of-administrators";
 
 t.test("tenants and restricted keys in the console", { skip: noBrowser }, async (t) => {
   const { rest, peer } = (await freePorts(1, HOST))(1);
-  const pages = { ORDERS_ENABLED: true, DEMO_ENABLED: true };
+  const pages = { ORDERS_ENABLED: true, DEMO_ENABLED: true, TIME_ZONE: "UTC" };
   const settings = { PORT: rest, PEER_PORT: peer, HOST, ADMIN_API_KEYS: ADMIN_KEY, AUTO_CREATE: true, ...pages };
   const node = await startNode({ dataDir: t.testdir(), settings });
   t.teardown(() => node.close());

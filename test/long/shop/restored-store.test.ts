@@ -154,7 +154,7 @@ t.test("a store's offline sales survive a restore of the centre, and are booked 
   await rm(path("store/store-sales"), { recursive: true });
   await cp(path("unsettled"), path("store/store-sales"), { recursive: true });
   await rejoin();
-  t.match(JSON.parse((await run("stock count LAMP 5")).stdout), { pieces: 0 }, "the count finds no difference");
+  t.match(JSON.parse((await run("stock count LAMP 5 --yes")).stdout), { pieces: 0 }, "the count finds no difference");
 
   await t.test("the console shows them", { skip: noBrowser }, async (t) => {
     const page = await (await openBrowser(t)).newPage();

@@ -2,7 +2,7 @@ import type { FastifyRequest } from "fastify";
 import { ANONYMOUS, bearerToken } from "../../../api/auth/api-keys.js";
 import { mayRead } from "../../../api/endpoint/restricted-keys.js";
 import type { CheckOptions, ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
-import { hostHeader } from "../../../api/rest/request-context.js";
+import { callSource } from "../../../api/rest/request-context.js";
 import type { RestApp } from "../../../api/rest/types.js";
 import { authProblem, Problem } from "../../../api/schema/problem.js";
 import type { LoginTokens } from "../users/token-issuer.js";
@@ -104,7 +104,7 @@ async function nodeCaller(
     requireCoveredRoute(request, known, orders);
     return known;
   }
-  const found = callers.bySettings(credentials.key, needed, hostHeader(request), check.toleratedLag);
+  const found = callers.bySettings(credentials.key, needed, callSource(request), check.toleratedLag);
   const lacksKey = found.ok ? found.principal === ANONYMOUS : found.refusal.code === "UNAUTHENTICATED";
   if (tokens !== undefined && lacksKey) {
     const expected = "a bearer token in the Authorization header, or a valid API key in X-API-Key";
