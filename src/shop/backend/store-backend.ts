@@ -120,6 +120,8 @@ const DOUBTS_MAX = 100_000;
 const SETTLED_AT_ONCE = 500;
 /** The refusals that mean the cluster was not reached, or its response was lost. */
 const UNANSWERED: ReadonlySet<string> = new Set(["server_error", "internal_error", "timeout"]);
+/** The refusals of a change that the share can't take, although the central stock might. */
+const BEYOND_SHARE: ReadonlySet<string> = new Set(["insufficient_inventory", "cut_off"]);
 
 const OUTCOME_UNKNOWN = refused("timeout", "the outcome is not known yet: retry with the same key");
 const STILL_SYNCING = refused("server_error", "this store is still syncing its offline sales: try again");
@@ -359,19 +361,23 @@ export class StoreBackend implements StorePort {
     // If an earlier attempt timed out, the cluster may have made the sale. Don't report a definite rejection, or the
     // client would buy again with a new key.
     if (this.#doubted.has(key)) return OUTCOME_UNKNOWN;
-    return sale !== undefined && otherwise.refusal === "server_error" ? sale.outcome : otherwise;
+    if (sale === undefined || otherwise.refusal !== "server_error") return otherwise;
+    // A connected store can ask the cluster again shortly, so the limits of its share aren't a final rejection.
+    return this.#contact.isConnected && BEYOND_SHARE.has(sale.outcome.refusal) ? otherwise : sale.outcome;
   }
 
   #noteSeller(key: string, principal: string): void {
     if (key !== "" && this.#contact.isConnected) this.#sellers.set(key, principal);
   }
 
-  /** The next sales to settle. A command has only one author, so they end where the seller changes. */
+  /**
+   * The next sales to settle. A command has only one author, so it names none if they have several sellers. One command
+   * for each seller would cost a round trip whenever two tills take turns.
+   */
   #oldestSales() {
-    const oldest = this.#options.journal.oldest(SETTLED_AT_ONCE);
-    const sellers = oldest.map(({ idempotencyKey: key }) => this.#sellers.get(key) ?? "");
-    const end = sellers.findIndex((seller) => seller !== sellers[0]);
-    return { sales: end === -1 ? oldest : oldest.slice(0, end), seller: sellers[0] };
+    const sales = this.#options.journal.oldest(SETTLED_AT_ONCE);
+    const [seller, ...others] = new Set(sales.map(({ idempotencyKey: key }) => this.#sellers.get(key) ?? ""));
+    return { sales, seller: others.length === 0 ? seller : "" };
   }
 
   #doubt(key: string, request: KeyedRequest): void {

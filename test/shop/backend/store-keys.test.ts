@@ -220,3 +220,25 @@ t.test("the history names who sold from the share of a connected store", async (
   });
   await store.stop();
 });
+
+t.test("the waiting sales of several sellers are reported in one command, which names none of them", async (t) => {
+  const centre = await centralNodeWith(10);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => centre.inventory.tables.store("s1").journal !== "");
+  // While proposals fail, the store stays connected and its sales pile up.
+  const { propose } = store.line;
+  store.line.propose = (_command, _deadlineMs, waiter) => waiter.fail("NOT_EXECUTED", "no leader", 0);
+  const sellers = ["ada", "bob", "ada", "bob"];
+  for (const [place, principal] of sellers.entries()) {
+    const sale = { productId: "A", delta: -1, version: 2 + place, idempotencyKey: `${place}` };
+    t.match(await store.backend.update([sale], { principal, requestId: "" }), [{ refusal: "" }]);
+  }
+  const proposals = t.capture(store.line, "propose", propose);
+  await until(() => store.backend.unsettledSales === 0);
+  t.equal(proposals().length, 1);
+  const everything = { productId: "A", before: Number.MAX_SAFE_INTEGER, from: 0, to: Number.MAX_SAFE_INTEGER };
+  t.match(await stockOf(centre).history({ ...everything, limit: sellers.length }), {
+    changes: sellers.map(() => ({ movement: { kind: "settled", principal: /^$/ } })),
+  });
+  await store.stop();
+});

@@ -166,7 +166,20 @@ t.test("a sale that was never sent is rejected for certain, although the report 
   });
   await nextTurn();
   store.line.heldCommands.pop()?.waiter.fail("OUTCOME_UNKNOWN", "the report timed out", 0);
-  t.match(await beyondShare, [{ refusal: "insufficient_inventory" }]);
+  t.match(await beyondShare, [{ refusal: "server_error" }]);
+});
+
+t.test("while a store syncs, a change that only the central stock can take is told to try again", async (t) => {
+  const { centre, store } = await reportingStore(t);
+  const usedUp = store.sell(3, 3, "b");
+  const [beyondShare, returned] = [store.sell(1, 4, "c"), store.sell(-1, 4, "d")];
+  t.match(await within("the sale", usedUp), { status: 200, body: { newQuantity: 0 } });
+  const tryAgain = { status: 500, body: { errorType: "server_error", errorMessage: /still syncing.*try again/ } };
+  t.match(await beyondShare, tryAgain, "a sale after the share is used up");
+  t.match(await returned, tryAgain, "a return");
+  store.line.mend();
+  t.match(await store.sell(1, 4, "c"), { status: 200, body: { newQuantity: 5 } });
+  t.equal(left(centre), 10 - 1 - 3 - 1);
 });
 
 t.test("a store that is still registering doesn't register again", async (t) => {
