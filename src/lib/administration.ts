@@ -41,7 +41,12 @@ export type MembershipOutcome =
       readonly leaderId: number | undefined;
     }
   /** The cluster rejected the change, at least for now. Nothing changed. */
-  | { readonly kind: "refused"; readonly detail: string }
+  | {
+      readonly kind: "refused";
+      readonly detail: string;
+      /** Set if a plugin still needs the member, so that retrying doesn't help. */
+      readonly cause?: "memberInUse";
+    }
   /** There is no such member; nothing changed. */
   | { readonly kind: "absent"; readonly detail: string };
 

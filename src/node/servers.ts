@@ -20,6 +20,7 @@ import type { SecuredOptions } from "./options.js";
 import type { MountedPlugin, OpenPlugin, PluginHost, PluginPort } from "./plugins/plugin.js";
 import { portOptions } from "./plugins/port-options.js";
 import { PLUGINS } from "./plugins/registry.js";
+import { withRemovalChecks } from "./plugins/removal-checks.js";
 import { buildRestApp } from "./rest-app.js";
 import { securityWarnings } from "./security-warnings.js";
 import { CheckpointKey } from "./signing-key.js";
@@ -84,7 +85,7 @@ export async function buildServers(options: SecuredOptions, parts: ServerParts):
   const limits = connectionsMax();
   const rest = await buildRestApp({
     ...edge,
-    administration,
+    administration: withRemovalChecks(administration, opened),
     keyTokens,
     safety,
     accessProblems,

@@ -10,13 +10,14 @@ import { AuditTrail } from "./domain/orders/machine/audit-trail.js";
 import { OrdersQueries } from "./domain/orders/machine/queries.js";
 import { measureCommands } from "./node/metrics.js";
 import { inventoryPorts, openStore, servicePorts, userDirectoryOf } from "./node/ports.js";
+import { storeNodeName, storeRemovalRefusal } from "./node/store-removal.js";
 import type { ShopConfig } from "./settings/settings.js";
 import { shopMachines } from "./state-machines.js";
 
 /** The plugin for stock, users and orders. */
 export const shop: Plugin = {
   protocols: [stockProtocol],
-  nodeName: ({ store }) => store && `Store ${store.id}`,
+  nodeName: ({ store }) => store && storeNodeName(store.id),
   risks,
   mount: (state, senderRefusal) => {
     const machines = shopMachines(state, senderRefusal);
@@ -63,6 +64,7 @@ async function open(host: PluginHost, machines: ReturnType<typeof shopMachines>)
     services: [stockService(stock)],
     ports: [...(await inventoryPorts(host, stock)), ...store.ports, ...(await servicePorts(host, orders))],
     work: store.work,
+    removalRefusal: (nodeId, deadlineMs) => storeRemovalRefusal(host, products, { nodeId, deadlineMs }),
   };
 }
 

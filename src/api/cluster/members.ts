@@ -142,7 +142,7 @@ function requireValidPort(address: string): string {
 }
 
 function toResponse(change: MembershipChange, outcome: MembershipOutcome): Static<typeof membershipResponse> {
-  if (outcome.kind === "refused") throw new Problem("CONFLICT", outcome.detail);
+  if (outcome.kind === "refused") throw new Problem("CONFLICT", outcome.detail, { kind: outcome.cause });
   if (outcome.kind === "absent") throw new Problem("NOT_FOUND", outcome.detail);
   const { members, leaderId } = outcome;
   return {

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { CommandFailure } from "../../api-calls/errors.js";
+import { CommandFailure, errorCause } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import type { Body, Cluster, Member } from "../../api-calls/responses.js";
 import { FolioError } from "../../client/error.js";
@@ -187,7 +187,11 @@ function resizeCommand() {
   const command = defineCommand("resize", {
     // It retries a step whose outcome is unknown until its deadline, so it never exits with 7.
     effect: LOCAL_WRITE,
-    exitCodes: { ...CONNECTED_CODES, 6: "no node responded, or the size wasn't reached in time; safe to retry" },
+    exitCodes: {
+      ...CONNECTED_CODES,
+      4: "a voter that must go is a store that still has shares",
+      6: "no node responded, or the size wasn't reached in time; safe to retry",
+    },
   })
     .description(
       "resize the cluster by removing the voters with the highest ids, or by waiting for more to join. " +
@@ -306,6 +310,7 @@ async function attemptStep(voterIds: readonly number[], size: number, leaderId: 
     else await client.call("removeMember", { id: String(voterIds.at(-1)) });
     return undefined;
   } catch (error) {
+    if (errorCause(error) === "memberInUse") throw error;
     if (error instanceof FolioError && TRANSIENT.includes(error.code)) return error.message;
     throw error;
   }

@@ -69,6 +69,8 @@ export interface OpenPlugin {
   /** The plugin's own ports. The node binds, drains and closes them. */
   readonly ports: readonly PluginPort[];
   readonly work?: BackgroundWork | undefined;
+  /** Why an operator must not remove this member yet; undefined if nothing prevents it. @throws OperatingFailure */
+  removalRefusal?(nodeId: number, deadlineMs: number | undefined): Promise<string | undefined>;
 }
 
 export interface PluginPort {

@@ -30,8 +30,16 @@ export function shareKey(storeId: string, productId: string): string {
   return `m2/a/${hexOf(storeId)}/${hexOf(productId)}`;
 }
 
+const STORES = "m2/s/";
+
+export const ALL_STORES: RowRange = { gte: STORES, lt: "m2/s0" };
+
 export function storeKey(storeId: string): string {
-  return `m2/s/${hexOf(storeId)}`;
+  return STORES + hexOf(storeId);
+}
+
+export function storeIdOf(key: string): string {
+  return textOf(key.slice(STORES.length));
 }
 
 export function journalKey(journal: string): string {

@@ -1,11 +1,26 @@
-import { StoredEvent, StoredProduct, StoredShare } from "../../../../generated/folio/inventory/v1/inventory.js";
+import {
+  StoredEvent,
+  StoredProduct,
+  StoredShare,
+  StoredStore,
+} from "../../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../../lib/assert.js";
 import { eachRow, type StateStore, scanRows } from "../../../../raft/machine.js";
 import type { FeedPage, HistoryFilter, HistoryPage, PastChange } from "../history.js";
-import type { EventKind, EventPage, Product, ProductPage, ProductWindow, Share, StockEvent } from "../state.js";
+import type {
+  EventKind,
+  EventPage,
+  KnownStore,
+  Product,
+  ProductPage,
+  ProductWindow,
+  Share,
+  StockEvent,
+} from "../state.js";
 import type { InventoryMachine } from "./inventory-machine.js";
 import {
   ALL_DELETIONS,
+  ALL_STORES,
   eventKey,
   eventRange,
   eventsBefore,
@@ -16,6 +31,7 @@ import {
   productKey,
   productRange,
   shareRange,
+  storeIdOf,
 } from "./keys.js";
 import { ProductSearch } from "./product-search.js";
 import { productOf } from "./stock-tables.js";
@@ -24,6 +40,8 @@ const ROWS_PER_SCAN = 1000;
 const HISTORY_ROWS_PER_SCAN = 200;
 const SHARES_MAX = 10_000;
 const BOOKMARKS_MAX = 100;
+
+type ListedStore = KnownStore & { readonly storeId: string };
 
 /** A known position in the list of products. */
 interface Bookmark {
@@ -157,6 +175,15 @@ export class InventoryQueries {
   async shares(storeId: string): Promise<readonly Share[]> {
     const rows = await scanRows(this.#state, { ...shareRange(storeId), limit: SHARES_MAX });
     return rows.map(({ key, value }) => ({ ...parseShareKey(key), quantity: StoredShare.decode(value).quantity }));
+  }
+
+  /** Every store that has registered or has had a share. @throws StorageFailure */
+  async stores(): Promise<readonly ListedStore[]> {
+    const stores: ListedStore[] = [];
+    for await (const { key, value } of eachRow(this.#state, ALL_STORES)) {
+      stores.push({ storeId: storeIdOf(key), ...StoredStore.decode(value) });
+    }
+    return stores;
   }
 
   /** A page of stock changes, newest first. @throws StorageFailure */
