@@ -129,7 +129,7 @@ const STILL_SYNCING = refused("server_error", "this store is still syncing its o
 interface StoreBackendOptions {
   readonly storeId: string;
   readonly journal: SalesJournal;
-  readonly stock: Pick<StockBackend, "change" | "caughtUp" | "local">;
+  readonly stock: Pick<StockBackend, "change" | "caughtUp" | "local" | "placeholderRefusal">;
   readonly replica: { readonly level: number; readonly appliedTime: number; readonly isDistrusted?: boolean };
   readonly storedBytes: () => Promise<number>;
   readonly clock: Clock;
@@ -343,9 +343,11 @@ export class StoreBackend implements StorePort {
    * except that an offline store returns its own rejection if it has one
    */
   async #fromShare(change: StoreUpdate, otherwise: Outcome, { numberFrom, principal }: SaleAuthor): Promise<Outcome> {
-    const { journal, clock, replica } = this.#options;
+    const { journal, clock, replica, stock, storeId } = this.#options;
     const { idempotencyKey: key } = change;
-    const request = keyedRequest({ ...change, numberSequence: numberFrom }, this.#options.storeId, clock.wall());
+    const badKey = journal.under(key) === undefined ? stock.placeholderRefusal(change, storeId) : undefined;
+    if (badKey !== undefined) return badKey;
+    const request = keyedRequest({ ...change, numberSequence: numberFrom }, storeId, clock.wall());
     const doubted = this.#doubted.get(key);
     // A different request with this key timed out earlier, and the cluster may have applied either of the two.
     if (keyRefusal(doubted, request) !== undefined) return OUTCOME_UNKNOWN;

@@ -242,3 +242,20 @@ t.test("the waiting sales of several sellers are reported in one command, which 
   });
   await store.stop();
 });
+
+t.test("a sale whose key is a placeholder is rejected, whether the store is online or offline", async (t) => {
+  const centre = await centralNodeWith(4);
+  const store = await openStore(t, centre, t.testdir());
+  await until(() => Promise.resolve(centre.inventory.tables.store("s1").journal !== ""));
+  // The store's id has a digit, which mustn't count as part of the key.
+  const rejected = { status: 400, body: { errorMessage: /is "null", which looks like a missing value/ } };
+  t.match(await store.sell(1, 2, "null"), rejected, "online");
+  store.line.cut();
+  await until(async () => (await store.call("GET", "/health")).status === 503);
+  t.match(await store.sell(1, 2, "null"), rejected, "offline");
+  const earlier = { productId: "A", quantity: 1, idempotencyKey: "store-s1/undefined", version: 2, time: centre.time };
+  await store.journal.add(earlier, 0);
+  t.match(await store.sell(1, 2, "undefined"), { status: 200 }, "a retry of a sale that an earlier version made");
+  t.equal(store.backend.unsettledSales, 1);
+  await store.stop();
+});
