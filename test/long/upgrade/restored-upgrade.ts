@@ -12,7 +12,7 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 import { clusterOfRelease, type ReleaseCluster, skipWithout } from "./release-cluster.js";
 import { asAdministrator, post, viewOf } from "./requests.js";
 import { upgradeUnderLoad } from "./rolling-upgrade.js";
-import { createBills, readBills } from "./stored/bills.js";
+import { createBills, readBills, retryBills } from "./stored/bills.js";
 import { storedAt } from "./stored/levels.js";
 import { SKIPPING } from "./stored/skipping.js";
 import type { Stored } from "./stored/stored.js";
@@ -40,11 +40,15 @@ async function endSkipping(t: Test, cluster: LocalCluster): Promise<void> {
   t.has(await post(cluster, "next", { prefix: "NEWER" }), { counter: 1 }, "new sequences no longer skip");
 }
 
-/** Restarts all nodes with this version, and checks that they keep the bills and `stored`. */
-async function upgradeTogether(t: Test, { cluster, restartAll }: ReleaseCluster, stored: readonly Stored[]) {
-  const bills = await readBills(cluster);
+/**
+ * Restarts all nodes with this version, and checks that they keep the bills and `stored`.
+ * @param isPaused whether the release pauses its draws, so that it can't retry those of the bills
+ */
+async function upgradeTogether(t: Test, running: ReleaseCluster, stored: readonly Stored[], isPaused: boolean) {
+  const { cluster, restartAll } = running;
+  const bills = isPaused ? undefined : await readBills(cluster);
   await restartAll(nodeCommand());
-  t.has(await readBills(cluster), bills);
+  if (bills !== undefined) t.has(await readBills(cluster), bills);
   for (const each of stored) {
     await each.check(t, cluster, SAFETY_DISTANCE);
     await each.use(t, cluster, SAFETY_DISTANCE);
@@ -68,12 +72,15 @@ export function testRestoredUpgrades(t: Test, choose: Choice): void {
         const notesSkipping = level >= SKIPPING.level;
         const stored = notesSkipping ? [SKIPPING, ...storedAt(release)] : storedAt(release);
         await createBills(cluster);
+        const numbers = await retryBills(cluster);
         for (const each of stored) await each.create(cluster);
         t.same(await archiveProblems(cluster), [""]);
         await cluster.stop();
         await restoreFirstNode(commandOfVersion(commit), archive, running);
         await cluster.start();
-        if (notesSkipping) await SKIPPING.changeAfterRestore(cluster);
+        // Only older releases draw while they are skipping, so only they can be upgraded under load.
+        const isPaused = (await viewOf(cluster, 1)).draws_paused === true;
+        if (notesSkipping) await SKIPPING.changeAfterRestore(cluster, isPaused);
         while (cluster.ids.length < 3) await cluster.addNode();
         const before = await skipsOf(cluster);
         // `createBills` drew 1 to 8, reset the counter to 100 and drew 101. The restore then skipped from 102 on.
@@ -83,8 +90,9 @@ export function testRestoredUpgrades(t: Test, choose: Choice): void {
         // Only draws show that this version reads the release's pending skips correctly.
         const restorePause = liftPause();
         t.teardown(restorePause);
-        if (isLiveLevel(level)) await upgradeUnderLoad(t, running, release, stored, SAFETY_DISTANCE);
-        else await upgradeTogether(t, running, stored);
+        if (isLiveLevel(level) && !isPaused) await upgradeUnderLoad(t, running, release, stored, SAFETY_DISTANCE);
+        else await upgradeTogether(t, running, stored, isPaused);
+        t.same(await retryBills(cluster), numbers, "the bills keep their numbers");
         t.has(await skipsOf(cluster), before);
         t.has(await post(cluster, "next", { prefix: "BILL" }), { counter: 102 + SAFETY_DISTANCE });
         t.has(

@@ -11,8 +11,8 @@ export async function createBills(cluster: LocalCluster): Promise<void> {
   await post(cluster, "next", { prefix: "BILL", document_ref: "bill-6" });
 }
 
-/** Retries the draws of `createBills`, and reads their sequence. An upgrade must not change the result. */
-export async function readBills(cluster: LocalCluster): Promise<unknown[]> {
+/** Retries the draws of `createBills`. @returns their numbers */
+export async function retryBills(cluster: LocalCluster): Promise<unknown[]> {
   const stored: unknown[] = [];
   for (let place = 1; place <= 6; place++) {
     const { full_number, counter } = await post(cluster, "next", { prefix: "BILL", document_ref: `bill-${place}` });
@@ -23,7 +23,12 @@ export async function readBills(cluster: LocalCluster): Promise<unknown[]> {
     count: 3,
     document_ref: "import",
   });
-  stored.push([first_counter, last_counter]);
+  return [...stored, [first_counter, last_counter]];
+}
+
+/** Retries the draws of `createBills`, and reads their sequence. An upgrade must not change the result. */
+export async function readBills(cluster: LocalCluster): Promise<unknown[]> {
+  const stored = await retryBills(cluster);
   for (const path of ["status/BILL", "config/BILL", "audit/BILL"]) {
     const told = await getJson<Record<string, unknown>>(`${cluster.rest(1)}/api/v1/${path}`);
     const { applied_index, lag, served_by, leader_id, ...rest } = told;

@@ -32,10 +32,10 @@ function listOf(fullNumber: string): object {
   return { numbers: [{ full_number: fullNumber }], reason: "lost" };
 }
 
-async function changeAfterRestore(cluster: LocalCluster): Promise<void> {
+async function changeAfterRestore(cluster: LocalCluster, isPaused: boolean): Promise<void> {
   for (const prefix of WITH_RANGES) await post(cluster, `sequences/${prefix}`, { ranges: [FIRST_RANGE, ADDED_RANGE] });
   await post(cluster, "import/CARD", listOf("CARD-2"));
-  await post(cluster, "next", { prefix: "LOST" });
+  if (!isPaused) await post(cluster, "next", { prefix: "LOST" });
   await post(cluster, "import/LOST", listOf(`LOST-${IMPORTED}`));
 }
 
