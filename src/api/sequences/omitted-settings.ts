@@ -5,7 +5,7 @@ import {
   type SettingChange,
   SITES_SEQUENCE,
 } from "../../sequence/public/definitions.js";
-import { tenantOf } from "../../sequence/public/names.js";
+import { localName, tenantOf } from "../../sequence/public/names.js";
 import type { Configure } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { invalidFields, type Problem } from "../schema/problem.js";
@@ -19,7 +19,9 @@ const FORMAT_SETTINGS = ["template", "padding", "separator"] as const;
 
 /** Whether `completeChange` could alter or reject the change. If not, it needs no stored definition. */
 export function mayBeIncomplete({ prefix, change }: Change): boolean {
-  return omitsTenantRequired(change) || (prefix === SITES_SEQUENCE && formatWithoutGapPolicy(change).length > 0);
+  return (
+    omitsTenantRequired(change) || (localName(prefix) === SITES_SEQUENCE && formatWithoutGapPolicy(change).length > 0)
+  );
 }
 
 function formatWithoutGapPolicy(change: SettingChange) {
@@ -37,11 +39,12 @@ export async function completeChange(
   stored: Definition | undefined,
   fieldName: (field: string) => string,
 ): Promise<Configure["change"] | Problem> {
-  if (stored === undefined) return withTenantDefault(change);
-  if (reusesAsSample(stored) && formatWithoutGapPolicy(change).some((name) => change[name] !== stored[name])) {
+  const base = stored ?? (await copyOfShared(backend, prefix));
+  if (base && reusesAsSample(base) && formatWithoutGapPolicy(change).some((name) => change[name] !== base[name])) {
     const reason = `${prefix} reuses released numbers, as the sample does, so a change of its format must also set gap_policy`;
     return choiceNeeded(fieldName("gapPolicy"), reason, "keep to issue each number only once, or reuse");
   }
+  if (stored === undefined) return withTenantDefault(change);
   // Apply rejects `per_tenant` on a tenant's own sequence, with a clearer message.
   if (stored.perTenant || !omitsTenantRequired(change) || tenantOf(prefix) !== "") return change;
   const { answer } = await backend.query({ kind: "status", prefix, scope: EMPTY_SCOPE }, "local");
@@ -51,6 +54,13 @@ export async function completeChange(
   const expected =
     "true to allow only tenants that were added, or false to allow draws without a tenant and for any tenant, even a mistyped one";
   return choiceNeeded(fieldName("tenantRequired"), reason, expected);
+}
+
+/** The settings that a tenant's new sequence starts from; undefined if no per-tenant definition has its name. */
+async function copyOfShared(backend: Backend, prefix: string): Promise<Definition | undefined> {
+  if (tenantOf(prefix) === "") return undefined;
+  const { answer } = await backend.query({ kind: "definition", prefix }, "local");
+  return answer.kind === "absent" ? answer.copy : undefined;
 }
 
 function choiceNeeded(field: string, reason: string, expected: string): Problem {

@@ -1,4 +1,5 @@
 import t from "tap";
+import type { Backend } from "../../../src/api/backend.js";
 import { readInitialSequences } from "../../../src/node/bootstrap/initial-sequences.js";
 import { TestFolio } from "../../../src/node/embedded/testing.js";
 import { fileKeeper } from "../../cli/harness/sequences-file.js";
@@ -39,6 +40,19 @@ t.test("so must one over gRPC, for an INVOICE that has the default format", asyn
   t.has(await folio.updateConfig("INVOICE", { template: TEMPLATE, gapPolicy: "keep" }), { gapPolicy: "keep" });
 });
 
+t.test("so must one for a tenant's copy of the sample, also if the change creates the copy", async (t) => {
+  const folio = new TestFolio();
+  await folio.updateConfig("INVOICE", { gapPolicy: "reuse", perTenant: true });
+  await folio.addTenant("acme");
+  for (const prefix of ["acme:INVOICE", "globex:INVOICE"]) {
+    const rejected = { code: "VALIDATION_ERROR", message: /gap_policy/ };
+    await t.rejects(folio.updateConfig(prefix, { template: TEMPLATE }), rejected);
+    t.has(await folio.updateConfig(prefix, { template: TEMPLATE, gapPolicy: "keep" }), { gapPolicy: "keep" });
+  }
+  await folio.updateConfig("INVOICE", { gapPolicy: "keep" });
+  t.has(await folio.updateConfig("initech:INVOICE", { template: TEMPLATE }), { gapPolicy: "keep" });
+});
+
 t.test("in a demo, INVOICE can only be reset without a key while it has the sample's settings", async (t) => {
   for (const change of [{ template: TEMPLATE }, { gapPolicy: "keep" }, { documentRequired: true }, { start: 100 }]) {
     const world = new NumberingWorld();
@@ -54,4 +68,18 @@ t.test("in a demo, INVOICE can only be reset without a key while it has the samp
     t.match(await reset(), { status: 403, body: { detail: /operator/ } });
     t.has(await reset(ADMIN), { status: 200 });
   }
+});
+
+t.test("a reset without a key fails if INVOICE gets its own settings while the request runs", async (t) => {
+  const world = new NumberingWorld();
+  await seedSamples(world);
+  world.number("INVOICE");
+  const real = await domainBackend(t, world);
+  const propose: Backend["propose"] = (command) => {
+    world.configured("INVOICE", { gapPolicy: "keep" });
+    return real.propose(command);
+  };
+  const { app } = await startTestServer(t, { backend: { ...real, propose }, demo: { kill: () => undefined } });
+  t.not((await call(app, { method: "POST", url: "/api/v1/sequence/reset" })).status, 200);
+  t.equal(world.number("INVOICE"), "INVOICE000002");
 });

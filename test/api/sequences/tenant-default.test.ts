@@ -6,6 +6,7 @@ import { fileKeeper } from "../../cli/harness/sequences-file.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 /** @param beforeProposal runs between a request's reads and each of its proposals */
 async function startServer(t: Test, beforeProposal: (world: NumberingWorld) => void = () => undefined) {
@@ -139,4 +140,12 @@ t.test("so does a change over gRPC, and folio apply rejects a file with two spel
   t.match(await apply(file), { code: 3, stderr: /nothing was changed.*line 4.*folio tenants add Acme/ });
   t.has(await run("config get SALE"), { code: 3 });
   t.has(await apply(file.slice(0, 2)), { code: 0 });
+});
+
+t.test("a restricted key isn't told about another tenant whose id resembles its own", async (t) => {
+  const { callRest, make } = await startServerWithKeys(t);
+  await callRest("POST", "/sequences/SALE", { per_tenant: true });
+  await callRest("POST", "/tenants/acme", {});
+  const key = await make("other", "operator", { prefixes: ["Acme:*"] });
+  t.has(await callRest("POST", "/sequences/Acme:SALE", { start: 5 }, key), { status: 200 });
 });
