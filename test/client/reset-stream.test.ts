@@ -1,6 +1,7 @@
 import { constants, createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import t, { type Test } from "tap";
+import { FolioClient as FetchClient } from "../../src/client/fetch.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { GetNextResponse } from "../../src/generated/sequentialid/sequential_id.js";
 import { once } from "../cluster/harness/wait.js";
@@ -14,13 +15,22 @@ const ENDINGS: Readonly<Record<string, Ending>> = {
   INADEQUATE_SECURITY: (stream) => stream.close(constants.NGHTTP2_INADEQUATE_SECURITY),
   too_many_pings: ({ session }) =>
     session?.goaway(constants.NGHTTP2_ENHANCE_YOUR_CALM, 0, Buffer.from("too_many_pings")),
+  "OK and no message": (stream) => respond(stream, 0),
+  "two messages": (stream) => respond(stream, 2),
+  "an HTML page": (stream) => {
+    stream.respond({ ":status": 200, "content-type": "text/html" });
+    stream.end("<html>Please sign in</html>");
+  },
+  "a GOAWAY that has the code REFUSED_STREAM but includes the call": ({ session, id }) =>
+    session?.goaway(constants.NGHTTP2_REFUSED_STREAM, id),
 };
 
-function respond(stream: ServerHttp2Stream): void {
+function respond(stream: ServerHttp2Stream, messages = 1): void {
   const message = GetNextResponse.encode(GetNextResponse.fromPartial({ fullNumber: "SG1", counter: 1n })).finish();
+  const frame = Buffer.concat([Buffer.from([0, 0, 0, 0, message.length]), message]);
   stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
   stream.once("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
-  stream.end(Buffer.concat([Buffer.from([0, 0, 0, 0, message.length]), message]));
+  stream.end(Buffer.concat(Array(messages).fill(frame)));
 }
 
 /** A client of a proxy that reads the first draw and ends it without a response. It answers the later ones. */
@@ -53,6 +63,31 @@ for (const [name, end] of Object.entries(ENDINGS)) {
     t.equal(keyless.requests.length, 1);
   });
 }
+
+t.test("a draw that a proxy refuses is retried, even without a key", async (t) => {
+  const { client, requests } = await behindProxy(t, (stream) => stream.close(constants.NGHTTP2_REFUSED_STREAM));
+  t.match(await client.next("SG", { idempotencyKey: "" }), { fullNumber: "SG1" });
+  t.equal(requests.length, 2);
+});
+
+t.test("a gateway's HTTP 404 fails with NOT_FOUND", async (t) => {
+  const { client } = await behindProxy(t, (stream) => stream.respond({ ":status": 404 }, { endStream: true }));
+  await failureOf(t, client.next("SG"), "NOT_FOUND");
+});
+
+t.test("over REST, a gateway's page or its own server error leaves the outcome unknown", async (t) => {
+  const replies = [
+    new Response("<html>Please sign in</html>"),
+    new Response(null, { status: 204 }),
+    Response.json({ code: "REQUEST_TIMEOUT" }, { status: 504 }),
+    Response.json({ code: "NOT_FOUND" }, { status: 502 }),
+    Response.json({ code: "INTERNAL_ERROR" }, { status: 502 }),
+  ];
+  for (const reply of replies) {
+    const client = new FetchClient({ addresses: ["http://127.0.0.1"], fetch: async () => reply });
+    await failureOf(t, client.next("SG", { idempotencyKey: "" }), "OUTCOME_UNKNOWN");
+  }
+});
 
 t.test("a request that is larger than the node accepts fails with PAYLOAD_TOO_LARGE", async (t) => {
   const node = await scriptedNode(["answer"]);

@@ -54,7 +54,7 @@ function errorInfo(code: status, message: string, reason: string, field: string)
 
 /** A real gRPC server whose GetNext follows the script, one step per call; the last step repeats. */
 export async function scriptedNode(script: readonly Step[]): Promise<ScriptedNode> {
-  const server = new Server();
+  const server = new Server({ "grpc.max_receive_message_length": 1024 * 1024 });
   const draws: GetNextRequest[] = [];
   const statuses: GetStatusRequest[] = [];
   const act = <Response>(step: Step, answer: sendUnaryData<Response>, response: Response): void => {

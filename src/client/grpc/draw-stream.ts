@@ -13,6 +13,7 @@ import { FolioError, isFolioErrorCode, isLateTurn } from "../error.js";
 import { DrawGate } from "./draw-gate.js";
 import { TIMEOUT_MS_MAX } from "./draw-window.js";
 import { folioErrorOf } from "./errors.js";
+import { unrefCall } from "./internals.js";
 
 // Chooses between a unary call and a shared stream for each draw. clients/README.md#streams explains the rules.
 /** With more draws than this in flight at a node, the client is busy and they share a stream. */
@@ -32,10 +33,10 @@ const LIFETIME_MS = 30_000;
 /** If streams don't seem to work, as behind some proxies, draws use unary calls for this long. */
 const BACKOFF_MS = 60_000;
 /**
- * An empty map from gRPC statuses to error codes. A stream's status doesn't say whether the draws on it were
- * executed, so without Folio's error details each of them fails with OUTCOME_UNKNOWN.
+ * A stream's status doesn't say whether the draws on it were executed, so without Folio's error details each of them
+ * fails with OUTCOME_UNKNOWN.
  */
-const NO_CODES = new Map<status, never>();
+const NO_REJECTIONS = new Map<status, never>();
 
 /** Captured at load time, so that a test's fake timers don't stop draws. */
 const { setImmediate, setTimeout, clearTimeout } = globalThis;
@@ -427,7 +428,7 @@ class DrawStream {
     const errorFor = (requestId: string) =>
       ended === undefined || ended.code === status.OK
         ? undefined
-        : folioErrorOf(ended, this.#address, requestId, NO_CODES);
+        : folioErrorOf(ended, this.#call, this.#address, requestId, NO_REJECTIONS);
     // Failing to reach the node doesn't show that it lacks support for streams, so that starts no backoff.
     const isUnsupported = this.#respondedAt === undefined && errorFor("")?.isUnreached !== true;
     if (isUnsupported && this.#waiting.size > 0) this.#avoidStreams("ended");
@@ -438,18 +439,6 @@ class DrawStream {
       this.#settle(requestId, error === undefined ? {} : { error, isLost: mayHaveDrawn(error) });
     }
   }
-}
-
-/**
- * Lets the process exit while a call is open. grpc-js has no API for that, so this removes the call from those that
- * make its transport ref the socket.
- * @returns false if this version of grpc-js is built differently
- */
-function unrefCall(call: Call): boolean {
-  const subchannelCall = Object(call.call).call?.child?.underlyingCalls?.at(-1)?.call?.child;
-  if (typeof subchannelCall?.transport?.removeActiveCall !== "function") return false;
-  subchannelCall.transport.removeActiveCall(subchannelCall);
-  return true;
 }
 
 function toError(failure: StreamedFailure | undefined, address: string, requestId: string): FolioError {

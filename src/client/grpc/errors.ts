@@ -2,45 +2,45 @@ import { type ServiceError, status } from "@grpc/grpc-js";
 import { ErrorInfo, RetryInfo, Status } from "../../generated/folio_client/status_details.js";
 import { parsePositions } from "../../lib/rejected-positions.js";
 import { FolioError, type FolioErrorCode, isFolioErrorCode, START_HINT, type Unreached } from "../error.js";
+import { endedAlone, type GrpcCall } from "./internals.js";
+
+/** grpc-js's messages for a call that never left this process. */
+const NEVER_SENT = /^(No connection established|Name resolution failed|Channel closed before call started)/;
+
+type Rejections = ReadonlyMap<status, readonly [code: FolioErrorCode, text?: RegExp]>;
 
 /**
- * grpc-js's messages for a call that never left this process, or that the node certainly didn't read. After any other
- * lost connection the outcome is unknown.
+ * The statuses without ErrorInfo that prove a rejection. Any other means OUTCOME_UNKNOWN. gRPC makes up some of them
+ * for a reset stream or a broken response, perhaps after the node executed the call, so those count only with the text
+ * of a rejection.
  */
-const NEVER_SENT =
-  /^(No connection established|Name resolution failed|Channel closed before call started|Stream refused by server)/;
-
-/**
- * Codes for statuses without ErrorInfo, which come from grpc-js, a proxy, or another server. Any other status,
- * including a reset stream or an unreadable response, means OUTCOME_UNKNOWN.
- */
-const codeOfStatus: ReadonlyMap<status, FolioErrorCode> = new Map([
-  [status.INVALID_ARGUMENT, "VALIDATION_ERROR"],
-  [status.UNAUTHENTICATED, "UNAUTHENTICATED"],
-  [status.PERMISSION_DENIED, "FORBIDDEN"],
-  [status.NOT_FOUND, "NOT_FOUND"],
-  [status.UNIMPLEMENTED, "NOT_FOUND"],
-  [status.FAILED_PRECONDITION, "CONFLICT"],
-  [status.ABORTED, "PRECONDITION_FAILED"],
-  [status.RESOURCE_EXHAUSTED, "PAYLOAD_TOO_LARGE"],
+const REJECTIONS: Rejections = new Map([
+  [status.INVALID_ARGUMENT, ["VALIDATION_ERROR"]],
+  [status.UNAUTHENTICATED, ["UNAUTHENTICATED"]],
+  [status.NOT_FOUND, ["NOT_FOUND"]],
+  [status.FAILED_PRECONDITION, ["CONFLICT"]],
+  [status.ABORTED, ["PRECONDITION_FAILED"]],
+  // Gateways choose their own text. gRPC uses the excluded one for a reset with INADEQUATE_SECURITY.
+  [status.PERMISSION_DENIED, ["FORBIDDEN", /^(?!Protocol not secure enough)/]],
+  [status.UNIMPLEMENTED, ["NOT_FOUND", /^$|does not implement|unknown (service|method)|method not found|\b404\b/i]],
+  // A node's limit for requests. Any other limit may have been exceeded by the response.
+  [status.RESOURCE_EXHAUSTED, ["PAYLOAD_TOO_LARGE", /^Received message larger than max \(\d+ vs 1048576\)/]],
 ]);
 
 /**
- * gRPC also makes up statuses for a stream that was reset, perhaps after the node executed the call: RESOURCE_EXHAUSTED
- * for ENHANCE_YOUR_CALM and for too many pings, and PERMISSION_DENIED for INADEQUATE_SECURITY. Only the text tells them
- * from a rejection.
+ * Whether the call never left this process, or the server refused it unread. grpc-js also reports a refusal for every
+ * call on a connection that ends with the code REFUSED_STREAM, even for those that were executed.
  */
-function mayBeReset({ code, details }: Pick<ServiceError, "code" | "details">): boolean {
-  if (code === status.RESOURCE_EXHAUSTED) return !details.startsWith("Received message larger than max");
-  return code === status.PERMISSION_DENIED && details.startsWith("Protocol not secure enough");
+function wasNotRead(text: string, call: GrpcCall): boolean {
+  return NEVER_SENT.test(text) || (text.startsWith("Stream refused by server") && endedAlone(call));
 }
 
-/** @param codes for statuses without ErrorInfo */
 export function folioErrorOf(
   error: Pick<ServiceError, "code" | "details" | "metadata">,
+  call: GrpcCall,
   address: string,
   requestId: string,
-  codes: ReadonlyMap<status, FolioErrorCode> = codeOfStatus,
+  rejections = REJECTIONS,
 ): FolioError {
   const trailer = error.metadata.get("grpc-status-details-bin")[0];
   const details = Buffer.isBuffer(trailer) ? readStatusDetails(trailer) : undefined;
@@ -54,16 +54,13 @@ export function folioErrorOf(
     });
   }
   const text = `${address}: ${error.details.replace(/ Last error: (undefined|null)\.?| Resolution note: $/g, "")}`;
-  if (error.code === status.UNAVAILABLE && NEVER_SENT.test(error.details)) {
+  if (error.code === status.UNAVAILABLE && wasNotRead(error.details, call)) {
     return new FolioError("NOT_EXECUTED", text, { requestId, isUnreached: true, cause: error });
   }
   const isUnanswered = error.code === status.DEADLINE_EXCEEDED;
-  const code = mayBeReset(error) ? undefined : codes.get(error.code);
-  return new FolioError(code ?? "OUTCOME_UNKNOWN", text, {
-    requestId,
-    isUnanswered,
-    cause: error,
-  });
+  const [code, proof] = rejections.get(error.code) ?? [];
+  const isRejected = code !== undefined && (proof?.test(error.details) ?? true);
+  return new FolioError(isRejected ? code : "OUTCOME_UNKNOWN", text, { requestId, isUnanswered, cause: error });
 }
 
 /** Names the likely cause when no node could be reached. @param message gRPC's message for the last attempt */

@@ -25,6 +25,7 @@ import { NodeConnection } from "./connection.js";
 import { type DrawAttempt, isInstrumented } from "./draw-stream.js";
 import { type Admission, DrawWindow } from "./draw-window.js";
 import { explainUnreached, folioErrorOf } from "./errors.js";
+import type { GrpcCall } from "./internals.js";
 import { SharedConfirms } from "./shared-confirms.js";
 import { channelSecurity, type TlsOptions } from "./tls.js";
 
@@ -277,15 +278,16 @@ function invoke<Request, Response>(
 ): Promise<Response> {
   const deadline = Date.now() + Math.min(timeoutMs, ATTEMPT_MS_MAX);
   return new Promise((resolve, reject) => {
+    let call: GrpcCall = {};
     const answered = (error: ServiceError | null, response?: Response): void => {
-      if (error !== null) reject(folioErrorOf(error, node.address, requestId));
+      if (error !== null) reject(folioErrorOf(error, call, node.address, requestId));
       else if (response === undefined)
         reject(new FolioError("OUTCOME_UNKNOWN", `${node.address} sent an empty response`));
       else resolve(response);
     };
     const { path, requestSerialize, responseDeserialize } = rpc;
     try {
-      node.channel.makeUnaryRequest(
+      call = node.channel.makeUnaryRequest(
         path,
         requestSerialize,
         responseDeserialize,
@@ -359,16 +361,17 @@ class ResponseStream<Response extends object> {
     request: Request,
     { metadata, timeoutMs, requestId, signal }: OpeningOptions,
   ): Promise<ResponseStream<Response>> {
+    let call: ClientReadableStream<Response> | undefined;
     const failure = (error: unknown) => {
       if (error instanceof FolioError) return error;
-      if (isServiceError(error)) return folioErrorOf(error, address, requestId);
+      if (isServiceError(error)) return folioErrorOf(error, call ?? {}, address, requestId);
       const reason = errorText(error);
       const isUnanswered = error instanceof Silence;
       return new FolioError("NOT_EXECUTED", `${address}: ${reason}`, { requestId, isUnanswered, cause: error });
     };
     signal?.throwIfAborted();
     try {
-      const call = channel.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
+      call = channel.makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
       const stream = new ResponseStream(call, failure, signal);
       try {
         stream.#first = await stream.#next(Math.min(timeoutMs, ATTEMPT_MS_MAX));

@@ -293,6 +293,13 @@ const STATUS_CODES: Readonly<Record<number, FolioErrorCode>> = {
   429: "RATE_LIMIT_EXCEEDED",
 };
 
+/** A node's codes for its 5xx statuses. Gateways have codes too, such as REQUEST_TIMEOUT with 504, which prove nothing. */
+const SERVER_ERRORS: Readonly<Record<number, FolioErrorCode>> = {
+  500: "INTERNAL_ERROR",
+  503: "NOT_EXECUTED",
+  504: "OUTCOME_UNKNOWN",
+};
+
 /**
  * Decodes an error response: Folio's problem body (RFC 9457), or the formats of the shop's users, orders and stock
  * APIs.
@@ -302,7 +309,7 @@ function decodeError(response: HttpResponse, body: unknown, server: string, sent
   const seconds = headers.get("retry-after") ?? "";
   const retryAfterMs = /^\d{1,9}$/.test(seconds) ? Number(seconds) * 1000 : undefined;
   const { code, detail, title, errors, request_id: ownId, error, message, details } = propertiesOf(body);
-  if (isFolioErrorCode(code)) {
+  if (isFolioErrorCode(code) && (status < 500 || SERVER_ERRORS[status] === code)) {
     const { field } = propertiesOf(propertiesOf(errors)[0]);
     const requestId = typeof ownId === "string" ? ownId : sentId;
     const about = {
