@@ -21,8 +21,15 @@ const (
 	retryInfoType = "type.googleapis.com/google.rpc.RetryInfo"
 )
 
-// codeOfStatus is for statuses without ErrorInfo: from gRPC itself, a proxy, or a server that is not Folio. All others
-// mean that the outcome is unknown.
+// rejectionTexts is for the statuses that gRPC also makes up for a reset stream or a broken response, perhaps after the
+// node executed the call. They count only with the text of a rejection.
+var rejectionTexts = map[codes.Code]*regexp.Regexp{
+	codes.Unimplemented: regexp.MustCompile(`(?i)^$|does not implement|unknown (service|method)|method not found|\b404\b`),
+	// A node's limit for requests. Any other limit may have been exceeded by the response.
+	codes.ResourceExhausted: regexp.MustCompile(`^Received message larger than max \(\d+ vs 1048576\)`),
+}
+
+// codeOfStatus lists the statuses without ErrorInfo that prove a rejection. Any other means that the outcome is unknown.
 var codeOfStatus = map[codes.Code]Code{
 	codes.InvalidArgument:    ValidationError,
 	codes.Unauthenticated:    Unauthenticated,
@@ -34,6 +41,10 @@ var codeOfStatus = map[codes.Code]Code{
 	codes.ResourceExhausted:  PayloadTooLarge,
 }
 
+// streamRefused is gRPC's message for a call that the server refused unread. A whole connection that ends with that
+// code proves nothing.
+const streamRefused = "stream terminated by RST_STREAM with error code: REFUSED_STREAM"
+
 // failureOf translates the gRPC error of an attempt.
 func failureOf(err error, sent bool, address, requestID string) *Error {
 	answer := status.Convert(err)
@@ -43,23 +54,21 @@ func failureOf(err error, sent bool, address, requestID string) *Error {
 	}
 	failure.Message = address + ": " + answer.Message()
 	failure.Code = OutcomeUnknown
-	if code, known := codeOfStatus[answer.Code()]; known && !mayBeReset(answer) {
+	if code, known := codeOfStatus[answer.Code()]; known && hasRejectionText(answer) {
 		failure.Code = code
-	} else if !sent || strings.Contains(answer.Message(), "REFUSED_STREAM") {
+	} else if !sent || answer.Message() == streamRefused {
 		failure.Code = NotExecuted
 		failure.unreached = !sent && answer.Code() != codes.Canceled
 	}
 	return failure
 }
 
-// mayBeReset is true for the statuses that gRPC makes up for a stream that was reset, perhaps after the node executed
-// the call: ResourceExhausted for ENHANCE_YOUR_CALM, and PermissionDenied for INADEQUATE_SECURITY. Only the text tells
-// them from a rejection.
-func mayBeReset(answer *status.Status) bool {
-	if answer.Code() == codes.ResourceExhausted {
-		return !strings.HasPrefix(answer.Message(), "Received message larger than max")
+func hasRejectionText(answer *status.Status) bool {
+	if text, isNeeded := rejectionTexts[answer.Code()]; isNeeded {
+		return text.MatchString(answer.Message())
 	}
-	return strings.Contains(answer.Message(), "RST_STREAM")
+	// gRPC reports a reset with INADEQUATE_SECURITY as PermissionDenied.
+	return !strings.Contains(answer.Message(), "RST_STREAM")
 }
 
 // readDetails reads Folio's error details. It is false if they are missing or unreadable.

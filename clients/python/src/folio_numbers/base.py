@@ -13,7 +13,7 @@ from .connections import Connection, Connections, require_usable_grpc
 from .draws import Attempt, BaseDrawRouter, Metadata
 from .errors import FolioError, FolioErrorCode
 from .failover import Attempts, RetryLimits, is_about_node, is_late_turn, require_deadline
-from .grpc_failure import explain_unreached, folio_error_of
+from .grpc_failure import FailedAttempt, explain_unreached, folio_error_of
 from .lanes import Lane, Lanes, LanesBySubject
 from .balancer import Balancer
 from .tls import TlsOptions, credentials_of
@@ -135,6 +135,10 @@ class Invocation(Generic[Result]):
         return self._attempts.timeout_seconds()
 
     def succeeded(self, answer: Any) -> Result:
+        """Raises grpc.RpcError for None, which gRPC returns if the status is OK but the response is missing."""
+        if answer is None:
+            message = f"{self.address} sent an empty or unreadable response"
+            raise FailedAttempt(FolioError("OUTCOME_UNKNOWN", message, request_id=self._call.request_id))
         self._balancer.has_reached_node = True
         self._balancer.succeeded(self.address, answer.at_leader if self._call.is_draw else None)
         if self._place is not None:

@@ -114,7 +114,7 @@ class FolioClient(PlainCalls, BaseClient):
         while (connection := self._connections.acquire(invocation.address)) is not None:
             began, timeout_seconds = time.monotonic(), invocation.timeout_seconds()
             try:
-                answer = ask(invocation, connection)
+                return invocation.succeeded(ask(invocation, connection))
             except grpc.RpcError as failure:
                 pause_seconds = invocation.failed(failure, connection)
             except ValueError:
@@ -122,8 +122,6 @@ class FolioClient(PlainCalls, BaseClient):
                 if not self._connections.is_closed:
                     raise
                 break
-            else:
-                return invocation.succeeded(answer)
             finally:
                 for unused in self._connections.release(connection, began, timeout_seconds):
                     unused.channel.close()

@@ -15,7 +15,7 @@ from typing import Any, AsyncIterator, Callable, Iterator, Optional, Union, cast
 import grpc
 
 from .errors import FOLIO_ERROR_CODES, FolioError, FolioErrorCode
-from .grpc_failure import FailedDraw, folio_error_of
+from .grpc_failure import FailedAttempt, folio_error_of
 from .stubs.sequentialid import sequential_id_pb2 as wire
 from .stubs.sequentialid.sequential_id_pb2_grpc import SequentialIDServiceStub
 
@@ -325,7 +325,7 @@ class DrawRouter(BaseDrawRouter):
                     cast("concurrent.futures.Future[Any]", pending.future).result(attempt.seconds_left())
                 result = pending.finish()
             if isinstance(result, FolioError):
-                raise FailedDraw(result)
+                raise FailedAttempt(result)
             return self._unary(attempt) if result is None else result
 
     def _open(self, metadata: Metadata) -> DrawStream:
@@ -390,7 +390,7 @@ class AsyncDrawRouter(BaseDrawRouter):
     async def _send(self, attempt: Attempt, is_busy: bool) -> Any:
         if self._is_closed:
             request_id = dict(attempt.metadata)["x-request-id"]
-            raise FailedDraw(FolioError("NOT_EXECUTED", "the client is closed", request_id=request_id))
+            raise FailedAttempt(FolioError("NOT_EXECUTED", "the client is closed", request_id=request_id))
         result = None
         if not self._prefers_stream(attempt, is_busy):
             self._unary_ahead.add(attempt)
@@ -398,7 +398,7 @@ class AsyncDrawRouter(BaseDrawRouter):
             await asyncio.wait([cast("asyncio.Future[Any]", pending.future)], timeout=attempt.seconds_left())
             result = pending.finish()
         if isinstance(result, FolioError):
-            raise FailedDraw(result)
+            raise FailedAttempt(result)
         return await self._unary(attempt) if result is None else result
 
     def _prefers_stream(self, attempt: Attempt, is_busy: bool) -> bool:

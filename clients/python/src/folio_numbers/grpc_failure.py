@@ -19,8 +19,7 @@ _NEVER_SENT = re.compile(
     r"|connections to all backends failing|.*RST_STREAM with error code 7\b"
 )
 
-#: Statuses without ErrorInfo: from gRPC itself, a proxy, or a server that is not Folio. All others mean that the
-#: outcome is unknown.
+#: The statuses without ErrorInfo that prove a rejection. Any other means that the outcome is unknown.
 _CODE_OF_STATUS: Mapping[grpc.StatusCode, FolioErrorCode] = {
     grpc.StatusCode.INVALID_ARGUMENT: "VALIDATION_ERROR",
     grpc.StatusCode.UNAUTHENTICATED: "UNAUTHENTICATED",
@@ -32,9 +31,19 @@ _CODE_OF_STATUS: Mapping[grpc.StatusCode, FolioErrorCode] = {
     grpc.StatusCode.RESOURCE_EXHAUSTED: "PAYLOAD_TOO_LARGE",
 }
 
+#: gRPC also makes up these statuses for a reset stream or a broken response, perhaps after the node executed the call.
+#: They count only with the text of a rejection.
+_REJECTION_TEXTS: Mapping[grpc.StatusCode, str] = {
+    # Gateways choose their own text. gRPC uses the excluded one for a reset with INADEQUATE_SECURITY.
+    grpc.StatusCode.PERMISSION_DENIED: r"^(?!.*RST_STREAM)",
+    grpc.StatusCode.UNIMPLEMENTED: r"(?i)^$|does not implement|unknown (service|method)|method not found|\b404\b",
+    # A node's limit for requests. Any other limit may have been exceeded by the response.
+    grpc.StatusCode.RESOURCE_EXHAUSTED: r"^Received message larger than max \(\d+ vs 1048576\)",
+}
 
-class FailedDraw(grpc.RpcError):  # type: ignore[misc]
-    """The failure of a draw on a stream, which has no gRPC status."""
+
+class FailedAttempt(grpc.RpcError):  # type: ignore[misc]
+    """A failure that has no gRPC status: that of a draw on a stream, or a missing response."""
 
     def __init__(self, error: FolioError) -> None:
         super().__init__(error)
@@ -45,10 +54,10 @@ def folio_error_of(
     error: Any, address: str, request_id: str, codes: Mapping[grpc.StatusCode, FolioErrorCode] = _CODE_OF_STATUS
 ) -> FolioError:
     """Args:
-    error: a FailedDraw, or a grpc.RpcError that has a status
+    error: a FailedAttempt, or a grpc.RpcError that has a status
     codes: of statuses without ErrorInfo
     """
-    if isinstance(error, FailedDraw):
+    if isinstance(error, FailedAttempt):
         return error.error
     text = error.details() or ""
     details = _status_details(error.trailing_metadata() or ())
@@ -63,20 +72,11 @@ def folio_error_of(
             rejected=_positions(info.metadata.get("rejected", "")),
         )
     status = error.code()
-    code: FolioErrorCode = "OUTCOME_UNKNOWN" if _may_be_reset(status, text) else codes.get(status, "OUTCOME_UNKNOWN")
+    has_rejection_text = re.search(_REJECTION_TEXTS.get(status, ""), text)
+    code: FolioErrorCode = codes.get(status, "OUTCOME_UNKNOWN") if has_rejection_text else "OUTCOME_UNKNOWN"
     if status is grpc.StatusCode.UNAVAILABLE and _NEVER_SENT.match(text):
         return FolioError("NOT_EXECUTED", f"{address}: {text}", request_id=request_id, is_unreached=True)
     return FolioError(code, f"{address}: {text}", request_id=request_id)
-
-
-def _may_be_reset(status: grpc.StatusCode, text: str) -> bool:
-    """gRPC also makes up statuses for a stream that was reset, perhaps after the node executed the call:
-    RESOURCE_EXHAUSTED for ENHANCE_YOUR_CALM and for too many pings, and PERMISSION_DENIED for INADEQUATE_SECURITY.
-    Only the text tells them from a rejection.
-    """
-    if status is grpc.StatusCode.RESOURCE_EXHAUSTED:
-        return not text.startswith("Received message larger than max")
-    return "RST_STREAM" in text
 
 
 def _positions(text: str) -> tuple[int, ...]:
