@@ -110,11 +110,11 @@ t.test("a reservation can't be confirmed for a placeholder, and stays open for t
   t.capture(console, "warn", () => undefined);
   const folio = new TestFolio();
   const { reservationId } = await folio.reserve("INV", { ttlSeconds: 60 });
-  await t.rejects(folio.confirm({ reservationId }, { documentRef: "invoice-undefined" }), {
+  await t.rejects(folio.confirm(reservationId, { documentRef: "invoice-undefined" }), {
     code: "VALIDATION_ERROR",
     field: "document_ref",
   });
-  t.match(await folio.confirm({ reservationId }, { documentRef: "invoice-7" }), { replayed: false });
+  t.match(await folio.confirm(reservationId, { documentRef: "invoice-7" }), { replayed: false });
 });
 
 t.test("a confirmation for a placeholder that an earlier version accepted can be retried", async (t) => {
