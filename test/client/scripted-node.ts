@@ -1,5 +1,6 @@
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Metadata, Server, type sendUnaryData, status } from "@grpc/grpc-js";
+import { innerOptions } from "../../src/api/grpc/server.js";
 import {
   type GetNextRequest,
   GetNextResponse,
@@ -54,7 +55,7 @@ function errorInfo(code: status, message: string, reason: string, field: string)
 
 /** A real gRPC server whose GetNext follows the script, one step per call; the last step repeats. */
 export async function scriptedNode(script: readonly Step[]): Promise<ScriptedNode> {
-  const server = new Server({ "grpc.max_receive_message_length": 1024 * 1024 });
+  const server = new Server(innerOptions);
   const draws: GetNextRequest[] = [];
   const statuses: GetStatusRequest[] = [];
   const act = <Response>(step: Step, answer: sendUnaryData<Response>, response: Response): void => {
