@@ -3,7 +3,7 @@ import type { ServiceDefinition } from "@grpc/grpc-js";
 import * as older from "../../generated/sequential_id/sequential_id.js";
 import * as wire from "../../generated/sequentialid/sequential_id.js";
 import type { DrawStreamRpc, Rpc, StreamingRpc } from "../endpoint/rpc.js";
-import { decodeRequest, type Malformed, type NestedMessages } from "./strict-decode.js";
+import { decodeRequest, type Layout, type Malformed } from "./strict-decode.js";
 
 interface GeneratedRpc {
   readonly path: string;
@@ -16,38 +16,45 @@ interface GeneratedRpc {
 }
 
 /** Makes an RPC's decoder strict. A request that doesn't decode reaches the handler as Malformed. */
-function withStrictDecoding(rpc: GeneratedRpc, nested?: NestedMessages): GeneratedRpc {
+function withStrictDecoding(rpc: GeneratedRpc, layout?: Layout): GeneratedRpc {
   // The generated function passes its argument on to a decoder that also accepts a reader.
   const decode = (reader: BinaryReader) => rpc.requestDeserialize(reader as unknown as Buffer);
   return {
     ...rpc,
-    requestDeserialize: (bytes: Buffer): unknown | Malformed => decodeRequest({ decode }, bytes, nested),
+    requestDeserialize: (bytes: Buffer): unknown | Malformed => decodeRequest({ decode }, bytes, layout),
   };
 }
 
 /**
- * The nested messages of a StreamNext request, by field number: each draw (1) and its request (2). Their lengths are
- * checked too, so that the decoder can't read a malformed draw's bytes as part of the next draw.
+ * A request with a list of messages in this field. Their lengths are checked too, so that the decoder can't read a
+ * malformed item's bytes as part of the next item.
  */
-const STREAMED: NestedMessages = new Map([[1, new Map([[2, new Map()]])]]);
+export function listIn(field: number, list: string, item: Layout = {}): Layout {
+  return { [field]: { list, message: item } };
+}
 
-/** The same for a list's items, which are in this field. */
-const itemsIn = (field: number): NestedMessages => new Map([[field, new Map()]]);
-
-/** Applies strict decoding to every RPC of a service. */
-export function guardedService(rpcs: Readonly<Record<string, GeneratedRpc>>): ServiceDefinition {
-  return Object.fromEntries(Object.entries(rpcs).map(([name, rpc]) => [name, withStrictDecoding(rpc)]));
+/**
+ * Applies strict decoding to every RPC of a service.
+ * @param layouts required for each RPC whose request has a list
+ */
+export function guardedService<Name extends string>(
+  rpcs: Readonly<Record<Name, GeneratedRpc>>,
+  layouts: Partial<Record<NoInfer<Name>, Layout>> = {},
+): ServiceDefinition {
+  const names = Object.keys(rpcs) as Name[];
+  return Object.fromEntries(names.map((name) => [name, withStrictDecoding(rpcs[name], layouts[name])]));
 }
 
 /** service sequentialid.SequentialIDService. */
-export const sequentialIdDefinition: ServiceDefinition = {
-  ...guardedService(wire.SequentialIDServiceService),
-  streamNext: withStrictDecoding(wire.SequentialIDServiceService.streamNext, STREAMED),
-  numberDocuments: withStrictDecoding(wire.SequentialIDServiceService.numberDocuments, itemsIn(2)),
-  confirmBatch: withStrictDecoding(wire.SequentialIDServiceService.confirmBatch, itemsIn(1)),
-  releaseBatch: withStrictDecoding(wire.SequentialIDServiceService.releaseBatch, itemsIn(1)),
-  voidBatch: withStrictDecoding(wire.SequentialIDServiceService.voidBatch, itemsIn(1)),
-};
+export const sequentialIdDefinition = guardedService(wire.SequentialIDServiceService, {
+  streamNext: listIn(1, "draws", { 2: { message: {} } }),
+  numberDocuments: listIn(2, "documents"),
+  confirmBatch: listIn(1, "numbers"),
+  releaseBatch: listIn(1, "numbers"),
+  voidBatch: listIn(1, "numbers"),
+  importNumbers: { ...listIn(2, "numbers"), 5: { list: "behind" }, 9: { list: "last_numbers" } },
+  updateConfig: { 1: { message: { 44: { message: listIn(1, "config.ranges.items") } } } },
+});
 /** service sequential_id.SequentialIDService. */
 export const olderDefinition = guardedService(older.SequentialIDServiceService);
 

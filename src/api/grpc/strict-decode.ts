@@ -14,10 +14,23 @@ function decodeUtf8(bytes: Uint8Array): string {
   return utf8.decode(bytes);
 }
 
-/** The fields that hold nested messages to check as well, by field number. */
-export interface NestedMessages extends ReadonlyMap<number, NestedMessages> {}
+/**
+ * No RPC accepts a longer list, and most set a lower limit. Items are counted before they are decoded, because an empty
+ * one takes two bytes on the wire and hundreds on the heap.
+ */
+const ITEMS_MAX = 10_000;
 
-const NONE: NestedMessages = new Map();
+/** A message's lists, and its nested messages to check as well, by field number. */
+export type Layout = Readonly<Record<number, FieldLayout>>;
+
+interface FieldLayout {
+  /** The field's name, if it is a list. */
+  readonly list?: string;
+  /** Set if the field holds messages. */
+  readonly message?: Layout;
+}
+
+const NONE: Layout = {};
 
 interface Decoder<Message> {
   decode(reader: BinaryReader): Message;
@@ -31,11 +44,11 @@ interface Decoder<Message> {
 export function decodeRequest<Message>(
   decoder: Decoder<Message>,
   bytes: Uint8Array,
-  nested: NestedMessages = NONE,
+  layout: Layout = NONE,
 ): Message | Malformed {
   try {
     const reader = new BinaryReader(bytes, decodeUtf8);
-    requireFields(reader, reader.len, nested);
+    requireFields(reader, reader.len, layout);
     reader.pos = 0;
     return decoder.decode(reader);
   } catch (error) {
@@ -45,13 +58,23 @@ export function decodeRequest<Message>(
   }
 }
 
-/** @throws Error unless the bytes are a sequence of fields and nothing else, and so are those of `nested` messages */
-function requireFields(reader: BinaryReader, end: number, nested: NestedMessages): void {
+/**
+ * @throws Error unless the bytes are a sequence of fields and nothing else, and no list is too long. The same goes for
+ * the nested messages in `layout`.
+ */
+function requireFields(reader: BinaryReader, end: number, layout: Layout): void {
+  let lengths: Map<string, number> | undefined;
   while (reader.pos < end) {
     const [field, wireType] = reader.tag();
-    const inner = wireType === WireType.LengthDelimited ? nested.get(field) : undefined;
-    if (inner === undefined) reader.skip(wireType, field);
-    else requireFields(reader, reader.uint32() + reader.pos, inner);
+    const known = wireType === WireType.LengthDelimited ? layout[field] : undefined;
+    if (known?.list !== undefined) {
+      lengths ??= new Map();
+      const length = (lengths.get(known.list) ?? 0) + 1;
+      if (length > ITEMS_MAX) throw new Error(`${known.list} has more than ${ITEMS_MAX} items, which no call accepts`);
+      lengths.set(known.list, length);
+    }
+    if (known?.message === undefined) reader.skip(wireType, field);
+    else requireFields(reader, reader.uint32() + reader.pos, known.message);
   }
   if (reader.pos !== end) throw new Error("a field extends past the end of its message");
 }

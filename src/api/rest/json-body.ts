@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import type { FastifyRequest } from "fastify";
 import { invalidField, type Problem } from "../schema/problem.js";
 import { displayName } from "../schema/validator.js";
 import { parseWhenDue } from "./scheduler.js";
@@ -22,6 +23,8 @@ export function acceptJsonOnly(app: RestApp): void {
         return;
       }
       const text = body.toString("utf8");
+      const tooLong = findLongList(request, text);
+      if (tooLong !== undefined) return done(tooLong);
       const check = (error: Error | null, value?: unknown) => {
         if (error) return done(describeBadJson(text));
         const duplicate = findDuplicateKey(text);
@@ -64,6 +67,7 @@ function describeBadJson(text: string): Problem {
 }
 
 const QUOTE = 0x22;
+const COMMA = 0x2c;
 const COLON = 0x3a;
 const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
@@ -105,6 +109,108 @@ export function findDuplicateKey(text: string): string | undefined {
     }
   }
   return undefined;
+}
+
+/** A shorter body is cheap to parse and validate, whatever it holds. */
+const SCANNED_LENGTH_MIN = 4096;
+
+interface SchemaNode {
+  readonly description?: string;
+  readonly properties?: Readonly<Record<string, SchemaNode>>;
+  readonly items?: SchemaNode;
+  readonly maxItems?: number;
+}
+
+/**
+ * Finds a list with more items than the route's schema allows, without parsing the body. A megabyte of empty items
+ * would take many times as much memory to parse and validate.
+ */
+export function findLongList(request: FastifyRequest, text: string): Problem | undefined {
+  if (text.length < SCANNED_LENGTH_MIN) return undefined;
+  const position = new SchemaPosition(Object(request.routeOptions.schema?.body));
+  let quoted = "";
+  for (let at = 0; at < text.length; at++) {
+    switch (text.charCodeAt(at)) {
+      case QUOTE:
+        quoted = text.slice(at, closingQuote(text, at) + 1);
+        at += quoted.length - 1;
+        break;
+      case COLON:
+        if (!position.enterField(quoted)) return undefined;
+        quoted = "";
+        break;
+      case COMMA: {
+        const tooLong = position.countItem();
+        if (tooLong !== undefined) return tooLong;
+        break;
+      }
+      case OPEN_BRACE:
+        position.open("");
+        break;
+      case OPEN_BRACKET:
+        position.open(0);
+        break;
+      case CLOSE_BRACE:
+      case CLOSE_BRACKET:
+        position.close();
+        break;
+    }
+  }
+  return undefined;
+}
+
+/** Follows a scan of JSON text through the text's schema. */
+class SchemaPosition {
+  /** The open objects and arrays, each with the name or index of its current member. */
+  readonly #levels: { readonly schema: SchemaNode; member: string | number }[] = [];
+  /** The depth within a value that the schema doesn't describe. */
+  #unknownDepth = 0;
+
+  constructor(private readonly root: SchemaNode) {}
+
+  open(member: "" | 0): void {
+    const schema = this.#unknownDepth > 0 ? undefined : this.#memberSchema();
+    if (schema === undefined) this.#unknownDepth++;
+    else this.#levels.push({ schema, member });
+  }
+
+  close(): void {
+    if (this.#unknownDepth > 0) this.#unknownDepth--;
+    else this.#levels.pop();
+  }
+
+  /** @returns false if the name is malformed, which the parser reports */
+  enterField(quoted: string): boolean {
+    const level = this.#current();
+    try {
+      if (level !== undefined) level.member = unquote(quoted);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** @returns the error if another item follows the last one that the list may have */
+  countItem(): Problem | undefined {
+    const level = this.#current();
+    if (typeof level?.member !== "number") return undefined;
+    const { maxItems, description } = level.schema;
+    if (++level.member !== maxItems) return undefined;
+    const path = this.#levels.slice(0, -1).map(({ member }) => member);
+    return invalidField(path.join("."), description ?? `a list of at most ${maxItems} items`);
+  }
+
+  #current() {
+    return this.#unknownDepth > 0 ? undefined : this.#levels.at(-1);
+  }
+
+  #memberSchema(): SchemaNode | undefined {
+    const level = this.#levels.at(-1);
+    if (level === undefined) return this.root;
+    const { items, properties = {} } = level.schema;
+    if (typeof level.member === "number") return items;
+    return Object.hasOwn(properties, level.member) ? properties[level.member] : undefined;
+  }
 }
 
 /** Finds the next unescaped quote after the opening one. */

@@ -1,7 +1,7 @@
 import { type Static, type TObject, type TSchema, Type } from "typebox";
 import type { CallContext, RpcsOf } from "../../../api/endpoint/rpc.js";
 import type { PluginService } from "../../../api/grpc/service-definitions.js";
-import { guardedService } from "../../../api/grpc/service-definitions.js";
+import { guardedService, listIn } from "../../../api/grpc/service-definitions.js";
 import { invalidFields, Problem } from "../../../api/schema/problem.js";
 import { fieldCheck } from "../../../api/schema/validator.js";
 import { fileDescriptor } from "../../../generated/stock/stock.descriptor.js";
@@ -35,7 +35,16 @@ function requireUnrestricted({ principal, isRestricted }: CallContext["caller"])
   throw new Problem("FORBIDDEN", why);
 }
 
-export const stockProtocol = { definition: guardedService(StockServiceService), fileDescriptor };
+export const stockProtocol = {
+  definition: guardedService(StockServiceService, {
+    changeStockBatch: listIn(1, "changes"),
+    createProducts: listIn(1, "products"),
+    setProducts: listIn(1, "products"),
+    deleteProducts: { 1: { list: "product_ids" } },
+    setAllotments: listIn(1, "allotments"),
+  }),
+  fileDescriptor,
+};
 
 export function stockService(stock: StockPort): PluginService {
   return { ...stockProtocol, rpcs: (closing) => stockRpcs(stock, closing) };

@@ -6,6 +6,7 @@ import type { ApiKeys } from "../../../api/auth/api-keys.js";
 import { createPluginApp, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import type { ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
 import { requireMonitoringKey, visibleMetrics } from "../../../api/rest/hooks/monitoring-auth.js";
+import { findLongList } from "../../../api/rest/json-body.js";
 import { callSource } from "../../../api/rest/request-context.js";
 import { parseWhenDue } from "../../../api/rest/scheduler.js";
 import type { RestApp } from "../../../api/rest/types.js";
@@ -48,9 +49,14 @@ function acceptAnyJson(app: RestApp): void {
   app.addContentTypeParser<string>("*", { parseAs: "string" }, (request, text, done) => {
     const parsed = (error: Error | null, value: unknown) =>
       done(error, text.includes("null") ? withoutNulls(value) : value);
+    const read = () => {
+      const tooLong = findLongList(request, text);
+      if (tooLong === undefined) void parse(request, text, parsed);
+      else done(tooLong);
+    };
     if (text === "") done(null, undefined);
     // Parses a short body at once, and queues a long one so that it doesn't hold up other requests.
-    else parseWhenDue(text.length, () => void parse(request, text, parsed));
+    else parseWhenDue(text.length, read);
   });
 }
 

@@ -6,6 +6,7 @@ import type { DenialLog } from "../../../api/observability/denial-log.js";
 import { createPluginApp, describe, type ListenerOptions, setUpListener } from "../../../api/plugin-app.js";
 import { configuredOriginCheck, enableCors, rejectForeignOrigins } from "../../../api/rest/hooks/cors.js";
 import { requireMonitoringKey } from "../../../api/rest/hooks/monitoring-auth.js";
+import { findLongList } from "../../../api/rest/json-body.js";
 import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
 import { addDialectRoutes } from "../../../api/rest/route.js";
 import type { RestApp } from "../../../api/rest/types.js";
@@ -59,9 +60,11 @@ export async function buildServiceApp(options: ServiceOptions): Promise<RestApp>
   });
   const parse = app.getDefaultJsonParser("error", "error");
   // Accept an empty body on routes that take none: many clients send Content-Type with every call, even a DELETE.
-  app.addContentTypeParser<string>("application/json", { parseAs: "string" }, (request, text, done) =>
-    text === "" && request.routeOptions.schema?.body === undefined ? done(null) : parse(request, text, done),
-  );
+  app.addContentTypeParser<string>("application/json", { parseAs: "string" }, (request, text, done) => {
+    if (text === "" && request.routeOptions.schema?.body === undefined) return done(null);
+    const tooLong = findLongList(request, text);
+    return tooLong === undefined ? parse(request, text, done) : done(tooLong);
+  });
   const isAllowed = configuredOriginCheck(options.allowedOrigins ?? []);
   await enableCors(app, isAllowed);
   rejectForeignOrigins(app, isAllowed);
