@@ -212,7 +212,7 @@ t.test("creating a client per request doesn't exhaust the cluster's idempotency 
 });
 
 t.test(
-  "a document reference such as `order-17-undefined` is accepted, with a warning from the client and from doctor",
+  "a document reference such as `order-17-null` is accepted, with a warning from the client and from doctor",
   async (t) => {
     const warnings = t.capture(console, "warn", () => undefined);
     const cluster = await inProcessCluster(t, { nodes: 1 });
@@ -220,8 +220,8 @@ t.test(
     const doctor = async () => (await command(["doctor", "--server", cluster.rest(1)])).stdout;
     await folio.next("INV", { documentRef: "nullable-1" });
     t.notMatch(await doctor(), "document_ref ends in");
-    for (const _ of [1, 2]) t.match(await folio.next("INV", { documentRef: "order-17-undefined" }), { counter: 2 });
-    t.match(warnings.args(), { length: 1, 0: [/documentRef ends in "undefined"/] });
+    for (const _ of [1, 2]) t.match(await folio.next("INV", { documentRef: "order-17-null" }), { counter: 2 });
+    t.match(warnings.args(), { length: 1, 0: [/documentRef ends in "null"/] });
     t.match(await doctor(), /sequence INV.*a document_ref ends in/s);
     t.match(await command(["next", "INV", "--server", cluster.grpc(1)]), { code: 6, stderr: /this is the gRPC port/ });
   },

@@ -10,4 +10,11 @@ export interface Break {
 }
 
 /** The breaks since the last release. Empty the list after `npm run freeze` has added a release. */
-export const BREAKS: readonly Break[] = [];
+export const BREAKS: readonly Break[] = [
+  {
+    failures: [
+      "a document reference such as `order-17-undefined` is accepted, with a warning from the client and from doctor",
+    ],
+    step: "Fix callers whose ids or keys end in `undefined`",
+  },
+];
