@@ -68,3 +68,25 @@ t.test("an order or credit note is rejected if its key is a placeholder", async 
   await post("/api/v1/orders/1/credit-notes", {});
   t.equal(shop.lamps(), 8);
 });
+
+t.test("an order or credit note whose placeholder an earlier version accepted can be retried", async (t) => {
+  const { replica, backend, orders, place, lamps } = await openShop(t);
+  // Writes the entries that an earlier version would have. The keys have the same length, so the encoding stays valid.
+  const rekey = <Part extends { readonly payload: Uint8Array }>(part: Part): Part => {
+    const text = Buffer.from(part.payload).toString("latin1").replaceAll("sale-123456789", "sale-undefined");
+    return { ...part, payload: Buffer.from(text, "latin1") };
+  };
+  const propose = replica.propose.bind(replica);
+  replica.propose = (command, ...rest) =>
+    propose({ ...rekey(command), ...(command.joined && { joined: command.joined.map(rekey) }) }, ...rest);
+  const retry = (path: string, body: object) => orders("POST", path, { ...body, idempotency_key: "sale-undefined" });
+  await place({ ...CART, idempotency_key: "sale-123456789" });
+  t.match(await retry("/api/v1/orders", CART), { body: { success: true, data: { id: 1 } } });
+  t.equal(lamps(), 8);
+  const credit = { lines: undefined, reason: "", reference: "sale-123456789", restocks: true };
+  await backend.credit(1, credit, { principal: "", requestId: "r" });
+  t.equal(lamps(), 10);
+  const note = await retry("/api/v1/orders/1/credit-notes", { restock: true });
+  t.match(note, { body: { success: true, data: { order_id: 1 } } });
+  t.equal(lamps(), 10);
+});
