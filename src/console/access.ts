@@ -19,10 +19,10 @@ export interface Access {
   readonly sites: readonly string[];
   /**
    * Whether the API key permits an action that needs this role.
-   * @param reach "allSites" also requires a key that isn't restricted to sites; "everything" requires one that is
-   * restricted neither to sites nor to prefixes
+   * @param reach "allSites" also requires a key that isn't restricted to sites, "allSequences" one that isn't
+   * restricted to prefixes, and "everything" one that has neither restriction
    */
-  readonly may: (role: Role, reach?: "allSites" | "everything") => boolean;
+  readonly may: (role: Role, reach?: "allSites" | "allSequences" | "everything") => boolean;
 }
 
 export function accessOf(cluster: Cluster | undefined, chosenTenant: string): Access {
@@ -38,7 +38,7 @@ export function accessOf(cluster: Cluster | undefined, chosenTenant: string): Ac
   // patterns, use all of the tenant's sequences.
   const whole = tenant === "" ? "" : withTenant(tenant, ANY);
   const [first = whole, ...others] = new Set(prefixes.flatMap((one) => intersect(one, whole || one) ?? []));
-  const restrictions = { allSites: sites, everything: [...prefixes, ...sites] };
+  const restrictions = { allSites: sites, allSequences: prefixes, everything: [...prefixes, ...sites] };
   const may: Access["may"] = (role, reach) => mayActAs(own as Role, role) && !(reach && restrictions[reach].length > 0);
   return { tenant, isFixed, isTenantKey, patterns: [first, ...others], sites, may };
 }

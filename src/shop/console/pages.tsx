@@ -1,3 +1,4 @@
+import type { Access } from "../../console/access.js";
 import { LoadState } from "../../console/components/feedback.js";
 import { loadBundle } from "../../console/load-bundle.js";
 import type { Page } from "../../console/page.js";
@@ -9,7 +10,7 @@ import "./orders.css";
 /** Whether the node has the shop's routes turned on (ORDERS_ENABLED). */
 const isServed: Page["isServed"] = (cluster) => cluster.serves_orders;
 /** Shop data belongs to no tenant, so these pages are hidden while a tenant is selected, and from tenants' keys. */
-const isOffered: Page["isOffered"] = ({ tenant, isTenantKey }) => tenant === "" && !isTenantKey;
+const isOffered = ({ tenant, isTenantKey }: Access) => tenant === "" && !isTenantKey;
 
 function OnDemand(address: Address) {
   const views = useLoaded(() => loadBundle(import("./shop-views.js")), "shop");
@@ -30,7 +31,7 @@ export const SHOP_PAGES: readonly Page[] = [
     title: "Customers",
     // Customers can't be listed here if an external user service stores them.
     isServed: (cluster) => isServed(cluster) && !cluster.users_elsewhere,
-    isOffered,
+    isOffered: (access) => isOffered(access) && access.may("reader", "allSequences"),
     view,
   },
 ];

@@ -331,7 +331,8 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
       const seen: string[] = [];
       for (const [route, text] of routes) {
         await go(route);
-        await see(text);
+        const isHidden = route === "users" && "prefixes" in limits;
+        await see(isHidden ? "This page isn't available for this key or tenant." : text);
         seen.push(...(await buttons()));
       }
       t.same(seen.sort(), [...expected].sort(), name);

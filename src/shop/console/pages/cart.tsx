@@ -76,7 +76,7 @@ export function CartPage() {
         </fieldset>
         <div class="checkout">
           <fieldset disabled={isFixed}>
-            {cluster?.users_elsewhere === true ? (
+            {cluster?.users_elsewhere === true || !may("reader", "allSequences") ? (
               <UserNumber onChoose={setUser} />
             ) : (
               <UserChoice chosen={user} onChoose={setUser} />
