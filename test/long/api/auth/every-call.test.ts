@@ -78,32 +78,29 @@ function keyless(calls: readonly Call[]): readonly Call[] {
   return calls.filter(({ name }) => names.test(name));
 }
 
-t.test(
-  "a node on loopback serves callers without a secret, but not a foreign Host or a proxy",
-  async (t) => {
-    const { guarded, routes, ports } = await start(t, { TRUSTED_PROXIES: "127.0.0.1", AUTO_CREATE: "true" });
-    const guardedPorts = new Set(guarded.map(({ name }) => name.split(" ")[0]));
-    t.same(
-      Object.keys(ports).filter((name) => !guardedPorts.has(name)),
-      ["PEER_PORT", "INVENTORY_METRICS_PORT"],
-    );
-    t.same(await rejected(guarded, NO_SECRETS, LOCAL), []);
-    t.equal(keyless(guarded).length, 7);
-    for (const key of [undefined, "made-up"]) {
-      const sample = keyless(guarded).filter(({ name }) => key === undefined || !name.startsWith("STORE"));
-      t.same(await rejected(sample, [key], LOCAL), []);
-    }
-    t.same(await notRejected(routes, NO_SECRETS, FOREIGN), []);
-    t.same(await notRejected(guarded, NO_SECRETS, PROXIED), []);
-    t.has(await fetch(`http://127.0.0.1:${ports["PORT"]}/api/v1/next/INV?generated_by=ann@example.com`), { status: 200 });
-    for (const port of ["PORT", "INVENTORY_METRICS_PORT"]) {
-      const scrape = async (headers: Record<string, string>) =>
-        (await fetch(`http://127.0.0.1:${ports[port]}/metrics`, { headers })).text();
-      t.match(await scrape({}), 'person="ann@example.com"', port);
-      t.notMatch(await scrape({ via: "1.1 proxy" }), "ann@example.com", port);
-    }
-  },
-);
+t.test("a node on loopback serves callers without a secret, but not a foreign Host or a proxy", async (t) => {
+  const { guarded, routes, ports } = await start(t, { TRUSTED_PROXIES: "127.0.0.1", AUTO_CREATE: "true" });
+  const guardedPorts = new Set(guarded.map(({ name }) => name.split(" ")[0]));
+  t.same(
+    Object.keys(ports).filter((name) => !guardedPorts.has(name)),
+    ["PEER_PORT", "INVENTORY_METRICS_PORT"],
+  );
+  t.same(await rejected(guarded, NO_SECRETS, LOCAL), []);
+  t.equal(keyless(guarded).length, 7);
+  for (const key of [undefined, "made-up"]) {
+    const sample = keyless(guarded).filter(({ name }) => key === undefined || !name.startsWith("STORE"));
+    t.same(await rejected(sample, [key], LOCAL), []);
+  }
+  t.same(await notRejected(routes, NO_SECRETS, FOREIGN), []);
+  t.same(await notRejected(guarded, NO_SECRETS, PROXIED), []);
+  t.has(await fetch(`http://127.0.0.1:${ports["PORT"]}/api/v1/next/INV?generated_by=ann@example.com`), { status: 200 });
+  for (const port of ["PORT", "INVENTORY_METRICS_PORT"]) {
+    const scrape = async (headers: Record<string, string>) =>
+      (await fetch(`http://127.0.0.1:${ports[port]}/metrics`, { headers })).text();
+    t.match(await scrape({}), 'person="ann@example.com"', port);
+    t.notMatch(await scrape({ via: "1.1 proxy" }), "ann@example.com", port);
+  }
+});
 
 t.test("a node that other machines can reach rejects callers without a secret, and logs the cures", async (t) => {
   const { guarded, open, ports, log } = await start(t, EXPOSED);
