@@ -46,7 +46,7 @@ t.test(
     // Without the digit, the draw would be rejected.
     t.match(await run("next INV --document-ref {{$json.id2}}"), { counter: 4 });
     const { reservation_id: reservation } = await run("reserve INV --ttl 900");
-    t.match(await run(`confirm ${reservation} --document-ref invoice-`), { counter: 5 });
+    t.match(await run(`confirm ${reservation} --document-ref rechnung-`), { counter: 5 });
     const { notes, findings } = await run("doctor");
     t.match(notes, [
       /^sequence INV: a document_ref looks like an unevaluated expression/,
