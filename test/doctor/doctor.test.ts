@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { strFromU8, unzipSync } from "fflate";
 import { Counter } from "prom-client";
 import t from "tap";
+import { describeKeyRequirements } from "../../src/api/auth/startup-summary.js";
 import type { ClusterView, MemberView } from "../../src/api/backend.js";
 import { callWith } from "../../src/api-calls/calls.js";
 import { redactor } from "../../src/cli/doctor/debug.js";
@@ -478,6 +479,16 @@ t.test("a debug bundle names no person, in metrics or in the log's rejected chan
   );
   t.ok(lines.includes("draws_waiting 0"));
   t.ok(lines.includes(JSON.stringify({ ...refused, principal: "[hidden]", detail: "[hidden]" })));
+});
+
+t.test("a debug bundle hides the keys' names that a node logs at its start", async (t) => {
+  const named = (...names: string[]) => names.map((name) => ({ name, key: `secret-of-${name}` }));
+  const keys = { clients: named("ann.smith", "in", "bob"), admins: named("carla") };
+  t.equal(
+    redactor([])(describeKeyRequirements(keys, { roles: new Set(), isClosed: false }, false)),
+    "client calls need an API key (3, with the names [hidden], in API_KEYS); " +
+      "administrator calls need one of 1, with the names [hidden], in ADMIN_API_KEYS",
+  );
 });
 
 t.test("a debug bundle hides the keys of a settings file in UTF-16", async (t) => {

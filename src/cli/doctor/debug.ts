@@ -212,6 +212,8 @@ const SHAPES: readonly (readonly [RegExp, string])[] = [
   // A caller's name may be a token's subject, such as an email address. The reason for a rejection may repeat it.
   [/("principal":.*"detail": ?")(?:\\.|[^"\\])*/g, `$1${HIDDEN}`],
   [/("principal": ?")(?:\\.|[^"\\])*/g, `$1${HIDDEN}`],
+  // At its start, a node logs the names of its keys.
+  [/(, with the names ).*?(, in \w*API_KEYS)/g, `$1${HIDDEN}$2`],
   // A query string may name a person. Only a space or an unescaped quote ends it, because callers can send any other
   // byte.
   [/(?<=\/[^ \t\r\n"?]*\?)(?:\\.|[^ \t\r\n"\\])+/g, HIDDEN],
