@@ -10,11 +10,14 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const REJECTED = { status: 409, code: "CONFLICT", cause: "memberInUse" };
 
-/** Node 1 with ten lamps, and node 2, the store s1, which has four of them. Node 3 can be started as a plain learner. */
+/**
+ * Node 1 with ten lamps, and node 2, the store s1, which has four of them. Node 3 can be started as a plain learner,
+ * and nodes 3 and 4 as voters.
+ */
 async function shopWithStore(t: Test, storeKind: "voter" | "learner") {
   const folder = temporaryFolder(t);
-  const ports = await freePorts(4, HOST);
-  const { rest: inventoryPort, grpc: storePort } = ports(4);
+  const ports = await freePorts(5, HOST);
+  const { rest: inventoryPort, grpc: storePort } = ports(5);
   const peer = `${HOST}:${ports(1).peer}`;
   const url = (id: number) => `http://${HOST}:${ports(id).rest}`;
   const settings = [
@@ -23,9 +26,9 @@ async function shopWithStore(t: Test, storeKind: "voter" | "learner") {
     { JOIN: peer, VOTER: "false" },
   ];
   /** @returns a function that stops the node */
-  const start = async (id: number) => {
+  const start = async (id: number, changed: NodeJS.ProcessEnv = {}) => {
     const own = { NODE_ID: `${id}`, ADMIN_API_KEYS: ADMIN_KEY, DATA_DIR: join(folder, `${id}`), TIME_ZONE: "UTC" };
-    const env = { ...portVariables(ports(id)), ...own, ...settings[id - 1] };
+    const env = { ...portVariables(ports(id)), ...own, ...(settings[id - 1] ?? settings[2]), ...changed };
     const node = await InProcessNode.start({ id, env, logPath: join(folder, `${id}.log`) });
     const stop = async () => {
       node.signal("SIGTERM");
@@ -38,10 +41,12 @@ async function shopWithStore(t: Test, storeKind: "voter" | "learner") {
   const [stopCentre, stopStore] = [await start(1), await start(2)];
   const { call, run } = shopAt(url(1));
   equal((await call("POST /products", { product_id: "LAMP", name: "Lamp", available: 10, price: 1 })).status, 201);
-  equal((await shopAt(`http://${HOST}:${inventoryPort}`).run("stock allot s1 LAMP 4")).code, 0);
+  const runAtInventory = shopAt(`http://${HOST}:${inventoryPort}`).run;
+  equal((await runAtInventory("stock allot s1 LAMP 4")).code, 0);
   return {
     call,
     run,
+    runAtInventory,
     start,
     stopCentre,
     stopStore,
@@ -54,10 +59,10 @@ async function shopWithStore(t: Test, storeKind: "voter" | "learner") {
 t.test("a store can't be removed until its shares are taken back", async (t) => {
   const { run, start, removeAt, takeShareBack, memberIds } = await shopWithStore(t, "learner");
   await start(3);
-  const detail = /^node 2 runs store s1, which has shares \(4 in all\).*--from s1 --force.*lost/;
+  const detail = /^node 2 runs store s1, which has shares \(4 in all\).*s1.* --force.*lost/;
   for (const id of [1, 2, 3]) t.match(await removeAt(id, 2), { ...REJECTED, detail }, `at node ${id}`);
   t.match(await removeAt(1, "2?final=true"), REJECTED);
-  t.match(await run("members remove 2"), { code: 4, stderr: "node 2 runs store s1" });
+  t.match(await run("members remove 2"), { code: 4, stderr: /node 2 runs store s1.*--from s1 --force/ });
   t.match(await removeAt(1, 3), { status: 200 }, "another learner can be removed");
   t.same(await memberIds(), [1, 2]);
   await takeShareBack();
@@ -85,6 +90,40 @@ t.test("a learner that was never heard can be removed if the stores run on other
   await start(1);
   await until(async () => (await call("GET /cluster")).nodes[1].name === "Store s1");
   t.match(await removeAt(1, 3), { status: 200 });
+});
+
+t.test("without ORDERS_ENABLED, the rejection names the commands of the inventory port", async (t) => {
+  const { start, stopCentre, removeAt, runAtInventory } = await shopWithStore(t, "learner");
+  await stopCentre();
+  await start(1, { ORDERS_ENABLED: "false" });
+  const detail = /`folio stock allotments`.*`folio stock allot s1 <product> 0 --force`/;
+  t.match(await removeAt(1, 2), { ...REJECTED, detail });
+  t.match(await runAtInventory("stock allot s1 LAMP 0 --force"), { code: 0 });
+  t.match(await removeAt(1, 2), { status: 200 });
+});
+
+t.test("a voter that was never heard must stay if no learner can be the store", async (t) => {
+  const { run, start, stopCentre, stopStore, removeAt, takeShareBack } = await shopWithStore(t, "voter");
+  await start(3, { VOTER: "true" });
+  equal((await run("members --voters 3")).code, 0);
+  await stopStore();
+  await stopCentre();
+  await start(1);
+  t.match(await removeAt(1, 2), { ...REJECTED, detail: /^node 2 .*may run store s1/ });
+  await takeShareBack();
+  t.match(await removeAt(1, 2), { status: 200 });
+});
+
+t.test("a voter that was never heard can be removed if a silent learner can be the store", async (t) => {
+  const { run, start, stopCentre, stopStore, removeAt } = await shopWithStore(t, "learner");
+  await start(3, { VOTER: "true" });
+  const stopVoter = await start(4, { VOTER: "true" });
+  equal((await run("members --voters 3")).code, 0);
+  await stopStore();
+  await stopVoter();
+  await stopCentre();
+  await start(1);
+  t.match(await removeAt(1, 4), { status: 200 });
 });
 
 t.test("members resize stops at a voter that is a store with shares", async (t) => {
