@@ -15,7 +15,7 @@ import { certificateAdvice, lostMajorityAdvice } from "../recovery/lost-majority
 import { fillPlaceholders, nameOf } from "../recovery/placeholders.js";
 import { SEQUENCES_KEPT, SequenceMachine, SequenceQueries } from "../sequence/public/host.js";
 import { NodeBackend } from "./backend.js";
-import { checkFirstZones } from "./bootstrap/first-zones.js";
+import { checkFirstZones, zoneToAgreeOn } from "./bootstrap/first-zones.js";
 import { ignoredSettings, logSettings } from "./bootstrap/ignored-settings.js";
 import { NO_INITIAL_SEQUENCES, readInitialSequences } from "./bootstrap/initial-sequences.js";
 import { Seeder, seedCommand } from "./bootstrap/seeder.js";
@@ -112,6 +112,7 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
     scrubbed: (bytes) => metrics.storage.scrubbed(bytes),
     forLog: (message) => fillPlaceholders(message, config),
     sequencesHash: initial.hash,
+    timeZone: host.wasEmpty ? zoneToAgreeOn(config) : undefined,
     memberChangeStarted: (change) => noteMemberChange(change, inner, logger),
     // Empty nodes must not create a cluster while the archive holds numbers that it would issue again.
     bootstrapVeto: () => archiver?.bootstrapVeto() || zoneVeto,

@@ -72,3 +72,15 @@ t.test(
     t.notMatch((await nodes.view(2)).reason, "TIME_ZONE");
   },
 );
+
+t.test("nodes in different time zones don't create a cluster, but two names for one zone do", async (t) => {
+  const nodes = await deployment(t, [1, 2], { JOIN: "", SHUTDOWN_WAIT_MS: "0", ELECTION_TIMEOUT_MS: "150" });
+  await nodes.start(1, { TIME_ZONE: "Asia/Tokyo" });
+  await nodes.start(2, { TIME_ZONE: "UTC" });
+  for (const id of [1, 2]) await nodes.until(id, ({ ready, reason }) => ready || reason.includes("TIME_ZONE"));
+  t.match((await nodes.view(1)).reason, /node 2 has the time zone UTC, but this node has Asia\/Tokyo/);
+  await nodes.stop(1);
+  await nodes.start(1, { TIME_ZONE: "Etc/UTC" });
+  await nodes.until(1, ({ ready }) => ready);
+  t.equal(await nodes.draw(1), 1);
+});

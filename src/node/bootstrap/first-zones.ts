@@ -38,3 +38,13 @@ export function checkFirstZones(
   if (autoRejoin) return problem;
   throw new ConfigError(unclear.variable, `${problem}.`);
 }
+
+/**
+ * The zone on which the initial members must agree, because each of them proposes the first sequences and settings.
+ * Aliases, such as Etc/UTC and UTC, give the same name.
+ * @returns undefined if this node has no zone, or no other member to agree with
+ */
+export function zoneToAgreeOn(config: Pick<Config, "timeZone" | "missingZone" | "peers">): string | undefined {
+  if (config.missingZone !== "" || config.peers.length < 2) return undefined;
+  return new Intl.DateTimeFormat("en", { timeZone: config.timeZone || "UTC" }).resolvedOptions().timeZone;
+}

@@ -63,7 +63,7 @@ export interface HostOptions
 
 /** Optional callbacks for the replica's events, and conditions for creating a cluster. */
 export interface HostHooks
-  extends Pick<ReplicaOptions, "sequencesHash">,
+  extends Pick<ReplicaOptions, "sequencesHash" | "timeZone">,
     Pick<ReplicaPorts, "memberChangeStarted" | "bootstrapVeto" | "lostMajorityAdvice"> {
   readonly metrics?: ReplicaEvents;
   /** Fills in placeholders, such as paths, that the log may show but responses must not. */

@@ -146,6 +146,7 @@ export class ReplicaHost {
         ...options,
         founders: peers,
         sequencesHash,
+        timeZone: hooks.timeZone,
         contacts,
         named: namedPeers(options, address),
         awaitsVote: autoRejoin && voter,

@@ -31,6 +31,8 @@ export interface ReplicaOptions {
   readonly founders: readonly PeerAddress[];
   /** A hash of the initial sequences, on which all founders must agree. "" or absent: none. */
   readonly sequencesHash?: string;
+  /** A new cluster's time zone, on which all founders that name one must agree. */
+  readonly timeZone?: string | undefined;
   /** The peers that a joining node connects to until it is a member. */
   readonly contacts?: readonly PeerAddress[];
   /** host:port of the other nodes in PEERS or JOIN. The host asks them for their cluster id (`Replica.noteCluster`). */

@@ -24,6 +24,8 @@ export interface Hello {
   readonly level: number;
   /** The hash of the sequences that the sender would create the cluster with (SEQUENCES_FILE); "" or absent: none. */
   readonly sequencesHash?: string | undefined;
+  /** The time zone that the sender would create the cluster with; absent if it doesn't say. */
+  readonly timeZone?: string | undefined;
   /** The level at which the sender wants to hold the cluster, although it knows a newer one. */
   readonly heldAt?: number | undefined;
   /**

@@ -118,6 +118,7 @@ export const peerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     version: text,
     level: fc.integer({ min: 1, max: 1000 }),
     sequencesHash: fc.option(text, { nil: undefined }),
+    timeZone: fc.option(text, { nil: undefined }),
     olderCluster: fc.option(
       fc.record({ clusterId: fc.string(), address: fc.string(), isDismissed: fc.boolean() }, { noNullPrototype: true }),
       { nil: undefined },

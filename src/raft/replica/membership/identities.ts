@@ -55,6 +55,7 @@ interface IdentitiesOptions {
     readonly heldAt?: number | undefined;
     /** A hash of the sequences that this founder starts with; "" or absent: none. */
     readonly sequencesHash?: string;
+    readonly timeZone?: string | undefined;
   };
   /** The feature level that a peer must support. */
   readonly requiredLevel: () => number;
@@ -438,12 +439,18 @@ export class Identities {
       const finding = `node ${founder} lists ${idsOf(hello.seen)} as initial members, but this node lists ${idsOf(seenHere)}`;
       return explain("foundersDiffer", { finding });
     }
-    const { sequencesHash = "" } = this.#options.self;
+    const { sequencesHash = "", timeZone } = this.#options.self;
     if ((hello.sequencesHash ?? "") !== sequencesHash) {
       const [theirs, ours] = [hello.sequencesHash, sequencesHash].map((hash) => hash || "none");
       return (
         `node ${founder} has different initial sequences (${theirs}) than this node ` +
         `(${ours}): SEQUENCES_FILE must be the same on all nodes`
+      );
+    }
+    if (timeZone !== undefined && (hello.timeZone ?? timeZone) !== timeZone) {
+      return (
+        `node ${founder} has the time zone ${hello.timeZone}, but this node has ${timeZone}: ` +
+        "set TIME_ZONE to the same name on all nodes"
       );
     }
     if (!hello.empty) return `node ${founder} has data, but has not reported a cluster configuration yet`;

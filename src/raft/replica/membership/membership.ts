@@ -86,6 +86,7 @@ export class Membership {
         address,
         version,
         sequencesHash,
+        timeZone: options.timeZone,
         level: level.newest,
         get heldAt() {
           return level.heldAt;

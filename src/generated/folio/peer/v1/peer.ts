@@ -212,7 +212,11 @@ export interface Hello {
     | number
     | undefined;
   /** An older cluster that the sender has detected, and that its configuration doesn't record yet. */
-  olderCluster?: OlderCluster | undefined;
+  olderCluster?:
+    | OlderCluster
+    | undefined;
+  /** During bootstrap: the time zone that the sender would create the cluster with; absent if it doesn't say. */
+  timeZone?: string | undefined;
 }
 
 export interface VoteRequest {
@@ -1907,6 +1911,7 @@ function createBaseHello(): Hello {
     sequencesHash: undefined,
     heldAt: undefined,
     olderCluster: undefined,
+    timeZone: undefined,
   };
 }
 
@@ -1947,6 +1952,9 @@ export const Hello: MessageFns<Hello> = {
     }
     if (message.olderCluster !== undefined) {
       OlderCluster.encode(message.olderCluster, writer.uint32(98).fork()).join();
+    }
+    if (message.timeZone !== undefined) {
+      writer.uint32(106).string(message.timeZone);
     }
     return writer;
   },
@@ -2058,6 +2066,14 @@ export const Hello: MessageFns<Hello> = {
             }
 
             message.olderCluster = OlderCluster.decode(reader, reader.uint32());
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.timeZone = reader.string();
             continue;
           }
         }
