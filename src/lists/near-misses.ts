@@ -7,6 +7,7 @@ import { FORBIDDEN, unless } from "../api-calls/errors.js";
 import { items } from "../api-calls/pages.js";
 import { type Definition, givenScope } from "../sequence/public/definitions.js";
 import {
+  type LookAlike,
   lookAlikeReader,
   type MeantNumber,
   type NumberPlace,
@@ -25,13 +26,15 @@ export interface NearMiss {
   readonly text: string;
   /** The number that the text probably means. */
   readonly fullNumber: string;
-  /** The counter hasn't passed that number, so a draw would issue it again. */
+  /** The typo may be in the counter, so the text could mean any number. */
+  readonly hasWrongCheck: boolean;
+  /** The counter may not have passed the real number, so a draw would issue it again. */
   readonly wouldRepeat: boolean;
 }
 
 export type NearMisses = ReadonlyMap<Line, NearMiss>;
 
-type Candidate = MeantNumber & Pick<NearMiss, "line" | "text">;
+type Candidate = LookAlike & Pick<NearMiss, "line" | "text">;
 
 /** Beyond this limit, a row counts as a near miss that would repeat. */
 const SERIES_READ_MAX = 100;
@@ -57,13 +60,14 @@ export async function findNearMisses(
   const seriesOf = ({ period, scopeKey }: NumberPlace) => `${period}/${scopeKey}`;
   const ends = new Map(imported.map(({ place, counter }) => [seriesOf(place), counter]));
   const passed = new Map<string, number>();
-  for (const { line, text, fullNumber, counter, place } of own.filter((one) => !others.has(one))) {
+  for (const { line, text, fullNumber, counter, place, hasWrongCheck } of own.filter((one) => !others.has(one))) {
     const series = seriesOf(place);
     const isAhead = counter > (ends.get(series) ?? -1);
     if (isAhead && !passed.has(series) && passed.size < SERIES_READ_MAX) {
       passed.set(series, await readPassedCounter(client, definition, place));
     }
-    found.set(line, { line, text, fullNumber, wouldRepeat: isAhead && counter > (passed.get(series) ?? -1) });
+    const wouldRepeat = hasWrongCheck || (isAhead && counter > (passed.get(series) ?? -1));
+    found.set(line, { line, text, fullNumber, hasWrongCheck, wouldRepeat });
   }
   return found;
 }
@@ -124,7 +128,8 @@ async function readPassedCounter(client: Api, definition: Definition, place: Num
   return (placeReader(definition)(next)?.counter ?? 0) - 1;
 }
 
-export function nearMissReason({ fullNumber, wouldRepeat }: NearMiss): string {
+export function nearMissReason({ fullNumber, hasWrongCheck, wouldRepeat }: NearMiss): string {
+  if (hasWrongCheck) return `looks like ${fullNumber}, but its check digits are wrong, so it could be any number`;
   return `looks like ${fullNumber}${wouldRepeat ? ", which Folio would issue again" : ""}`;
 }
 
@@ -133,7 +138,8 @@ export function nearMissProblem(nearMisses: NearMisses): string | undefined {
   const rows = [...nearMisses.values()].filter(({ wouldRepeat }) => wouldRepeat);
   if (rows.length === 0) return undefined;
   const shown = abridge(rows.map(({ line, text, fullNumber }) => `${fullNumber} (line ${line}: ${text})`));
-  return `Folio would issue numbers again that the list seems to have: ${shown}. Correct these rows, or pass --no-near-miss-check if they belong to other documents`;
+  const doubt = rows.some((row) => row.hasWrongCheck) ? " Wrong check digits can also mean a mistyped counter." : "";
+  return `Folio would issue numbers again that the list seems to have: ${shown}.${doubt} Correct these rows, or pass --no-near-miss-check if they belong to other documents`;
 }
 
 export function nearMissesJson(nearMisses: NearMisses): readonly object[] {

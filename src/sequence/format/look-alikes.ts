@@ -6,6 +6,7 @@ import { checksOf, fixedWidth, type TemplateItem } from "../definition/template/
 import { type PlacedCounter, placeReader } from "../draws/locate-number.js";
 
 export type MeantNumber = PlacedCounter & { readonly fullNumber: string };
+export type LookAlike = MeantNumber & { readonly hasWrongCheck: boolean };
 
 /** With Japanese input, the hyphen key types the long vowel mark U+30FC. After kana, that is part of a word. */
 const SEPARATORS = /(?:[\p{P}\p{Dash}\s]|(?<![\p{sc=Hiragana}\p{sc=Katakana}])\u30fc)+/gu;
@@ -16,7 +17,7 @@ const TEXT_LENGTH_MAX = 100;
  * Returns a function that finds the number from which a text differs at most in letter case, character width, spaces,
  * punctuation, leading zeros and check digits.
  */
-export function lookAlikeReader(format: Definition): (text: string) => MeantNumber | undefined {
+export function lookAlikeReader(format: Definition): (text: string) => LookAlike | undefined {
   const { items, scopeFields } = templateOf(format);
   const groups = items.map((item) => `(${itemPattern(item, scopeFields.size > 0)})`);
   const pattern = new RegExp(`^ ?${groups.join(" ?")} ?$`, "diu");
@@ -31,7 +32,8 @@ export function lookAlikeReader(format: Definition): (text: string) => MeantNumb
     const fullNumber = withChecks(checks, pieces);
     const found = read(fullNumber);
     // Without its dash, {YYYY}-{SEQ} would turn the credit note 900001 into a number of the year 9000.
-    return found && /^(?:19|20|$)/.test(found.place.date) ? { ...found, fullNumber } : undefined;
+    if (found === undefined || !/^(?:19|20|$)/.test(found.place.date)) return undefined;
+    return { ...found, fullNumber, hasWrongCheck: fullNumber !== pieces.join("") };
   };
 }
 

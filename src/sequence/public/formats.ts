@@ -3,7 +3,7 @@
 // Full numbers
 
 export { dateFits, type NumberPlace, type PlacedCounter, placeOfCounter, placeReader } from "../draws/locate-number.js";
-export { lookAlikeReader, type MeantNumber } from "../format/look-alikes.js";
+export { type LookAlike, lookAlikeReader, type MeantNumber } from "../format/look-alikes.js";
 export { numberReader, readNumber, wrongCheckTest } from "../format/parse.js";
 export { NumberRenderers, numberRenderer, type RenderNumber } from "../format/render.js";
 

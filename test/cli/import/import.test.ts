@@ -171,6 +171,19 @@ t.test("a number with a wrong check digit is a near miss, so its counter isn't d
   t.match(await run("reconcile", "CK", list, "--skip-others"), { code: 4, stdout: "looks like CK-00034" });
 });
 
+t.test("a wrong check digit also stops a list that has passed its counter, which may be the typo", async (t) => {
+  const { file, run, define, imported } = await importFixture(t);
+  await define("CK", "CK-{SEQ:4}{CHECK:luhn}");
+  const list = (last: string) => file(`No\nCK-00018\nCK-00026\n${last}`);
+  // Both are meant to be CK-00034.
+  for (const typo of ["CK-00014", "ck 00014"]) {
+    t.match(await run("import", "CK", list(typo), "--skip-others", ...WRITE), { code: 2, stderr: "mistyped counter" });
+  }
+  t.same(await imported("CK"), []);
+  t.match(await run("import", "CK", list("ck 00018"), "--skip-others", ...WRITE), { code: 0 });
+  t.match(await run("reconcile", "CK", list("CK-00014")), { code: 4, stdout: "check digits are wrong" });
+});
+
 t.test("the commands that only write with --write accept --dry-run, but not both", async (t) => {
   const { file, run, define, world } = await importFixture(t);
   await define("N", "{PREFIX}-{SEQ}");
