@@ -93,15 +93,15 @@ export async function planImport(
 
 /** Why a row mustn't create a product, although it may update one. */
 function faultIfNew({ product, forNew, prices, looksLikeTotal }: ProductRow): Omit<RowFault, "line"> | undefined {
-  const { product_id: id, price, available } = { ...forNew, ...product };
+  const { product_id: id, name, price } = { ...forNew, ...product };
   if (looksLikeTotal) {
     const detail = `${id} looks like a row of totals. If it is a product, create it in the console first`;
     return { cause: "Row of totals", detail };
   }
-  // A shop's export also lists the parents of variants, which have neither a price nor pieces to sell.
-  if (prices !== "listed" || price !== undefined || !available) return undefined;
+  // A row without a name can't create a product anyway.
+  if (prices !== "listed" || price !== undefined || name === undefined) return undefined;
   const detail = `product ${id}: price: expected an amount, or 0 if it is free`;
-  return { cause: "New product in stock without a price", detail };
+  return { cause: "New product without a price", detail };
 }
 
 function missingPricesError(optionOf: typeof columnOption): ListError {

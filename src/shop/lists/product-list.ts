@@ -20,7 +20,7 @@ import {
   type Tie,
   topRows,
 } from "./product-columns.js";
-import { readVariants, type Variants } from "./variants.js";
+import { parentTest, readVariants, type Variants } from "./variants.js";
 
 type Fields = Partial<Record<FieldName, string | number>>;
 
@@ -64,7 +64,7 @@ export interface ListOptions extends FileOptions, AdviceOptions {
 interface ProductTable {
   readonly header: Row;
   readonly names: readonly string[];
-  /** The rows with an id. */
+  /** The rows with an id, except those that only group others. */
   readonly rows: readonly Row[];
   readonly withoutId: readonly Row[];
   readonly ties: readonly Tie[];
@@ -195,13 +195,16 @@ function tableOf(sheet: Sheet, header: Row, options: ListOptions, note: Note): P
   const names = Array.from({ length: width }, (_, index) => header.cells[index] || `column ${index + 1}`);
   const variants = readVariants(names, below);
   const idIndex = columns.find(({ field }) => field.name === "product_id")?.index ?? -1;
-  const rows = below.filter(({ cells }) => cells[idIndex]);
+  const isParent = parentTest(names, columns);
+  const withId = below.filter(({ cells }) => cells[idIndex]);
+  const [parents, rows] = [withId.filter(isParent), withId.filter((row) => !isParent(row))];
   const withoutId = below.filter(({ cells }) => !cells[idIndex]);
   const isJson = sheet.columnNames !== undefined;
   const table = { header, names, rows, withoutId, ties, columns, idIndex, variants, isJson };
   noteColumns(table, filled, note);
   if (above.length > 0) note(`Skipped above the header: ${describeRows(above)}.`);
   if (withoutId.length > 0) note(`Skipped without an id: ${describeRows(withoutId)}.`);
+  if (parents.length > 0) note(`Skipped as the parent of other products: ${describeRows(parents)}.`);
   return table;
 }
 
@@ -273,6 +276,8 @@ function readersOf(table: ProductTable, options: ListOptions, warn: Note): Colum
 }
 
 const TOTAL_LABEL = /^(?:(?:grand|sub)?total[es]?|totaal|sum|(?:gesamt|zwischen)?summe|gesamt)$/;
+/** What may follow that label, as in "Total (2)" or "Total: 2 products". An id such as SUM-2 has no such part. */
+const AFTER_LABEL = /(?:\(|:\s).*/s;
 
 function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
   const { named = {}, update, updateOption = "--update" } = options;
@@ -286,6 +291,7 @@ function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
     const { product, forNew, problems } = readRow(row, readers, table);
     if (problems.length === 0) cellCheck.check(row, checked);
     const suffix = variants?.suffix(row) ?? "";
+    const label = plainName(row.cells[idIndex]?.replace(AFTER_LABEL, "") ?? "");
     return {
       line: row.line,
       problems,
@@ -293,7 +299,7 @@ function productsIn(table: ProductTable, options: ListOptions, warn: Note) {
       mayBeMarked,
       prices,
       // JSON has no row of totals, and only a product from Folio's own export has a version.
-      looksLikeTotal: !isJson && product.version === undefined && TOTAL_LABEL.test(plainName(row.cells[idIndex] ?? "")),
+      looksLikeTotal: !isJson && product.version === undefined && TOTAL_LABEL.test(label),
       ...(named.name ? { product: withSuffix(product, suffix) } : { product, suffix }),
     };
   });

@@ -1,5 +1,5 @@
 import type { Row } from "../../lists/spreadsheet/rows.js";
-import { type FieldName, matches } from "./product-columns.js";
+import { type FieldName, matches, type ProductColumn } from "./product-columns.js";
 
 /** What Shopify writes as the option of a product that has no variants. */
 const NO_OPTION = "Default Title";
@@ -27,6 +27,16 @@ export function readVariants(names: readonly string[], rows: readonly Row[]) {
       return values.length === 0 ? "" : ` - ${values.join(" / ")}`;
     },
   };
+}
+
+/** Returns a test for the rows of a WooCommerce export that only group others, and have no price or stock to sell. */
+export function parentTest(names: readonly string[], columns: readonly ProductColumn[]): (row: Row) => boolean {
+  const [type = -1] = matches(names, [/^type$/]);
+  const [price, quantity = -1] = ["price", "available"].map(
+    (name) => columns.find(({ field }) => field.name === name)?.index,
+  );
+  return ({ cells }) =>
+    price !== undefined && /^(?:variable|grouped)\b/.test(cells[type] ?? "") && !cells[price] && !cells[quantity];
 }
 
 export type Variants = ReturnType<typeof readVariants>;

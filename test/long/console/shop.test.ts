@@ -60,10 +60,10 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await page
       .getByLabel("Drop a list")
       .setInputFiles({ name: "products.csv", mimeType: "text/csv", buffer: Buffer.from(WOOCOMMERCE) });
-    await see("4 of 4 products would be created");
+    await see("3 of 3 products would be created");
     t.match(
       await page.getByRole("dialog").textContent(),
-      /1 new product has no price.*price from "Regular price".*Ignored columns: ID.*without an id: 1 row/,
+      /1 new product has no quantity.*price from "Regular price".*Ignored columns: ID.*without an id: 1 row/,
     );
     await checkLayout("import");
     await page.getByText("Columns and encoding").click();
@@ -75,7 +75,7 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
     await fill("Key", ADMIN_KEY);
     await pressAndLose("Use this key");
     await press("Send again");
-    await see("0 of 4 products created, 4 left unchanged");
+    await see("0 of 3 products created, 3 left unchanged");
     await closed();
     t.match(await page.getByRole("row", { name: "Desk lamp" }).textContent(), /12.*59\.50 USD.*Brass/);
     await checkLayout("stock");

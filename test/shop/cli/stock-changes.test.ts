@@ -103,12 +103,18 @@ t.test("new products need prices, unless the user says that the list has none", 
   const gaps = await write("gaps.csv", "sku,name,stock,price\nA,Lamp,3,\nB,Mug,3,\nC,Gift,3,0\nD,Tea,3,2\n");
   t.match(await load(gaps), { code: 2, stderr: /without a price \(1\):\n {2}line 3: product B/ });
   t.match(await load(gaps, "--skip-bad-rows"), { code: 0, stdout: "2 of 3 products created\n1 bad row left out" });
+  const soldOut = await write("sold-out.csv", "sku,name,stock,price\nE,Pen,0,\nF,Ink,,\nG,Pad,1,2\n");
+  t.match(await load(soldOut), { code: 2, stderr: /without a price \(2\):\n.*product E.*\n.*product F/ });
+  const prices = await write("prices.csv", "sku,price\nD,3\nUNKNOWN,\n");
+  t.match(await load(prices, "--update"), { code: 4, stdout: "1 changed" }, "a row without a name creates nothing");
 });
 
 t.test("a row of totals is a bad row, unless there is such a product", async (t) => {
   const { folder, stock, load, write } = await start(t);
   const list = await write("list.csv", "sku,name,stock,price\nTOTAL-5W30,Oil,15,64.40\nTotal,2 products,15,64.40\n");
   t.match(await load(list), { code: 2, stderr: /line 3: Total looks like a row of totals/ });
+  const counted = "sku,name,price\nSUM-2,a,1\nTOTAL (2),b,1\nSumme: 2 Artikel,c,1\nSUM:2,d,1\n";
+  t.match(await load(await write("counted.csv", counted)), { stderr: /totals \(2\):\n {2}line 3: .*\n {2}line 4: / });
   t.match(await load(list, "--skip-bad-rows"), { code: 0, stdout: "1 of 1 products created\n1 bad row left out" });
   await load(await write("list.json", '[{"sku":"Total","name":"Total oil","price":9}]'));
   t.match(await load(list, "--update"), { code: 0, stdout: "0 of 2 products created, 1 changed" });

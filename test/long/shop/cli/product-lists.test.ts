@@ -35,19 +35,17 @@ async function start(t: Test) {
 t.test("a WooCommerce export is imported with its stock and prices, and the rest is accounted for", async (t) => {
   const { load, stock } = await start(t);
   const { stdout, stderr } = await load(WOOCOMMERCE);
-  t.equal(stdout, "4 of 4 products created\n");
-  t.same(await stock(), [
-    "apron: 0 Apron at 0",
-    "apron-red: 0 Apron - Red at 18",
-    "book: 30 Tea book at 10.7",
-    "lamp: 12 Desk lamp at 59.5",
-  ]);
+  t.equal(stdout, "3 of 3 products created\n");
+  t.same(await stock(), ["apron-red: 0 Apron - Red at 18", "book: 30 Tea book at 10.7", "lamp: 12 Desk lamp at 59.5"]);
   t.match(stderr, 'id from "SKU", name from "Name", quantity from "Stock", price from "Regular price"');
   t.match(stderr, /Ignored columns: ID, .*In stock\?, .*Sale price/);
   t.match(stderr, "Skipped without an id: 1 row (line 6).");
   t.match(stderr, '"Stock" is not a valid quantity, and is left out, in 1 row (line 5).');
-  t.match(stderr, "1 new product has no price, so it is set to 0: apron\n");
-  t.match(stderr, "2 new products have no quantity");
+  t.match(stderr, "Skipped as the parent of other products: 1 row (line 4).");
+  t.match(stderr, "1 new product has no quantity");
+  const priced = "Type,SKU,Name,Stock,Regular price\nvariable,hat,Hat,,9\ngrouped,set,Set,,\n";
+  t.match(await load(priced), { code: 0, stdout: "1 of 1 products created" });
+  t.match(await load(`${priced}variable,cap,Cap,4,\n`), { code: 2, stderr: "product cap: price" });
 });
 
 t.test(
