@@ -16,6 +16,7 @@ import {
 } from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
+import { checkImportedTenant } from "../endpoint/new-tenant.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";
 import { expectResult, queryExisting } from "../endpoint/results.js";
 import { requestProvenance } from "../schema/caller.js";
@@ -192,6 +193,7 @@ export const IMPORT_NUMBERS = defineEndpoint({
     if (behind.length > 0 && !isDryRun) throw invalidField("behind", "omitted unless dry_run is true");
     if (isOfTenants(caller)) await rejectSuspended(backend, tenantOf(prefix), readOptions);
     const { definition, ...copied } = await definitionOrCopy(backend, prefix);
+    if ("sharedVersion" in copied) await checkImportedTenant(prefix, backend, caller);
     const provenance = requestProvenance(given, caller);
     // "takeOver" is the import command's name in the log.
     const about = { kind: "takeOver", prefix, reason, provenance, ...copied } as const;

@@ -5,12 +5,12 @@ import { resolvePeriod } from "../audit/resolve-period.js";
 import type { Backend } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
+import { checkNewTenant } from "../endpoint/new-tenant.js";
 import { queryExisting } from "../endpoint/results.js";
 import { unfinishedImportsOf } from "../import/unfinished.js";
 import { closedPeriodField, periodModeField, prefixField, reasonField } from "../schema/fields.js";
 import { withPurpose } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
-import { checkNewTenant } from "../sequences/new-tenant.js";
 
 const EFFECTS: Readonly<Record<string, string>> = {
   soft: "only administrators can draw numbers for these dates",

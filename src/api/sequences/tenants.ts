@@ -5,6 +5,7 @@ import { restartRefusal } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";
+import { findTenants } from "../endpoint/new-tenant.js";
 import { definitionsOf } from "../endpoint/results.js";
 import {
   flagField,
@@ -18,7 +19,6 @@ import { Problem, refusalProblem } from "../schema/problem.js";
 import { optional } from "../schema/purpose.js";
 import { authorProperties } from "../schema/requests.js";
 import { nextPage } from "../schema/responses.js";
-import { findTenants } from "./new-tenant.js";
 
 const LIST_TENANTS = defineEndpoint({
   name: "listTenants",

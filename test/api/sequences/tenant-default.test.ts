@@ -129,7 +129,27 @@ t.test(
   },
 );
 
-t.test("so does a change over gRPC, and folio apply rejects a file with two spellings as a whole", async (t) => {
+t.test("an import creates no copy for a usual misspelling of a tenant until it is added", async (t) => {
+  const { callRest, make } = await startServerWithKeys(t);
+  await callRest("POST", "/sequences/SALE", { format_template: "S-{SEQ:4}", per_tenant: true });
+  for (const tenant of ["acme", "Globex", "IBM"]) await callRest("POST", `/tenants/${tenant}`, {});
+  const list = { numbers: [{ full_number: "S-0001" }], reason: "old system" };
+  for (const tenant of ["Acme", "acme.", "GLOBEX", "ibm", "NULL"]) {
+    const rejected = { status: 404, body: { detail: `folio tenants add ${tenant}` } };
+    t.match(await callRest("POST", `/import/${tenant}:SALE`, list), rejected);
+    t.match(await callRest("POST", `/import/${tenant}:SALE`, { ...list, dry_run: true }), rejected);
+  }
+  await callRest("POST", "/tenants/Acme", {});
+  for (const tenant of ["Acme", "acme", "initech", "initech"]) {
+    t.has(await callRest("POST", `/import/${tenant}:SALE`, list), { status: 200 }, tenant);
+  }
+  const wide = await make("sales", "operator", { prefixes: ["*:SALE"] });
+  t.has(await callRest("POST", "/import/Ibm:SALE", list, wide), { status: 404 });
+  const own = await make("other", "operator", { prefixes: ["Ibm:*"] });
+  t.has(await callRest("POST", "/import/Ibm:SALE", list, own), { status: 200 }, "it isn't told about IBM");
+});
+
+t.test("nor does a change over gRPC, and folio apply rejects a file with two spellings as a whole", async (t) => {
   const folio = new TestFolio();
   await folio.updateConfig("SALE", { perTenant: true });
   await folio.addTenant("acme");

@@ -1,14 +1,22 @@
 import { plainId } from "../../sequence/public/advice.js";
-import { ANY, misspeltTenantMessage, misspeltTenants, tenantOf, withTenant } from "../../sequence/public/names.js";
+import {
+  ANY,
+  localName,
+  misspeltTenantMessage,
+  misspeltTenants,
+  selects,
+  tenantOf,
+  withTenant,
+} from "../../sequence/public/names.js";
 import type { Found } from "../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
-import type { EndpointContext } from "../endpoint/context.js";
 import type { Caller } from "../schema/caller.js";
 import { PAGE_LIMIT_MAX } from "../schema/fields.js";
 import { Problem } from "../schema/problem.js";
+import type { EndpointContext } from "./context.js";
 
-// A change of settings, a reset or a close gives a tenant its copy of a shared definition. Under a mistyped id, that
-// copy would count from its start, and repeat the real tenant's numbers.
+// A change of settings, a reset, a close or an import gives a tenant its copy of a shared definition. Under a mistyped
+// id, that copy would count from its start, and repeat the real tenant's numbers.
 
 /** @throws Problem NOT_FOUND if a command for this prefix would create a copy, and the tenant's id looks like a mistake */
 export async function checkNewTenant(
@@ -24,6 +32,26 @@ export async function checkNewTenant(
   if (problem !== undefined) throw problem;
 }
 
+/**
+ * The check for an import that creates a copy. Thousands of imports in a row can't each read all tenants, so this only
+ * looks up the usual spellings of the id.
+ * @throws Problem NOT_FOUND
+ */
+export async function checkImportedTenant(prefix: string, backend: Backend, caller: Caller): Promise<void> {
+  const tenant = tenantOf(prefix);
+  const spellings = [tenant, tenant.toLowerCase(), plainId(tenant)].flatMap((id) => [
+    id,
+    id.toUpperCase(),
+    id.charAt(0).toUpperCase() + id.slice(1),
+  ]);
+  const { readablePrefixes } = caller;
+  const patterns = spellings
+    .map((id) => withTenant(id, readablePrefixes === undefined ? ANY : localName(prefix)))
+    .filter((wanted) => readablePrefixes?.some((pattern) => selects(pattern, wanted)) ?? true);
+  const problem = newTenantProblem(prefix, await readTenants(backend, patterns, ""), "prefix");
+  if (problem !== undefined) throw problem;
+}
+
 /** Why the tenant may not get this copy; undefined if it may. */
 export function newTenantProblem(prefix: string, known: ReadonlySet<string>, field: string): Problem | undefined {
   const [finding] = misspeltTenants([tenantOf(prefix)], known);
@@ -33,9 +61,12 @@ export function newTenantProblem(prefix: string, known: ReadonlySet<string>, fie
 }
 
 /** The tenants that the caller can see, and whose id contains the text in any letter case. This is a local read. */
-export async function findTenants(backend: Backend, caller: Caller, search: string): Promise<Set<string>> {
+export function findTenants(backend: Backend, caller: Caller, search: string): Promise<Set<string>> {
+  return readTenants(backend, caller.readablePrefixes ?? [withTenant(ANY, ANY)], search);
+}
+
+async function readTenants(backend: Backend, patterns: readonly string[], search: string): Promise<Set<string>> {
   const ids = new Set<string>();
-  const patterns = caller.readablePrefixes ?? [withTenant(ANY, ANY)];
   const query = { kind: "tenants", search, limit: PAGE_LIMIT_MAX, patterns } as const;
   for (let after: string | undefined = ""; after !== undefined; ) {
     const page: Found<"tenants"> = (await backend.query({ ...query, after }, "local")).answer;
