@@ -113,23 +113,28 @@ export function findDuplicateKey(text: string): string | undefined {
 
 /** A shorter body is cheap to parse and validate, whatever it holds. */
 const SCANNED_LENGTH_MIN = 4096;
+/** A body with fewer unknown values is left to the validator, whose errors are more helpful. */
+const UNKNOWN_VALUES_MAX = 10_000;
 
 interface SchemaNode {
   readonly description?: string;
   readonly properties?: Readonly<Record<string, SchemaNode>>;
   readonly items?: SchemaNode;
   readonly maxItems?: number;
+  readonly additionalProperties?: unknown;
 }
 
 /**
  * Finds a list with more items than the route's schema allows, without parsing the body. A megabyte of empty items
- * would take many times as much memory to parse and validate.
+ * would take many times as much memory to parse and validate. If the route rejects unknown fields, the values that its
+ * schema doesn't describe count as one more list.
  */
 export function findLongList(request: FastifyRequest, text: string): Problem | undefined {
   if (text.length < SCANNED_LENGTH_MIN) return undefined;
   const position = new SchemaPosition(Object(request.routeOptions.schema?.body));
   let quoted = "";
-  for (let at = 0; at < text.length; at++) {
+  let tooLong: Problem | undefined;
+  for (let at = 0; at < text.length && tooLong === undefined; at++) {
     switch (text.charCodeAt(at)) {
       case QUOTE:
         quoted = text.slice(at, closingQuote(text, at) + 1);
@@ -139,16 +144,14 @@ export function findLongList(request: FastifyRequest, text: string): Problem | u
         if (!position.enterField(quoted)) return undefined;
         quoted = "";
         break;
-      case COMMA: {
-        const tooLong = position.countItem();
-        if (tooLong !== undefined) return tooLong;
+      case COMMA:
+        tooLong = position.countUnknown() ?? position.countItem();
         break;
-      }
       case OPEN_BRACE:
-        position.open("");
+        tooLong = position.open("");
         break;
       case OPEN_BRACKET:
-        position.open(0);
+        tooLong = position.open(0);
         break;
       case CLOSE_BRACE:
       case CLOSE_BRACKET:
@@ -156,7 +159,7 @@ export function findLongList(request: FastifyRequest, text: string): Problem | u
         break;
     }
   }
-  return undefined;
+  return tooLong;
 }
 
 /** Follows a scan of JSON text through the text's schema. */
@@ -165,13 +168,17 @@ class SchemaPosition {
   readonly #levels: { readonly schema: SchemaNode; member: string | number }[] = [];
   /** The depth within a value that the schema doesn't describe. */
   #unknownDepth = 0;
+  #unknownValues = 0;
 
   constructor(private readonly root: SchemaNode) {}
 
-  open(member: "" | 0): void {
-    const schema = this.#unknownDepth > 0 ? undefined : this.#memberSchema();
+  /** @returns the result of `countUnknown` for the object or array that begins */
+  open(member: "" | 0): Problem | undefined {
+    const tooMany = this.countUnknown();
+    const schema = this.#memberSchema();
     if (schema === undefined) this.#unknownDepth++;
     else this.#levels.push({ schema, member });
+    return tooMany;
   }
 
   close(): void {
@@ -200,11 +207,20 @@ class SchemaPosition {
     return invalidField(path.join("."), description ?? `a list of at most ${maxItems} items`);
   }
 
+  /** Counts the current value if the schema doesn't describe it. @returns the error if that is one too many */
+  countUnknown(): Problem | undefined {
+    if (this.root.additionalProperties !== false || this.#memberSchema() !== undefined) return undefined;
+    if (++this.#unknownValues <= UNKNOWN_VALUES_MAX) return undefined;
+    const field = displayName(this.#levels.map(({ member }) => member).join("."));
+    return invalidField(field, `omitted: the request has more than ${UNKNOWN_VALUES_MAX} unknown values`);
+  }
+
   #current() {
     return this.#unknownDepth > 0 ? undefined : this.#levels.at(-1);
   }
 
   #memberSchema(): SchemaNode | undefined {
+    if (this.#unknownDepth > 0) return undefined;
     const level = this.#levels.at(-1);
     if (level === undefined) return this.root;
     const { items, properties = {} } = level.schema;
