@@ -2,8 +2,10 @@ package folio
 
 import (
 	"context"
+	"errors"
 	"io"
 	"runtime"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +15,10 @@ import (
 
 	"folio-numbers/folio/sequentialid"
 )
+
+// allAnswered is the trailer with which a node ends a stream with OK, once it has responded to every draw that it has
+// read. The status alone doesn't prove that, because a proxy may have made it up.
+const allAnswered = "x-all-answered"
 
 // drawStream is one StreamNext call.
 type drawStream struct {
@@ -32,6 +38,8 @@ type drawStream struct {
 	waiting     map[string]*pendingDraw
 	err         error
 	respondedAt time.Time
+	// leftUnread is true if the stream's end proves that no waiting draw was read.
+	leftUnread bool
 	// wasIdle is true from the first draw after a quiet period until the next response.
 	wasIdle bool
 }
@@ -152,8 +160,7 @@ func (p *pendingDraw) result(reason error) drawResult {
 // endFailure is the error of a draw whose stream ended first, or nil if the node certainly didn't read it.
 func (p *pendingDraw) endFailure() *Error {
 	s := p.stream
-	// A node responds to every draw that it has read before it ends a stream with OK.
-	if s.isUnsent(p.draw) || s.err == io.EOF || status.Code(s.err) == codes.Unimplemented {
+	if s.isUnsent(p.draw) || s.leftUnread {
 		return nil
 	}
 	return failureOf(streamError(s.err), true, s.router.address, p.draw.RequestId)
@@ -208,7 +215,7 @@ func (s *drawStream) run() {
 	stream, err := s.router.client.StreamNext(ctx)
 	if err != nil {
 		// Failing to reach the node doesn't show that it lacks support for streams, so don't call avoidStreams.
-		s.end(err)
+		s.end(err, false)
 		return
 	}
 	go s.send(stream)
@@ -218,10 +225,17 @@ func (s *drawStream) run() {
 			s.deliver(response.Answers)
 		}
 	}
-	if !s.hasRespondedSince(time.Time{}) {
+	hasResponded := s.hasRespondedSince(time.Time{})
+	if !hasResponded {
 		s.router.avoidStreams()
 	}
-	s.end(err)
+	if err == io.EOF {
+		s.end(errors.New("the stream ended without a response"), len(stream.Trailer().Get(allAnswered)) > 0)
+		return
+	}
+	// gRPC also reports a response that it can't decompress as Unimplemented.
+	isRejected := status.Code(err) == codes.Unimplemented && !strings.Contains(err.Error(), "Decompressor")
+	s.end(err, isRejected && !hasResponded)
 }
 
 func (s *drawStream) send(stream sequentialid.SequentialIDService_StreamNextClient) {
@@ -277,12 +291,12 @@ func (s *drawStream) deliver(responses []*sequentialid.StreamedAnswer) {
 	}
 }
 
-func (s *drawStream) end(err error) {
+func (s *drawStream) end(err error, leftUnread bool) {
 	s.router.forget(s)
 	s.expiry.Stop()
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.err = err
+	s.err, s.leftUnread = err, leftUnread
 	for _, pending := range s.waiting {
 		close(pending.done)
 	}

@@ -16,8 +16,11 @@ const HOST = "127.0.0.1";
  * - "unknown": the proxy responds UNIMPLEMENTED, like a gateway that doesn't route the RPC.
  * - "cut": the connection is cut in the middle of the response.
  * - "hang": the proxy neither forwards the call nor responds.
+ * - "false OK": the node executes the call, but the proxy replaces the response with the status OK.
+ * - "late unknown": the same with an empty message and then UNIMPLEMENTED.
+ * - "unread": the node gets a stream without its draws, and ends it.
  */
-export type Fault = "lose" | "refuse" | "unknown" | "cut" | "hang";
+export type Fault = "lose" | "refuse" | "unknown" | "cut" | "hang" | "false OK" | "late unknown" | "unread";
 
 const { path: STREAM, requestDeserialize: streamed } = SequentialIDServiceService.streamNext;
 
@@ -89,7 +92,9 @@ export async function faultyProxyTo(node: string, options: ProxyOptions = {}): P
     else if (fault !== "hang") {
       void arrivals.reached(gathers).then(() => {
         const call = onward.request(headers);
-        body.pipe(call);
+        if (fault === "unread") call.end();
+        else body.pipe(call);
+        if (fault === "false OK" || fault === "late unknown") return replaceResponse(stream, call, fault);
         passBack(stream, call, fault === "lose");
         if (fault === "cut") cutShort(stream, call);
         if (!isStream) return;
@@ -201,6 +206,19 @@ function cutShort(stream: http2.ServerHttp2Stream, call: http2.ClientHttp2Stream
   call.on("data", (part: Buffer) => {
     bytes += part.length;
     if (bytes > CUT_AFTER_BYTES) stream.session?.destroy();
+  });
+}
+
+const EMPTY_MESSAGE = Buffer.alloc(5);
+
+function replaceResponse(stream: http2.ServerHttp2Stream, call: http2.ClientHttp2Stream, fault: Fault): void {
+  const isOk = fault === "false OK";
+  call.on("error", () => undefined);
+  call.once("data", () => {
+    if (stream.destroyed) return;
+    stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
+    stream.once("wantTrailers", () => stream.sendTrailers({ "grpc-status": isOk ? "0" : "12" }));
+    stream.end(isOk ? undefined : EMPTY_MESSAGE);
   });
 }
 

@@ -1,3 +1,4 @@
+import { EventEmitter } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Metadata } from "@grpc/grpc-js";
 import { Registry } from "prom-client";
@@ -11,7 +12,7 @@ import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
 import { once } from "../cluster/harness/wait.js";
 import { NumberingWorld } from "../sequence/world.js";
-import { faultyProxyTo, type IdleFault, type ProxyOptions } from "./faulty-proxy.js";
+import { type Fault, faultyProxyTo, type IdleFault, type ProxyOptions } from "./faulty-proxy.js";
 import { firewallTo } from "./firewall.js";
 import type { Driver, Fields } from "./language.js";
 
@@ -97,7 +98,8 @@ type Case = (t: Test, fixture: Awaited<ReturnType<typeof createFixture>>) => Pro
 
 /** Tests how a gRPC client sends "sparse" draws, which come one at a time (clients/README.md#streams). */
 export async function testSparseDraws(t: Test, driver: Driver, keepsIdleStreams: boolean): Promise<void> {
-  for (const [name, run] of Object.entries(keepsIdleStreams ? CASES : CASES_WITHOUT_IDLE_STREAMS))
+  const cases = { ...(keepsIdleStreams ? CASES : CASES_WITHOUT_IDLE_STREAMS), ...endedStreamCases(driver) };
+  for (const [name, run] of Object.entries(cases))
     await t.test(name, async (t) => run(t, await createFixture(t, driver)));
 }
 
@@ -143,6 +145,48 @@ function burstCase(fields: Fields, earlier = 0): Case {
       counters.sort((a, b) => a - b),
       counters.map((_, index) => 4 + earlier + index),
     );
+  };
+}
+
+/** Cases in which a stream ends with OK or UNIMPLEMENTED while draws are waiting for their responses. */
+function endedStreamCases(driver: Driver): Record<string, Case> {
+  const length = 12;
+  /** Returns each draw's error code, or "number". The proxy holds the draws, so that the client is busy. */
+  const burst = async (t: Test, address: string, streams: Fault, fields: Fields) => {
+    const proxy = await faultyProxyTo(address, { streams, gathers: length });
+    t.teardown(() => proxy.close());
+    await driver.run("client", { addresses: [proxy.address], api_key: KEY, deadline_ms: DEADLINE_MS });
+    t.teardown(() => driver.run("close", {}));
+    const outcomes = await Promise.all(Array.from({ length }, () => driver.run("next", { prefix: "SG", ...fields })));
+    return new Set(outcomes.map((outcome) => ("error" in outcome ? outcome.error["code"] : "number")));
+  };
+  const keyless =
+    (fault: Fault, expected: readonly string[]): Case =>
+    async (t, { address, served }) => {
+      t.same([...(await burst(t, address, fault, { idempotency_key: "" }))].sort(), expected);
+      t.ok((await served("GetNext")) + (await served("StreamNext")) <= length, "no draw ran twice");
+    };
+  const rejected =
+    (fault: Fault): Case =>
+    async (t, { node, address }) => {
+      let proposals = 0;
+      const all = new EventEmitter();
+      const arrived = once(all, "arrived");
+      node.beforePropose = async () => {
+        if (++proposals === length) all.emit("arrived");
+        await arrived;
+        node.isKeyRevoked = true;
+      };
+      t.same([...(await burst(t, address, fault, {}))].sort(), ["OUTCOME_UNKNOWN", "number"]);
+    };
+  const inDoubt = (["false OK", "late unknown"] as const).flatMap((fault) => [
+    [`a draw without a key isn't resent after a proxy's ${fault}`, keyless(fault, ["OUTCOME_UNKNOWN", "number"])],
+    [`a draw stays in doubt if its retry is rejected after a proxy's ${fault}`, rejected(fault)],
+  ]);
+  return {
+    ...Object.fromEntries(inDoubt),
+    "a draw without a key is resent if the node ends the stream without reading it": keyless("unread", ["number"]),
+    "a draw without a key is resent if a proxy doesn't route streams": keyless("unknown", ["number"]),
   };
 }
 

@@ -1,4 +1,4 @@
-import type { handleBidiStreamingCall, ServerDuplexStream } from "@grpc/grpc-js";
+import { type handleBidiStreamingCall, Metadata, type ServerDuplexStream } from "@grpc/grpc-js";
 import type {
   StreamedAnswer,
   StreamedDraw,
@@ -91,6 +91,13 @@ export function drawStream(
   };
 }
 
+/** Ends a stream with OK, and with the trailer that tells clients that a proxy didn't make up that status. */
+function endAnswered(call: Call): void {
+  const trailers = new Metadata();
+  trailers.set("x-all-answered", "true");
+  call.end(trailers);
+}
+
 function abort(call: Call, server: ServerContext, error: unknown): void {
   fail((status) => call.emit("error", status), error, startCall(NAME, ROLE, call, server, server.newRequestId()));
 }
@@ -143,7 +150,7 @@ class DrawStream {
       this.#stop(new Problem("NOT_EXECUTED", "The node is shutting down. Retry on another node."));
   }
 
-  /** Ends an idle stream with OK. That status tells the client that any draw without a response wasn't executed. */
+  /** Ends an idle stream with OK, which tells the client that any draw without a response wasn't executed. */
   stopIfIdle(): void {
     if (this.#inFlight === 0) this.#stop();
   }
@@ -232,7 +239,7 @@ class DrawStream {
     }
     if (this.#inFlight > 0) return;
     this.#cleanUp();
-    if (this.#end.problem === undefined) call.end();
+    if (this.#end.problem === undefined) endAnswered(call);
     else abort(call, server, this.#end.problem);
   }
 

@@ -37,6 +37,11 @@ const BACKOFF_MS = 60_000;
  * fails with OUTCOME_UNKNOWN.
  */
 const NO_REJECTIONS = new Map<status, never>();
+/**
+ * The trailer with which a node ends a stream with OK, once it has responded to every draw that it has read. The status
+ * alone doesn't prove that, because a proxy may have made it up.
+ */
+const ALL_ANSWERED = "x-all-answered";
 
 /** Captured at load time, so that a test's fake timers don't stop draws. */
 const { setImmediate, setTimeout, clearTimeout } = globalThis;
@@ -427,17 +432,23 @@ class DrawStream {
     const ended = this.#status;
     const errorFor = (requestId: string) =>
       ended === undefined || ended.code === status.OK
-        ? undefined
+        ? new FolioError("OUTCOME_UNKNOWN", `${this.#address}: the stream ended without a response`, { requestId })
         : folioErrorOf(ended, this.#call, this.#address, requestId, NO_REJECTIONS);
     // Failing to reach the node doesn't show that it lacks support for streams, so that starts no backoff.
-    const isUnsupported = this.#respondedAt === undefined && errorFor("")?.isUnreached !== true;
+    const isUnsupported = this.#respondedAt === undefined && !errorFor("").isUnreached;
     if (isUnsupported && this.#waiting.size > 0) this.#avoidStreams("ended");
     for (const requestId of [...this.#waiting.keys()]) {
-      // A node responds to every draw that it has read before it ends a stream with OK, so the rest were never read.
       // An empty result makes the router send such a draw as a unary call, without using up a retry.
-      const error = unsent.has(requestId) || ended?.code === status.UNIMPLEMENTED ? undefined : errorFor(requestId);
+      const error = unsent.has(requestId) || this.#leftDrawsUnread() ? undefined : errorFor(requestId);
       this.#settle(requestId, error === undefined ? {} : { error, isLost: mayHaveDrawn(error) });
     }
+  }
+
+  /** Whether the status proves that no waiting draw was read: a node says so, or the call itself was rejected. */
+  #leftDrawsUnread(): boolean {
+    const ended = this.#status;
+    if (ended?.code === status.OK) return ended.metadata.get(ALL_ANSWERED).length > 0;
+    return ended?.code === status.UNIMPLEMENTED && this.#respondedAt === undefined;
   }
 }
 

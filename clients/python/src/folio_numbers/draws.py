@@ -34,6 +34,9 @@ HOLD_SECONDS_MAX = 1.0
 CLOSE_SECONDS = 1.0
 #: If streams don't seem to work, as behind some proxies, draws use unary calls for this long.
 BACKOFF_SECONDS = 60.0
+#: The trailer with which a node ends a stream with OK, once it has responded to every draw that it has read. The status
+#: alone doesn't prove that, because a proxy may have made it up.
+ALL_ANSWERED = "x-all-answered"
 
 Metadata = tuple[tuple[str, str], ...]
 #: Resolves to a number, to a FolioError, or to None if the node certainly didn't read the draw.
@@ -173,8 +176,8 @@ class DrawStream:
             code, failure.message, field=failure.field, request_id=request_id, retry_after_ms=retry_after_ms
         )
 
-    def end(self, error: Optional[BaseException] = None) -> None:
-        """Settles the waiting draws after the node or a lost connection ended the stream."""
+    def end(self, error: Optional[BaseException] = None, trailers: Any = None) -> None:
+        """Settles the waiting draws after the stream ended with an error, or with OK and these trailers."""
         with self._lock:
             # A stream that ends without any response suggests that the node doesn't support streams, unless the node
             # was unreachable or this client cancelled the stream (it is then already marked as ended).
@@ -190,18 +193,22 @@ class DrawStream:
                 if isinstance(error, asyncio.CancelledError):
                     # A unary call ends the same way when its channel is closed.
                     pending.future.cancel()
-                elif request_id in self._unsent or _was_not_read(error):
+                elif request_id in self._unsent or self._left_draws_unread(error, trailers):
                     pending.future.set_result(None)
+                elif error is None:
+                    message = f"{self._address}: the stream ended without a response"
+                    pending.future.set_result(FolioError("OUTCOME_UNKNOWN", message, request_id=request_id))
                 else:
                     # A stream's status doesn't say whether its draws were executed. With an empty map of codes, the
                     # outcome is unknown unless the status has Folio's error details.
                     pending.future.set_result(folio_error_of(error, self._address, request_id, {}))
             self._waiting.clear()
 
-
-def _was_not_read(error: Any) -> bool:
-    """A node responds to every draw that it has read before it ends a stream with OK."""
-    return error is None or error.code() is grpc.StatusCode.UNIMPLEMENTED
+    def _left_draws_unread(self, error: Any, trailers: Any) -> bool:
+        """Whether the stream's end proves that no waiting draw was read: a node says so, or the call was rejected."""
+        if error is None:
+            return any(name == ALL_ANSWERED for name, _ in trailers or ())
+        return error.code() is grpc.StatusCode.UNIMPLEMENTED and self.responded_at == -math.inf
 
 
 class Attempt:
@@ -350,7 +357,7 @@ def _receive(stream: DrawStream) -> None:
     except grpc.RpcError as error:
         stream.end(error)
     else:
-        stream.end()
+        stream.end(trailers=stream.call.trailing_metadata())
     finally:
         _streams.discard(stream)
 
@@ -479,10 +486,11 @@ async def _receive_async(stream: DrawStream) -> None:
     try:
         async for message in stream.call:
             stream.deliver(message)
+        trailers = await stream.call.trailing_metadata()
     except (grpc.RpcError, asyncio.CancelledError) as error:
         stream.end(error)
     else:
-        stream.end()
+        stream.end(trailers=trailers)
 
 
 #: The streams whose threads are running.
