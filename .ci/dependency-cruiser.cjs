@@ -48,15 +48,15 @@ const sequenceMachine = "^src/sequence/public/(host|offline)\\.ts$";
 
 const productFields = "^src/shop/domain/inventory/product-fields\\.ts$";
 const consoleBorrows =
-  "^src/(console/(cluster/findings|import/lists|sequences/reports/report(-text)?)|shop/console/parts/product-lists)\\.ts$";
+  "^src/(tools/console/(cluster/findings|import/lists|sequences/reports/report(-text)?)|shop/console/parts/product-lists)\\.ts$";
 
 /** Where the shop is mounted, and the one file of it that each place may import. */
 const mountPoints = Object.entries({
-  "node/plugins/registry": "plugin",
-  "recovery/state-machines": "state-machines",
-  "config/config": "settings/settings",
-  "cli/commands": "cli/stock-command",
-  "console/app": "console/pages",
+  "server/node/plugins/registry": "plugin",
+  "server/recovery/state-machines": "state-machines",
+  "server/config/config": "settings/settings",
+  "tools/cli/commands": "cli/stock-command",
+  "tools/console/app": "console/pages",
   "client/index": "client/folio-orders",
 }).map(([host, entry]) => ({ host: `^src/${host}\\.tsx?$`, entry: `^src/shop/${entry}\\.tsx?$` }));
 const shop = "^src/(shop|generated/(stock|folio/(inventory|orders)))/";
@@ -72,7 +72,8 @@ module.exports = {
     },
     {
       name: "raft-gives-no-advice",
-      comment: "Advice depends on the environment. Raft names a cause, and src/recovery/raft-wording.ts words it.",
+      comment:
+        "Advice depends on the environment. Raft names a cause, and src/server/recovery/raft-wording.ts words it.",
       severity: "error",
       from: { path: "^src/raft/" },
       to: { path: "^src/lib/advice\\.ts$", reachable: true },
@@ -123,7 +124,7 @@ module.exports = {
     },
     never(
       "only-recovery-works-offline",
-      { path: "^(src|cluster)/", pathNot: "^src/recovery/" },
+      { path: "^(src|cluster)/", pathNot: "^src/server/recovery/" },
       { path: "^src/sequence/public/offline\\.ts$" },
     ),
     never(
@@ -228,14 +229,14 @@ module.exports = {
     ),
     only(
       "recovery-sees-ports",
-      "^src/recovery/rebuild/",
+      "^src/server/recovery/rebuild/",
       [
-        "^src/recovery/rebuild/",
+        "^src/server/recovery/rebuild/",
         // These reach an archive only through its port.
-        "^src/recovery/archive/(layout|histories)\\.ts$",
+        "^src/server/recovery/archive/(layout|histories)\\.ts$",
         raftMachine,
         raftOffline,
-        "^src/recovery/state-machines\\.ts$",
+        "^src/server/recovery/state-machines\\.ts$",
         "^src/sequence/",
         "^src/lib/(advice|assert|recovery-errors|shell-word|time)\\.ts$",
       ],
@@ -243,26 +244,26 @@ module.exports = {
     ),
     {
       name: "backup-commands-see-one-module",
-      comment: "These commands only parse, ask and print. src/recovery makes the decisions.",
+      comment: "These commands only parse, ask and print. src/server/recovery makes the decisions.",
       severity: "error",
-      from: { path: "^src/cli/backup/" },
+      from: { path: "^src/tools/cli/backup/" },
       to: {
-        path: "^src/(raft|config|recovery|node)/",
+        path: "^src/(raft|server/(config|recovery|node))/",
         pathNot: [
-          "^src/recovery/(restore|recover|archives|repair|backup-folder|new-cluster|local-ports)\\.ts$",
-          "^src/config/parsers\\.ts$",
+          "^src/server/recovery/(restore|recover|archives|repair|backup-folder|new-cluster|local-ports)\\.ts$",
+          "^src/server/config/parsers\\.ts$",
         ],
       },
     },
     {
       name: "api-sees-one-interface",
-      comment: "The edges see propose, query and cluster (src/api/backend.ts), the pure domain, and never Raft.",
+      comment: "The edges see propose, query and cluster (src/server/api/backend.ts), the pure domain, and never Raft.",
       severity: "error",
-      from: { path: "^src/(api|legacy|shop/api)/" },
+      from: { path: "^src/(server/(api|legacy)|shop/api)/" },
       to: {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
-          "^src/(api|legacy|shop/api)/",
+          "^src/(server/(api|legacy)|shop/api)/",
           sequenceRules,
           "^src/shop/domain/(inventory|orders)/(?!machine/)",
           "^src/lib/",
@@ -282,10 +283,10 @@ module.exports = {
     ),
     only(
       "number-lists-see-the-domain",
-      "^src/(lists/(spreadsheet|number-lists)|shop/lists)/",
+      "^src/(tools/lists/(spreadsheet|number-lists)|shop/lists)/",
       [
-        "^src/(lists/(spreadsheet|number-lists)|shop/lists)/",
-        "^src/api-calls/local-day\\.ts$",
+        "^src/(tools/lists/(spreadsheet|number-lists)|shop/lists)/",
+        "^src/tools/api-calls/local-day\\.ts$",
         "^src/lib/(csv-writer|shell-word|spreadsheet-formula|time)\\.ts$",
         sequenceRules,
         productFields,
@@ -296,29 +297,36 @@ module.exports = {
     ),
     only(
       "import-needs-no-server",
-      "^src/lists/(?!spreadsheet/|number-lists/)",
-      ["^src/(api-calls|lists)/", sequenceRules, "^src/lib/(assert|csv-writer|shell-word|time)\\.ts$", builtIns],
+      "^src/tools/lists/(?!spreadsheet/|number-lists/)",
+      ["^src/tools/(api-calls|lists)/", sequenceRules, "^src/lib/(assert|csv-writer|shell-word|time)\\.ts$", builtIns],
       "An import is planned from lists and the numbering rules. Its caller supplies the connection.",
     ),
     only(
       "proof-needs-no-node",
-      "^src/verify/",
-      ["^src/verify/", sequenceRules, sequenceProofs, "^node_modules/stream-(chain|json)/", raftOffline, pureBuiltIns],
+      "^src/tools/verify/",
+      [
+        "^src/tools/verify/",
+        sequenceRules,
+        sequenceProofs,
+        "^node_modules/stream-(chain|json)/",
+        raftOffline,
+        pureBuiltIns,
+      ],
       "Exports are verified from what is in them alone.",
     ),
     {
       name: "access-and-telemetry-stand-alone",
       comment: "Who may call and what is measured know no edge; telemetry reads the types of the replica's events.",
       severity: "error",
-      from: { path: "^src/(api/auth|node/telemetry)/" },
+      from: { path: "^src/server/(api/auth|node/telemetry)/" },
       to: {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
-          "^src/(api/(auth|observability)|node/telemetry)/",
+          "^src/server/(api/(auth|observability)|node/telemetry)/",
           "^src/lib/(access-problem|administration|assert|errors|escape-invisible|net/loopback|properties|thrown)\\.ts$",
-          "^src/config/parsers\\.ts$",
+          "^src/server/config/parsers\\.ts$",
           "^src/sequence/public/(definitions|names|requests)\\.ts$",
-          "^src/api/backend\\.ts$",
+          "^src/server/api/backend\\.ts$",
           raftHost,
         ],
       },
@@ -338,12 +346,13 @@ module.exports = {
     ),
     only(
       "console-stands-alone",
-      "^src/(shop/)?console/",
+      "^src/(tools|shop)/console/",
       [
-        "^src/(shop/)?console/",
+        "^src/(tools|shop)/console/",
         productFields,
         "^src/shop/domain/orders/(money|refunds)\\.ts$",
-        "^src/(lib/(escape-invisible|net/loopback|single-use-id)|api/auth/roles|api-calls/(audit-reader|calls|closings|draws|errors|local-day|pages|ranges|responses|snippets|today))\\.ts$",
+        "^src/(lib/(escape-invisible|net/loopback|single-use-id)|server/api/auth/roles)\\.ts$",
+        "^src/tools/api-calls/(audit-reader|calls|closings|draws|errors|local-day|pages|ranges|responses|snippets|today)\\.ts$",
         "^src/client/(error|idempotency-lanes|rest/(core|long-read))\\.ts$",
         "^src/sequence/public/(definitions|names|reports)\\.ts$",
         "^docs/examples/[^/]+\\.(cs|java|php)$",
@@ -356,23 +365,23 @@ module.exports = {
       "console-borrows-what-is-pure",
       consoleBorrows,
       [
-        "^src/(console|sequence|shop/(console|lists))/",
+        "^src/(tools/console|sequence|shop/(console|lists))/",
         productFields,
-        "^src/(doctor/|lists/([^/]+|(importing|reconciling)/[^/]+|number-lists/question|spreadsheet/rows)\\.ts$)",
-        "^src/api-calls/(audit-reader|calls|counter-labels|format-history|pages|period-report|rate-limit|reset-warnings|responses|today|typed-counters|unconfirmed)\\.ts$",
+        "^src/tools/(doctor/|lists/([^/]+|(importing|reconciling)/[^/]+|number-lists/question|spreadsheet/rows)\\.ts$)",
+        "^src/tools/api-calls/(audit-reader|calls|counter-labels|format-history|pages|period-report|rate-limit|reset-warnings|responses|today|typed-counters|unconfirmed)\\.ts$",
         "^docs/operations/alerts\\.md$",
       ],
       "What the command line makes of the API's answers the console need not make again, where it takes neither files nor a process.",
     ),
     never(
       "telemetry-reads-only-types",
-      { path: "^src/(api/auth|node/telemetry)/" },
+      { path: "^src/server/(api/auth|node/telemetry)/" },
       { path: raftHost, dependencyTypesNot: ["type-only"] },
     ),
     // The console imports this file, so it must bring none of the server's code along.
     never(
       "responses-are-only-types",
-      { path: "^src/api-calls/responses\\.ts$" },
+      { path: "^src/tools/api-calls/responses\\.ts$" },
       { dependencyTypesNot: ["type-only"] },
     ),
     {
@@ -381,9 +390,12 @@ module.exports = {
       severity: "error",
       from: {
         path: "^src/",
-        pathNot: ["^src/(shop/)?(node|cli)/", "^src/(config|recovery)/", "^src/shop/(plugin\\.ts|settings/|backend/)"],
+        pathNot: [
+          "^src/(server/(config|recovery|node)|tools/cli)/",
+          "^src/shop/(plugin\\.ts|(node|cli|settings|backend)/)",
+        ],
       },
-      to: { path: "^src/(config|recovery|node|cli)/" },
+      to: { path: "^src/(server/(config|recovery|node)|tools/cli)/" },
     },
     {
       name: "shop-is-a-plugin",
@@ -400,12 +412,12 @@ module.exports = {
     })),
     {
       name: "plugin-sees-one-interface",
-      comment: "A plugin knows the node by src/node/plugins/plugin.ts, and its settings.",
+      comment: "A plugin knows the node by src/server/node/plugins/plugin.ts, and its settings.",
       severity: "error",
       from: { path: shop },
       to: {
-        path: "^src/(config|recovery|node)/",
-        pathNot: "^src/(node/(plugins/plugin|replica-calls)|config/(parsers|variable-schemas))\\.ts$",
+        path: "^src/server/(config|recovery|node)/",
+        pathNot: "^src/server/(node/(plugins/plugin|replica-calls)|config/(parsers|variable-schemas))\\.ts$",
       },
     },
     only(
@@ -416,9 +428,9 @@ module.exports = {
         "^src/(sequence|shop/domain)/",
         raftMachine,
         raftHost,
-        "^src/(shop/)?api/(backend|schema/caller|(orders|inventory|store)/backend)\\.ts$",
+        "^src/(server|shop)/api/(backend|schema/caller|(orders|inventory|store)/backend)\\.ts$",
         "^src/generated/folio/",
-        "^src/(lib/(assert|clock|errors|system-clock)|node/replica-calls)\\.ts$",
+        "^src/(lib/(assert|clock|errors|system-clock)|server/node/replica-calls)\\.ts$",
         "^node_modules/pino/",
         pureBuiltIns,
       ],
@@ -440,13 +452,13 @@ module.exports = {
       name: "config-stands-alone",
       comment: "The configuration is read before anything else exists. It knows what callers may be called.",
       severity: "error",
-      from: { path: "^src/(config|shop/settings)/" },
+      from: { path: "^src/(server/config|shop/settings)/" },
       to: {
         path: "^(src|cluster|bench|test)/",
         pathNot: [
-          "^src/(config|shop/settings)/",
+          "^src/(server/config|shop/settings)/",
           "^src/lib/(access-problem|similar-names|thrown|net/loopback)\\.ts$",
-          "^src/api/auth/(caller-name|roles|token-claims)\\.ts$",
+          "^src/server/api/auth/(caller-name|roles|token-claims)\\.ts$",
           "^src/shop/api/users/token-issuer\\.ts$",
         ],
       },
@@ -468,7 +480,7 @@ module.exports = {
       comment:
         "What is installed with --omit=dev, and what scripts/bundle.mjs puts into folio, must be enough to run a cluster.",
       severity: "error",
-      from: { path: "^(src|cluster)/", pathNot: "^src/(shop/)?(client|console)/" },
+      from: { path: "^(src|cluster)/", pathNot: "^src/((shop/)?client|(tools|shop)/console)/" },
       to: { dependencyTypes: ["npm-dev"], dependencyTypesNot: ["type-only"], pathNot: bundled },
     },
     {

@@ -1,5 +1,5 @@
 import { randomInt } from "node:crypto";
-import { listen, type NodePorts, whyPortIsTaken } from "../src/cli/launcher/ports.js";
+import { listen, type NodePorts, whyPortIsTaken } from "../src/tools/cli/launcher/ports.js";
 
 /**
  * Below the ephemeral ports (from 32 768 on Linux, 49 152 elsewhere), which an outgoing connection could take while a

@@ -45,9 +45,9 @@ const programBanner = `import { createRequire as requireFor } from "node:module"
 const require = requireFor(import.meta.url);`;
 
 const [entry, folder = "dist/bin/folio"] = process.argv.slice(2);
-const main = entry ?? "src/cli/main.ts";
+const main = entry ?? "src/tools/cli/main.ts";
 /** The ES modules that Node starts: the command line, and the thread of an embedded node. */
-const programs = { main, ...(entry === undefined && { "node-thread": "src/node/embedded/node-thread.ts" }) };
+const programs = { main, ...(entry === undefined && { "node-thread": "src/server/node/embedded/node-thread.ts" }) };
 /** `folio node` loads this file by its name, through the code cache. The oldest versions don't have it. */
 const node = join(dirname(main), "serve/node.ts");
 const outdir = join(root, folder);
@@ -90,7 +90,7 @@ const pinnedLevel = {
 const mapComment = (url) => `//# sourceMappingURL=${url}\n`;
 
 /**
- * Turns a chunk into CommonJS, because src/cli/serve/code-cache.ts can't cache the code of ES modules. The replacements
+ * Turns a chunk into CommonJS, because src/tools/cli/serve/code-cache.ts can't cache the code of ES modules. The replacements
  * must not add or remove lines, or the source map would be wrong.
  */
 async function toCommonJs(text, inputMap, inputs) {

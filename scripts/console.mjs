@@ -12,9 +12,9 @@ const outdir = join(root, "dist/bin/console");
  * Files that must not end up in the browser. .ci/dependency-cruiser.cjs lets the console import the server's types, so
  * only the bundler can tell whether server code comes along with them.
  */
-const SERVER_CODE = /^src\/(api|legacy|config|recovery|node|cli|raft)\/|node_modules\/(typebox|fastify|@grpc)\//;
+const SERVER_CODE = /^src\/(server|tools\/cli|raft)\/|node_modules\/(typebox|fastify|@grpc)\//;
 /** Exceptions to SERVER_CODE: these files only list names, and import no server code. */
-const SHARED = /^src\/api\/(auth\/roles|schema\/setting-names)\.ts$/;
+const SHARED = /^src\/server\/api\/(auth\/roles|schema\/setting-names)\.ts$/;
 
 const noServerCode = {
   name: "no server code",
@@ -62,24 +62,24 @@ const pureRules = {
 const options = {
   plugins: [noServerCode, onDemand, pureRules],
   entryPoints: {
-    findings: join(root, "src/console/cluster/findings.ts"),
-    lists: join(root, "src/console/import/lists.ts"),
-    plot: join(root, "src/console/dashboard/plot.ts"),
+    findings: join(root, "src/tools/console/cluster/findings.ts"),
+    lists: join(root, "src/tools/console/import/lists.ts"),
+    plot: join(root, "src/tools/console/dashboard/plot.ts"),
     "product-lists": join(root, "src/shop/console/parts/product-lists.ts"),
-    "report-text": join(root, "src/console/sequences/reports/report-text.ts"),
-    samples: join(root, "src/console/sequences/drawing/samples.ts"),
-    zip: join(root, "src/console/month-end/zip.ts"),
+    "report-text": join(root, "src/tools/console/sequences/reports/report-text.ts"),
+    samples: join(root, "src/tools/console/sequences/drawing/samples.ts"),
+    zip: join(root, "src/tools/console/month-end/zip.ts"),
     store: join(root, "src/shop/console/store/main.tsx"),
   },
   absWorkingDir: root,
   outdir,
-  tsconfig: join(root, "src/console/tsconfig.json"),
+  tsconfig: join(root, "src/tools/console/tsconfig.json"),
   bundle: true,
   loader: { ".md": "text" },
   // The list reader was written for Node, and needs Buffer.
-  inject: [join(root, "src/console/import/buffer.ts")],
+  inject: [join(root, "src/tools/console/import/buffer.ts")],
   alias: {
-    "node:buffer": join(root, "src/console/import/buffer.ts"),
+    "node:buffer": join(root, "src/tools/console/import/buffer.ts"),
     "csv-parse": "csv-parse/browser/esm/sync",
     "csv-parse/sync": "csv-parse/browser/esm/sync",
   },
@@ -95,8 +95,8 @@ const options = {
 
 /** The pages that console.js loads on demand, and the folders whose code goes into their bundles. */
 const PAGE_BUNDLES = [
-  { entry: "src/console/dashboard/dashboard.tsx", folder: "src/console/dashboard" },
-  { entry: "src/console/month-end/month-end-page.tsx", folder: "src/console/month-end" },
+  { entry: "src/tools/console/dashboard/dashboard.tsx", folder: "src/tools/console/dashboard" },
+  { entry: "src/tools/console/month-end/month-end-page.tsx", folder: "src/tools/console/month-end" },
   { entry: "src/shop/console/shop-views.tsx", folder: "src/shop" },
 ];
 
@@ -127,7 +127,7 @@ async function buildPages() {
   const pages = await Promise.all(PAGE_BUNDLES.map((bundle) => buildPageBundle(bundle, borrowed)));
   const { entryPoints: _entryPoints, outdir: _outdir, ...shared } = options;
   const exports = [...borrowed].sort().map((module) => `export * from ${JSON.stringify(module)};`);
-  const stdin = { contents: ['import "./src/console/main.tsx";', ...exports].join("\n"), resolveDir: root };
+  const stdin = { contents: ['import "./src/tools/console/main.tsx";', ...exports].join("\n"), resolveDir: root };
   return [...pages, await build({ ...shared, stdin, outfile: join(outdir, "console.js") })];
 }
 
@@ -135,7 +135,7 @@ if (process.argv.length > 2) await build({ ...options, entryPoints: process.argv
 else {
   rmSync(outdir, { recursive: true, force: true });
   const results = [await build(options), ...(await buildPages())];
-  cpSync(join(root, "src/console/index.html"), join(outdir, "index.html"));
+  cpSync(join(root, "src/tools/console/index.html"), join(outdir, "index.html"));
   cpSync(join(root, "src/shop/console/store/store.html"), join(outdir, "store.html"));
   writeFileSync(
     join(outdir, "LICENSES.txt"),

@@ -17,7 +17,7 @@ const versionCopies = {
   Dockerfile: /(?<=image\.version=")[^"]+/g,
   "cluster/kubernetes/chart/Chart.yaml": /(?<=^(?:version|appVersion): ).+/gm,
   "clients/python/pyproject.toml": /(?<=^version = ")[^"]+/gm,
-  "src/api/cluster/status.ts": /(?<=\bversion: ")[^"]+/g,
+  "src/server/api/cluster/status.ts": /(?<=\bversion: ")[^"]+/g,
 };
 
 function writeVersionCopies(folder) {

@@ -51,10 +51,10 @@ export function buildSettings() {
 export const sourceFolders = ["src", "cluster", "bench", "test"];
 
 /** The browser code, which is a separate TypeScript project. */
-export const consoleFolder = "src/console";
+export const consoleFolder = "src/tools/console";
 
 export function typescriptSources() {
   return sourceFolders
     .flatMap((folder) => filesUnder(join(root, folder)))
-    .filter((path) => path.endsWith(".ts") && !/^src\/(shop\/)?console\//.test(path));
+    .filter((path) => path.endsWith(".ts") && !/^src\/(tools|shop)\/console\//.test(path));
 }

@@ -4,24 +4,24 @@ const layers = [
   "lib",
   "raft",
   "sequence",
-  "api",
-  "legacy",
+  "server/api",
+  "server/legacy",
   "client",
-  "config",
-  "recovery",
-  "node",
-  "api-calls",
-  "lists",
-  "verify",
-  "doctor",
-  "number-rows",
-  "cli",
-  "console",
+  "server/config",
+  "server/recovery",
+  "server/node",
+  "tools/api-calls",
+  "tools/lists",
+  "tools/verify",
+  "tools/doctor",
+  "tools/number-rows",
+  "tools/cli",
+  "tools/console",
 ];
 
 /**
- * The order of the parts inside src/api and src/node. A file directly in those folders that isn't listed here wires the
- * parts together, and may import all of them.
+ * The order of the parts inside src/server/api and src/server/node. A file directly in those folders that isn't listed
+ * here wires the parts together, and may import all of them.
  */
 const innerLayers = {
   api: `backend.ts auth/ schema/ observability/ endpoint/ rest/ grpc/ openapi/ audit/ events/ import/ sequences/ periods/
@@ -44,8 +44,11 @@ module.exports = [
       comment:
         "A part of api or node imports only the parts listed before it, so no folders import each other in a circle.",
       severity: "error",
-      from: { path: `^src/${folder}/${part}` },
-      to: { path: `^src/${folder}/`, pathNot: `^src/${folder}/(${parts.slice(0, position + 1).join("|")})` },
+      from: { path: `^src/server/${folder}/${part}` },
+      to: {
+        path: `^src/server/${folder}/`,
+        pathNot: `^src/server/${folder}/(${parts.slice(0, position + 1).join("|")})`,
+      },
     })),
   ),
 ];

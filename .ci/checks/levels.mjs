@@ -19,7 +19,7 @@ const tables = [
  * Code in these folders may not compare feature levels at all, and must use the named flags from `tables`. Other code
  * may compare two variables, because nodes have to negotiate the cluster's level.
  */
-const rulesAndApis = /^src\/(sequence|shop|api)\//;
+const rulesAndApis = /^src\/(sequence|shop|server\/api)\//;
 
 const comparisons = new Set(["<", "<=", ">", ">=", "===", "!=="]);
 
@@ -68,12 +68,12 @@ const samples = [
   ["src/sequence/a.ts", "if (context.level >= 4) run();", true],
   ["src/sequence/a.ts", "if (level > 1) run();", true],
   ["src/shop/a.ts", "const isOld = replica.level < since;", true],
-  ["src/api/a.ts", "const isOld = backend.cluster().level < needed;", true],
+  ["src/server/api/a.ts", "const isOld = backend.cluster().level < needed;", true],
   ["src/raft/a.ts", "const PIECES_LEVEL = 7;", true],
   ["src/raft/a.ts", "const splits = (reported ?? level) >= PIECES;", true],
   ["src/raft/a.ts", "const splits = 7 <= hello.level;", true],
-  ["src/node/a.ts", "const has = level.inForce >= LOG_LEVELS.transactions;", true],
-  ["src/node/a.ts", "if (header.level > NEWEST_LEVEL || known < level) stop();", false],
+  ["src/server/node/a.ts", "const has = level.inForce >= LOG_LEVELS.transactions;", true],
+  ["src/server/node/a.ts", "if (header.level > NEWEST_LEVEL || known < level) stop();", false],
   ["src/shop/a.ts", "const isLow = available <= details.reorderLevel && rulesAt(level).history;", false],
 ];
 

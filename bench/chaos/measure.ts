@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { initialMemberIds } from "../../src/cli/launcher/control.js";
 import { errorText } from "../../src/lib/thrown.js";
+import { initialMemberIds } from "../../src/tools/cli/launcher/control.js";
 import type { GoSystem } from "../drivers/go-load.js";
 import { html, htmlPage, type Plot, plotElement } from "../lib/html.js";
 import { machine, plainTable } from "../lib/printing.js";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePorts } from "../../cluster/free-ports.js";
-import { host } from "../../src/cli/launcher/launcher.js";
+import { host } from "../../src/tools/cli/launcher/launcher.js";
 import { ADMIN_KEY } from "../endurance/run-scenario.js";
 import { Customers, judgeOrders, openShop, shopEnvironment } from "../lib/shop.js";
 import { LeaderWatch } from "./leaders.js";

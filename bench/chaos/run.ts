@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { initialMemberIds } from "../../src/cli/launcher/control.js";
-import { LaunchError } from "../../src/cli/launcher/errors.js";
 import { errorText } from "../../src/lib/thrown.js";
+import { initialMemberIds } from "../../src/tools/cli/launcher/control.js";
+import { LaunchError } from "../../src/tools/cli/launcher/errors.js";
 import { Callers, type CallRate, PATIENCE_MS } from "./callers.js";
 import { type Rule, type Unchecked, unchecked } from "./checks.js";
 import { EventReader, type NumberEvent } from "./events.js";

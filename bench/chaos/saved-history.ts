@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { errorText } from "../../src/lib/thrown.js";
-import { decodeText } from "../../src/lists/spreadsheet/encoding.js";
+import { decodeText } from "../../src/tools/lists/spreadsheet/encoding.js";
 import { UsageError } from "../lib/usage.js";
 import { type Rule, unchecked } from "./checks.js";
 import { type Call, OPS } from "./history.js";

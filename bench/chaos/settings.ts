@@ -1,4 +1,4 @@
-import { secretVariables, variableNames } from "../../src/config/config.js";
+import { secretVariables, variableNames } from "../../src/server/config/config.js";
 import { UsageError } from "../lib/usage.js";
 
 /** Variables of docs/configuration.md for every node that the benchmark starts. */

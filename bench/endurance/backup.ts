@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { type BackupReport, backupTo, endSkipping, restoreFrom } from "./backup-commands.js";
 import { type Callers, type Draw, faultsOf, startCallers } from "./callers.js";
 import { until } from "./rest-calls.js";

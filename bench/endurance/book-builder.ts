@@ -8,8 +8,6 @@ import { NEWEST_LEVEL, type StateStore } from "../../src/raft/machine.js";
 import { LoneSession } from "../../src/raft/offline/lone-session.js";
 import { FLUSH_BYTES, flush } from "../../src/raft/offline/stores.js";
 import { ReplicatedState } from "../../src/raft/state-machine/replicated-state.js";
-import { OfflineNode } from "../../src/recovery/rebuild/offline-node.js";
-import { allMachines } from "../../src/recovery/state-machines.js";
 import type { Command, CommandResult } from "../../src/sequence/command.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
@@ -17,6 +15,8 @@ import { numberRenderer } from "../../src/sequence/format/render.js";
 import { encodeCommand, NO_PROVENANCE } from "../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../src/sequence/machine/sequence-machine.js";
 import { scopeKeyOf } from "../../src/sequence/state/series-identity.js";
+import { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
+import { allMachines } from "../../src/server/recovery/state-machines.js";
 
 /** The sequence of every book. */
 export const BOOK = "BOOK";

@@ -1,10 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type Api, callWith } from "../../src/api-calls/calls.js";
-import { first, PAGE, pages } from "../../src/api-calls/pages.js";
-import { readUnconfirmedOf, readUnsettled, SHOWN } from "../../src/api-calls/unconfirmed.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { monthText } from "../../src/sequence/report/records.js";
+import { type Api, callWith } from "../../src/tools/api-calls/calls.js";
+import { first, PAGE, pages } from "../../src/tools/api-calls/pages.js";
+import { readUnconfirmedOf, readUnsettled, SHOWN } from "../../src/tools/api-calls/unconfirmed.js";
 import { runProgram } from "../lib/child.js";
 import { BOOK, type BookedNumber } from "./book-builder.js";
 import { getJson } from "./rest-calls.js";

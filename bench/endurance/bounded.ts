@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { errorText } from "../../src/lib/thrown.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { compareTally, drawFor, NOTHING, type Tally } from "./fill.js";
 import { type Footprint, measureFootprint } from "./footprint.js";
 import { largest } from "./pauses.js";

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect } from "node:tls";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { type Callers, faultsOf, startCallers } from "./callers.js";
 import { certified, certify } from "./certified.js";
 import { change, until } from "./rest-calls.js";

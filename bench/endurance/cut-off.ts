@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { foreignEnvironment, nodeCommand } from "../../src/cli/launcher/node-process.js";
+import { foreignEnvironment, nodeCommand } from "../../src/tools/cli/launcher/node-process.js";
 import { until } from "./rest-calls.js";
 import { ADMIN_KEY } from "./run-scenario.js";
 import type { Findings, Scenario, ScenarioContext } from "./scenario.js";

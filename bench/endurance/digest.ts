@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { writeFileAtomic } from "../../src/lib/atomic-file.js";
 import { DAY_MS } from "../../src/lib/time.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import type { NodeControl } from "../chaos/systems/preload.js";
 import { rate } from "../drivers/load.js";
 import { streamLoad } from "../drivers/stream-load.js";

@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { streamLoad } from "../drivers/stream-load.js";
 import { pidsOf } from "../lib/measured-cluster.js";
 import { bytesWritten, processorSeconds } from "../lib/processor-time.js";

@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { faultsOf, startCallers } from "./callers.js";
 import { getJson, statusOf, until } from "./rest-calls.js";
 import type { Findings, Scenario } from "./scenario.js";

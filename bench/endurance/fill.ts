@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { autocannonLoad } from "../drivers/autocannon-load.js";
 import { disagreement, type Guard } from "../drivers/load.js";
 import { wrkLoad } from "../drivers/wrk-load.js";

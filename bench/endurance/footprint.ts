@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { pidsOf } from "../lib/measured-cluster.js";
 import { readMetrics } from "../lib/metrics.js";
 import { processorSeconds } from "../lib/processor-time.js";

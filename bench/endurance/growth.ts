@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { type Callers, faultsOf, startCallers } from "./callers.js";
 import { Answers, type Stretch } from "./pauses.js";
 import { agreedLeader, change, clusterOf } from "./rest-calls.js";

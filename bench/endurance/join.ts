@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { serves } from "../../src/cli/launcher/readiness.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { serves } from "../../src/tools/cli/launcher/readiness.js";
 import { seeded } from "../lib/random.js";
 import { faultsOf, startCallers } from "./callers.js";
 import { fill } from "./fill.js";

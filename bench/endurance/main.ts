@@ -1,6 +1,6 @@
 import { cpus, loadavg } from "node:os";
 import Table from "cli-table3";
-import { LaunchError } from "../../src/cli/launcher/errors.js";
+import { LaunchError } from "../../src/tools/cli/launcher/errors.js";
 import { UsageError } from "../lib/usage.js";
 import { folioVersion } from "../lib/version.js";
 import { archive } from "./archive.js";

@@ -1,8 +1,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import type { NodePorts } from "../../src/cli/launcher/ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import type { NodePorts } from "../../src/tools/cli/launcher/ports.js";
 import { backupTo, restoreFrom } from "./backup-commands.js";
 import { certified } from "./certified.js";
 import type { KeyedDraw } from "./probe.js";

@@ -1,10 +1,10 @@
 import { EventEmitter, once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { pino } from "pino";
-import { loadConfig } from "../../src/config/config.js";
-import { startNode } from "../../src/node/node.js";
 import { StorageFailure } from "../../src/raft/offline.js";
-import { installRaftWording } from "../../src/recovery/raft-wording.js";
+import { loadConfig } from "../../src/server/config/config.js";
+import { startNode } from "../../src/server/node/node.js";
+import { installRaftWording } from "../../src/server/recovery/raft-wording.js";
 import type { Facts, ProbeAnswer, ProbeQuestion } from "./probe.js";
 
 /** A child process that runs one node after another for its parent (probe.ts). */

@@ -1,4 +1,4 @@
-import type { NodePorts } from "../../src/cli/launcher/ports.js";
+import type { NodePorts } from "../../src/tools/cli/launcher/ports.js";
 
 /** The messages to and from a probe: a separate process that runs nodes on folders that may be corrupt. */
 

@@ -1,5 +1,5 @@
 import { readFileSync, statSync } from "node:fs";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { getNext } from "../drivers/grpc-frame.js";
 import { processorSeconds } from "../lib/processor-time.js";
 import { callAtRandom } from "../load/random-arrivals.js";

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../../cluster/free-ports.js";
-import type { LocalClusterOptions } from "../../src/cli/launcher/launcher.js";
-import { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { describeExit } from "../../src/cli/launcher/node-process.js";
-import { localPorts, type NodePorts } from "../../src/cli/launcher/ports.js";
+import type { LocalClusterOptions } from "../../src/tools/cli/launcher/launcher.js";
+import { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { describeExit } from "../../src/tools/cli/launcher/node-process.js";
+import { localPorts, type NodePorts } from "../../src/tools/cli/launcher/ports.js";
 import { certified } from "./certified.js";
 import type { Findings, Parameters, Scenario, ScenarioContext } from "./scenario.js";
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioRestClient } from "../../src/client/rest/client.js";
 import { readSnapshotFile } from "../../src/raft/offline.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { readMetrics } from "../lib/metrics.js";
 import { until } from "./rest-calls.js";
 import { ADMIN_KEY } from "./run-scenario.js";

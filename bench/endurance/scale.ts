@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { streamLoad } from "../drivers/stream-load.js";
 import { pidsOf } from "../lib/measured-cluster.js";
 import { readMetrics } from "../lib/metrics.js";

@@ -1,5 +1,5 @@
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import type { NodePorts } from "../../src/cli/launcher/ports.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import type { NodePorts } from "../../src/tools/cli/launcher/ports.js";
 
 /** A scenario's parameters. Each scenario has its own defaults. */
 export interface Parameters {

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioClient } from "../../src/client/folio-client.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { pidsOf } from "../lib/measured-cluster.js";
 import { processorSeconds } from "../lib/processor-time.js";
 import { IN_FLIGHT } from "../load/many-sequences.js";

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { Agent } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { LocalStores } from "../../src/cli/launcher/stores.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { LocalStores } from "../../src/tools/cli/launcher/stores.js";
 import { httpCall } from "../chaos/http-call.js";
 import { agreedLeader, until } from "./rest-calls.js";
 import { ADMIN_KEY } from "./run-scenario.js";

@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { loadavg } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { runProgram } from "../lib/child.js";
 import { change, getJson } from "./rest-calls.js";
 import { ADMIN_KEY } from "./run-scenario.js";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { getNext } from "../drivers/grpc-frame.js";
 import { runHttp2Load } from "../drivers/http2-load.js";
 import type { GrpcCall } from "../drivers/load.js";

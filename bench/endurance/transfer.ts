@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { type Draw, faultsOf, startCallers } from "./callers.js";
 import { Answers, largest, median, type Stretch, stalledMs } from "./pauses.js";
 import { agreedLeader, change, until } from "./rest-calls.js";

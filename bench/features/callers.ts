@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { errorText } from "../../src/lib/thrown.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { builtProgram } from "../chaos/systems/local-folio.js";
 import { buildGoProgram } from "../drivers/go-load.js";
 import { leaderOf } from "../lib/measured-cluster.js";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
-import { folioProgram } from "../../src/cli/commands.js";
+import { folioProgram } from "../../src/tools/cli/commands.js";
 import { runProgram } from "../lib/child.js";
 import { type Caller, callsOf, type Target } from "./caller.js";
 import {

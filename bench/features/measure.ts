@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { errorText } from "../../src/lib/thrown.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { median } from "../endurance/pauses.js";
 import { pidsOf } from "../lib/measured-cluster.js";
 import { childrenOf, preciseProcessorMs } from "../lib/processor-time.js";

@@ -1,7 +1,7 @@
 // A request for each endpoint, with its REST fields. gRPC and the clients send the same ones.
 
 import { randomUUID } from "node:crypto";
-import type { Responses } from "../../src/api/endpoints.js";
+import type { Responses } from "../../src/server/api/endpoints.js";
 import type { Fields } from "./rest.js";
 import { BOOK, newName, orderOf, productOf, reason, SHARED, type State, TEMPLATE, times, userOf } from "./state.js";
 

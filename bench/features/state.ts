@@ -3,8 +3,8 @@
 import { randomUUID } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Responses } from "../../src/api/endpoints.js";
 import { DAY_MS } from "../../src/lib/time.js";
+import type { Responses } from "../../src/server/api/endpoints.js";
 import type { Rest } from "./rest.js";
 
 /** The sequence with a year of documents. */

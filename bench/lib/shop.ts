@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { Agent } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import type { NodePorts } from "../../src/cli/launcher/ports.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import type { NodePorts } from "../../src/tools/cli/launcher/ports.js";
 import { httpCall } from "../chaos/http-call.js";
 import { change, getJson, until } from "../endurance/rest-calls.js";
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type ListenOptions, type NetConnectOpts } from "node:net";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
-import { host } from "../../src/cli/launcher/launcher.js";
+import { host } from "../../src/tools/cli/launcher/launcher.js";
 import { Relay } from "../chaos/relay.js";
 import { type LinkShape, Wire } from "../chaos/wire.js";
 import { median } from "../endurance/pauses.js";

@@ -3,7 +3,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type pg from "pg";
 import { freePorts } from "../../cluster/free-ports.js";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { builtProgram } from "../chaos/systems/local-folio.js";
 
 import type { PostgresqlAddress } from "../systems/postgresql-server.js";

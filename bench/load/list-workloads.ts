@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { Agent } from "node:http";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { httpCall } from "../chaos/http-call.js";
 import { leaderOf, pidsOf } from "../lib/measured-cluster.js";
 import { processorSeconds } from "../lib/processor-time.js";

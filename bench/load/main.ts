@@ -2,11 +2,11 @@ import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { freePorts } from "../../cluster/free-ports.js";
-import { initialMemberIds } from "../../src/cli/launcher/control.js";
-import { LaunchError } from "../../src/cli/launcher/errors.js";
-import { LocalCluster } from "../../src/cli/launcher/launcher.js";
-import { nodeCommand } from "../../src/cli/launcher/node-process.js";
 import { errorText } from "../../src/lib/thrown.js";
+import { initialMemberIds } from "../../src/tools/cli/launcher/control.js";
+import { LaunchError } from "../../src/tools/cli/launcher/errors.js";
+import { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { nodeCommand } from "../../src/tools/cli/launcher/node-process.js";
 import { builtProgram } from "../chaos/systems/local-folio.js";
 import { autocannonLoad } from "../drivers/autocannon-load.js";
 import { buildGoClient, type GoClient, type GoSystem } from "../drivers/go-load.js";

@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { getNext, spread } from "../drivers/grpc-frame.js";
 import { callOn, runHttp2Load, sessionsTo } from "../drivers/http2-load.js";
 import type { GrpcCall, LoadOutcome } from "../drivers/load.js";

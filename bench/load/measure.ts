@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { disagreement, type LoadGenerator, type LoadOutcome, type LoadPlan, warmUpInFlight } from "../drivers/load.js";
 import { generatedAt, leaderOf, pidsOf } from "../lib/measured-cluster.js";
 import { readMetrics, sharing, timeLine } from "../lib/metrics.js";

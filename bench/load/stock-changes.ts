@@ -1,5 +1,4 @@
 import { credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import {
   ChangeStockRequest,
   type CreateProductsRequest,
@@ -7,6 +6,7 @@ import {
   type ListProductsResponse,
   StockServiceClient,
 } from "../../src/generated/stock/stock.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { frameOf } from "../drivers/grpc-frame.js";
 import { runHttp2Load } from "../drivers/http2-load.js";
 import { disagreement, type GrpcCall } from "../drivers/load.js";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioClient } from "../../src/client/folio-client.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { tooManyFailed } from "../drivers/load.js";
 import { median } from "../endurance/pauses.js";
 import { pidsOf } from "../lib/measured-cluster.js";

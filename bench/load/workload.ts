@@ -1,8 +1,8 @@
 // What the workloads of --workloads share.
 
 import { randomUUID } from "node:crypto";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import type { DrawnNumber, FolioClient } from "../../src/client/index.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { disagreement, type LoadOutcome } from "../drivers/load.js";
 
 export const CALLERS = 64;

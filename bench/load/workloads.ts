@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import autocannon from "autocannon";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import type { DrawnNumber } from "../../src/client/index.js";
 import { GetStatusRequest } from "../../src/generated/sequentialid/sequential_id.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { frameOf } from "../drivers/grpc-frame.js";
 import { http2Load } from "../drivers/http2-load.js";
 import type { GrpcCall } from "../drivers/load.js";

@@ -1,5 +1,5 @@
 import { systemClock } from "../lib/system-clock.js";
-import type { Exposure, OpenPlugin, Plugin, PluginHost, Risk } from "../node/plugins/plugin.js";
+import type { Exposure, OpenPlugin, Plugin, PluginHost, Risk } from "../server/node/plugins/plugin.js";
 import { stockProtocol, stockService } from "./api/grpc/stock-rpcs.js";
 import { shopRoutes } from "./api/rest-scope.js";
 import { SHOP_DOCUMENTS } from "./backend/order-parts.js";

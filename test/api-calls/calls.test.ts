@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import t from "tap";
-import { type Api, callWith } from "../../src/api-calls/calls.js";
-import { collect, items, pages } from "../../src/api-calls/pages.js";
 import { ROUTES } from "../../src/client/rest/routes.js";
+import { type Api, callWith } from "../../src/tools/api-calls/calls.js";
+import { collect, items, pages } from "../../src/tools/api-calls/pages.js";
 import { inlinedOpenApi } from "../api/harness/openapi.js";
 import { startTestServer } from "../api/harness/rest.js";
 
@@ -106,6 +106,9 @@ t.test("a list is read past empty pages, and `collect` says whether it reached t
 t.test("the console's build accepts calls by name, and rejects server code", async (t) => {
   const bundle = (file: string) =>
     spawnSync(process.execPath, ["scripts/console.mjs", file], { encoding: "utf8", timeout: 60_000 });
-  t.equal(bundle("src/api-calls/calls.ts").status, 0);
-  t.match(bundle("src/api/audit/explain.ts"), { status: 1, stderr: /src\/api\/audit\/explain.ts is server code/ });
+  t.equal(bundle("src/tools/api-calls/calls.ts").status, 0);
+  t.match(bundle("src/server/api/audit/explain.ts"), {
+    status: 1,
+    stderr: /src\/server\/api\/audit\/explain.ts is server code/,
+  });
 });

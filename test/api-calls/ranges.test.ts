@@ -1,7 +1,7 @@
 import t from "tap";
-import { type Api, callWith } from "../../src/api-calls/calls.js";
-import { addRange } from "../../src/api-calls/ranges.js";
 import { FolioError, type FolioErrorCode } from "../../src/client/error.js";
+import { type Api, callWith } from "../../src/tools/api-calls/calls.js";
+import { addRange } from "../../src/tools/api-calls/ranges.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
 import { NumberingWorld } from "../sequence/world.js";

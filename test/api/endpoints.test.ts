@@ -8,7 +8,7 @@ import { root } from "../docs/page.js";
 
 t.test("importing the endpoint definitions loads neither gRPC nor the server", async (t) => {
   const { metafile } = await build({
-    entryPoints: [fileURLToPath(new URL("../../src/api/endpoints.js", import.meta.url))],
+    entryPoints: [fileURLToPath(new URL("../../src/server/api/endpoints.js", import.meta.url))],
     bundle: true,
     write: false,
     metafile: true,

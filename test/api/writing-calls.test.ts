@@ -1,13 +1,13 @@
 import type { InjectOptions } from "fastify";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../src/api/auth/api-keys.js";
-import type { Backend } from "../../src/api/backend.js";
-import { EventFeed } from "../../src/api/events/feed.js";
-import type { RestApp } from "../../src/api/rest/types.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
-import { services } from "../../src/node/grpc-server.js";
 import { NO_PROVENANCE } from "../../src/sequence/machine/codec/commands.js";
 import type { CommandResult } from "../../src/sequence/result.js";
+import { ApiKeys } from "../../src/server/api/auth/api-keys.js";
+import type { Backend } from "../../src/server/api/backend.js";
+import { EventFeed } from "../../src/server/api/events/feed.js";
+import type { RestApp } from "../../src/server/api/rest/types.js";
+import { services } from "../../src/server/node/grpc-server.js";
 import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
 import { StockAccess } from "../../src/shop/api/inventory/access.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";

@@ -5,7 +5,7 @@ import { reportText, summarize } from "../../bench/chaos/report.js";
 import { NotInjected } from "../../bench/chaos/system.js";
 import { removeWatching, type View } from "../../bench/chaos/systems/removal.js";
 import { machine } from "../../bench/lib/printing.js";
-import { LaunchError } from "../../src/cli/launcher/errors.js";
+import { LaunchError } from "../../src/tools/cli/launcher/errors.js";
 import { until } from "../cluster/harness/wait.js";
 import { CORRECT, call, runWith } from "./chaos-runs.js";
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { outcomesOf } from "../../src/cli/base/define-command.js";
+import { outcomesOf } from "../../src/tools/cli/base/define-command.js";
 import { allCommands, hasOption, STEPS } from "./harness/command-steps.js";
 
 /** These run until they are stopped, or need PostgreSQL. node-output.test.ts and test/long/cli/number-rows cover them. */

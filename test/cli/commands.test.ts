@@ -1,5 +1,5 @@
 import t from "tap";
-import type { MemberView } from "../../src/api/backend.js";
+import type { MemberView } from "../../src/server/api/backend.js";
 import { definition, drawn, LEADER, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 import { folio, restNode } from "./harness/command-line.js";
 

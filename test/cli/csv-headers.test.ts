@@ -1,8 +1,8 @@
 import t from "tap";
-import { AUDIT_COLUMNS } from "../../src/api/audit/export-columns.js";
-import { PUBLIC_NAMES } from "../../src/api/schema/setting-names.js";
 import { AUDIT_FIELDS } from "../../src/sequence/audit-trail.js";
 import { snakeCase } from "../../src/sequence/text.js";
+import { AUDIT_COLUMNS } from "../../src/server/api/audit/export-columns.js";
+import { PUBLIC_NAMES } from "../../src/server/api/schema/setting-names.js";
 import { PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
 import { DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "./harness/csv-headers.js";
 

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
-import { shellPath, shellQuote } from "../../src/cli/base/program-name.js";
-import { exitWithSignal } from "../../src/cli/base/signals.js";
-import { send } from "../../src/cli/launcher/node-process.js";
 import { syncDirectory } from "../../src/lib/atomic-file.js";
-import { lineDescriptor } from "../../src/node/telemetry/logger.js";
 import { openExclusively } from "../../src/raft/storage/leveldb/lock.js";
+import { lineDescriptor } from "../../src/server/node/telemetry/logger.js";
+import { shellPath, shellQuote } from "../../src/tools/cli/base/program-name.js";
+import { exitWithSignal } from "../../src/tools/cli/base/signals.js";
+import { send } from "../../src/tools/cli/launcher/node-process.js";
 
 // These tests run on any platform. They fake the errors that system calls return on Windows.
 

@@ -10,7 +10,7 @@ import { FolioCalls } from "../../src/client/folio-calls.js";
 import { PlainCalls } from "../../src/client/generated/calls.js";
 import { shapes } from "../../src/client/generated/shapes.js";
 import { Lanes } from "../../src/client/idempotency-lanes.js";
-import { TestFolio } from "../../src/node/embedded/testing.js";
+import { TestFolio } from "../../src/server/node/embedded/testing.js";
 import { FolioOrders } from "../../src/shop/client/folio-orders.js";
 import { ROOT } from "../runner/files.js";
 

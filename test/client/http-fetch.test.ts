@@ -3,9 +3,9 @@ import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import t, { type Test } from "tap";
-import { connectRest } from "../../src/cli/base/connection.js";
 import { FolioRestClient, type RestCall } from "../../src/client/rest/client.js";
 import { httpFetch, trustedFetch } from "../../src/client/rest/fetch.js";
+import { connectRest } from "../../src/tools/cli/base/connection.js";
 import { once, until } from "../cluster/harness/wait.js";
 import { silentServer } from "./silent-server.js";
 

@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { startNode } from "../../src/node/node.js";
+import { startNode } from "../../src/server/node/node.js";
 import { nodeConfig } from "../support/node-config.js";
 import { fatal, nodeLogger } from "../support/node-logger.js";
 import { temporaryFolder } from "../support/temporary-folder.js";

@@ -1,12 +1,12 @@
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Metadata, Server, type sendUnaryData, status } from "@grpc/grpc-js";
-import { innerOptions } from "../../src/api/grpc/server.js";
 import {
   type GetNextRequest,
   GetNextResponse,
   type GetStatusRequest,
   SequentialIDServiceService,
 } from "../../src/generated/sequentialid/sequential_id.js";
+import { innerOptions } from "../../src/server/api/grpc/server.js";
 import { within } from "../cluster/harness/wait.js";
 import { listenOnLoopback } from "../support/grpc-port.js";
 

@@ -1,8 +1,8 @@
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { buildSnippets, DOCUMENT } from "../../src/api-calls/snippets.js";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import { buildSnippets, DOCUMENT } from "../../src/tools/api-calls/snippets.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { root } from "../docs/page.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { adminOf, makeLeader, unreadyNode } from "./faults.js";

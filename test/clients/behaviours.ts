@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { hasCommit, LAST_RELEASE, readAt } from "../cluster/harness/earlier-version.js";
 import { inProcessCluster, realCluster, WITH_SAMPLES } from "../cluster/harness/real-cluster.js";
 import { isListedBreak } from "../released/listed-breaks.js";

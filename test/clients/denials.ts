@@ -1,6 +1,6 @@
 import type { Test } from "tap";
-import type { Backend } from "../../src/api/backend.js";
-import { Problem } from "../../src/api/schema/problem.js";
+import type { Backend } from "../../src/server/api/backend.js";
+import { Problem } from "../../src/server/api/schema/problem.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
 import type { Driver } from "./language.js";

@@ -3,7 +3,7 @@ import { cp, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Test } from "tap";
-import { adaptExample } from "../../src/api-calls/snippets.js";
+import { adaptExample } from "../../src/tools/api-calls/snippets.js";
 import { within } from "../cluster/harness/wait.js";
 import { exampleOf, root } from "../docs/page.js";
 import { temporaryFolder } from "../support/temporary-folder.js";

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { ADMIN_KEY, DEFAULT_CREATION, realCluster } from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
 import { openClient } from "../support/client.js";

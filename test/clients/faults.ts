@@ -1,8 +1,8 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Test } from "tap";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
 import { FolioRestClient } from "../../src/client/rest/client.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
 import { once, until } from "../cluster/harness/wait.js";
 import { leaderOf } from "./run.js";

@@ -1,7 +1,7 @@
 import type { Test } from "tap";
-import type { Backend } from "../../src/api/backend.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import type { Draw } from "../../src/sequence/command.js";
+import type { Backend } from "../../src/server/api/backend.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
 import { draw, NumberingWorld, seed } from "../sequence/world.js";

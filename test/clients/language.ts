@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from "node:child_process";
 import { promisify } from "node:util";
 import type { Test } from "tap";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { BUILD_MS, WAIT_MS, within } from "../cluster/harness/wait.js";
 
 /** A call's arguments or result, with the protocol's snake_case names. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Test } from "tap";
-import type { Backend } from "../../src/api/backend.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
+import type { Backend } from "../../src/server/api/backend.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
 import { until } from "../cluster/harness/wait.js";

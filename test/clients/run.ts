@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import type { LocalCluster } from "../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { deadAddress, scriptedNode } from "../client/scripted-node.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
 import { fetch, until } from "../cluster/harness/wait.js";

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Test } from "tap";
-import type { Backend } from "../../src/api/backend.js";
-import { Problem } from "../../src/api/schema/problem.js";
 import { SILENT_MS } from "../../src/client/balancer.js";
+import type { Backend } from "../../src/server/api/backend.js";
+import { Problem } from "../../src/server/api/schema/problem.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/grpc.js";
 import type { Driver, Fields } from "./language.js";

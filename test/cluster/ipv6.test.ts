@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import type { NodePorts } from "../../src/cli/launcher/ports.js";
+import type { NodePorts } from "../../src/tools/cli/launcher/ports.js";
 import { withoutIpv6 } from "../support/probes.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { InProcessNode } from "./harness/in-process-node.js";

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { nodeCommand } from "../../src/cli/launcher/node-process.js";
+import { nodeCommand } from "../../src/tools/cli/launcher/node-process.js";
 import { once, until, within } from "../cluster/harness/wait.js";
 import { NO_CHOSEN_ZONE } from "../support/node-config.js";
 import { withoutFile, withoutUnixProgram } from "../support/probes.js";

@@ -4,7 +4,12 @@ import { join } from "node:path";
 import { parseEnv } from "node:util";
 import fc from "fast-check";
 import t, { type Test } from "tap";
-import { addVariables, parseSettings, readSettingsFile, requireKeysKept } from "../../src/config/settings-file.js";
+import {
+  addVariables,
+  parseSettings,
+  readSettingsFile,
+  requireKeysKept,
+} from "../../src/server/config/settings-file.js";
 import { WAYS_TO_SAVE } from "./ways-to-save.js";
 
 /** @returns a function that saves bytes as a file, and reads its variables */

@@ -5,15 +5,15 @@ import t from "tap";
 import { importFixture } from "../cli/harness/import-fixture.js";
 import { ROOT } from "../runner/files.js";
 
-type Console = typeof import("../../src/console/api/connection.js") &
-  typeof import("../../src/console/import/lists.js");
+type Console = typeof import("../../src/tools/console/api/connection.js") &
+  typeof import("../../src/tools/console/import/lists.js");
 
 // The build only bundles the console for browsers. These two modules also run without a page.
 const outfile = join(ROOT, "dist/console-lists.mjs");
 await build({
   stdin: {
     contents: 'export * from "./api/connection.js"; export * from "./import/lists.js";',
-    resolveDir: join(ROOT, "src/console"),
+    resolveDir: join(ROOT, "src/tools/console"),
   },
   bundle: true,
   packages: "external",

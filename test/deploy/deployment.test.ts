@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { parseEnv } from "node:util";
 import t from "tap";
 import { parse } from "yaml";
-import { backupCommand } from "../../src/cli/backup/backup.js";
-import { inventoryPorts, localPorts, storePorts } from "../../src/cli/launcher/ports.js";
-import { adaptToContainer } from "../../src/cli/serve/container-env.js";
-import { loadConfig, variableNames } from "../../src/config/config.js";
-import { peerHost, requirePeerTls } from "../../src/config/peer-port.js";
-import { readSequencesFile } from "../../src/node/bootstrap/sequences-file.js";
+import { loadConfig, variableNames } from "../../src/server/config/config.js";
+import { peerHost, requirePeerTls } from "../../src/server/config/peer-port.js";
+import { readSequencesFile } from "../../src/server/node/bootstrap/sequences-file.js";
+import { backupCommand } from "../../src/tools/cli/backup/backup.js";
+import { inventoryPorts, localPorts, storePorts } from "../../src/tools/cli/launcher/ports.js";
+import { adaptToContainer } from "../../src/tools/cli/serve/container-env.js";
 import {
   type Compose,
   type ComposeNode,

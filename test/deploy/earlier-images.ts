@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { describeExit, NodeProcess } from "../../src/cli/launcher/node-process.js";
+import { describeExit, NodeProcess } from "../../src/tools/cli/launcher/node-process.js";
 import { commandOfVersion, hasCommit, LAST_RELEASE } from "../cluster/harness/earlier-version.js";
 import { exitOf, fetch, serves, until, WAIT_MS } from "../cluster/harness/wait.js";
 import { read, root } from "./container-files.js";

@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type CommandUnknownOpts as Command, Help } from "@commander-js/extra-typings";
 import t from "tap";
-import { outcomesOf } from "../../src/cli/base/define-command.js";
-import { folioProgram } from "../../src/cli/commands.js";
-import { GENERAL_CODES } from "../../src/cli/exit-codes.js";
+import { outcomesOf } from "../../src/tools/cli/base/define-command.js";
+import { folioProgram } from "../../src/tools/cli/commands.js";
+import { GENERAL_CODES } from "../../src/tools/cli/exit-codes.js";
 import { fullName } from "../cli/harness/command-tree.js";
 import { root } from "./page.js";
 

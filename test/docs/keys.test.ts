@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import t from "tap";
-import { isWellKnownKey } from "../../src/api/auth/keyless.js";
-import { isPlaceholder } from "../../src/config/parsers.js";
+import { isWellKnownKey } from "../../src/server/api/auth/keyless.js";
+import { isPlaceholder } from "../../src/server/config/parsers.js";
 import { root } from "./page.js";
 
 /** A setting that makes a node accept a secret, or a database's new password. The value may start with a caller's name. */

@@ -3,17 +3,17 @@ import { join } from "node:path";
 import { strFromU8, unzipSync } from "fflate";
 import { Counter } from "prom-client";
 import t from "tap";
-import { describeKeyRequirements } from "../../src/api/auth/startup-summary.js";
-import type { ClusterView, MemberView } from "../../src/api/backend.js";
-import { callWith } from "../../src/api-calls/calls.js";
-import { redactor } from "../../src/cli/doctor/debug.js";
-import { variableNames } from "../../src/config/config.js";
-import { diagnose, parseSamples } from "../../src/doctor/diagnose.js";
-import type { NodeReport } from "../../src/doctor/node-report.js";
-import { outageVerdict } from "../../src/doctor/outage.js";
-import { formatSecurityReport, securityReport } from "../../src/doctor/security-report.js";
-import { readStops } from "../../src/doctor/stops.js";
-import { createMetrics } from "../../src/node/telemetry/metrics/registry.js";
+import { describeKeyRequirements } from "../../src/server/api/auth/startup-summary.js";
+import type { ClusterView, MemberView } from "../../src/server/api/backend.js";
+import { variableNames } from "../../src/server/config/config.js";
+import { createMetrics } from "../../src/server/node/telemetry/metrics/registry.js";
+import { callWith } from "../../src/tools/api-calls/calls.js";
+import { redactor } from "../../src/tools/cli/doctor/debug.js";
+import { diagnose, parseSamples } from "../../src/tools/doctor/diagnose.js";
+import type { NodeReport } from "../../src/tools/doctor/node-report.js";
+import { outageVerdict } from "../../src/tools/doctor/outage.js";
+import { formatSecurityReport, securityReport } from "../../src/tools/doctor/security-report.js";
+import { readStops } from "../../src/tools/doctor/stops.js";
 import { startTestServer } from "../api/harness/rest.js";
 import { folio, restNode } from "../cli/harness/command-line.js";
 import { createDataDir } from "../cli/harness/single-node.js";
@@ -202,7 +202,7 @@ t.test("doctor first doubts this machine's clock, if that could explain its othe
 
 t.test("every doctor finding links to a runbook section that exists", async (t) => {
   const runbook = readFileSync("docs/operations/alerts.md", "utf8");
-  const sources = readdirSync("src/doctor").map((name) => readFileSync(join("src/doctor", name), "utf8"));
+  const sources = readdirSync("src/tools/doctor").map((name) => readFileSync(join("src/tools/doctor", name), "utf8"));
   const named = sources.join().matchAll(/"(Folio[A-Z]\w+)"/g);
   const alerts = [...named].map(([, alert]) => alert);
   t.ok(alerts.length > 5);

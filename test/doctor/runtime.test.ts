@@ -1,6 +1,6 @@
 import t from "tap";
-import type { NodeReport } from "../../src/doctor/node-report.js";
-import { runtimeNotes } from "../../src/doctor/runtime.js";
+import type { NodeReport } from "../../src/tools/doctor/node-report.js";
+import { runtimeNotes } from "../../src/tools/doctor/runtime.js";
 import { folio } from "../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
 

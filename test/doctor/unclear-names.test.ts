@@ -1,9 +1,9 @@
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
-import { expandZone } from "../../src/api/sequences/zone-transitions.js";
-import { watchDraws } from "../../src/node/tasks/warnings.js";
 import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
+import { expandZone } from "../../src/server/api/sequences/zone-transitions.js";
+import { watchDraws } from "../../src/server/node/tasks/warnings.js";
 import { person } from "../cli/harness/terminal-user.js";
 import { until } from "../cluster/harness/wait.js";
 import { draw } from "../sequence/world.js";

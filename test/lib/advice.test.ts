@@ -4,7 +4,7 @@ import t, { type Test } from "tap";
 import { ARCHIVE, archiveCommand, deleteVolumeAdvice, restoreCommand } from "../../src/lib/advice.js";
 import { explain } from "../../src/raft/causes.js";
 import { damaged } from "../../src/raft/storage/corruption.js";
-import { lostMajorityAdvice } from "../../src/recovery/lost-majority.js";
+import { lostMajorityAdvice } from "../../src/server/recovery/lost-majority.js";
 import { root } from "../docs/page.js";
 
 /** What node 3 knows after the cluster has lost its majority: nodes 1 and 2 are unreachable. */
@@ -87,5 +87,5 @@ t.test("no message hard-codes a recovery command, because containers need differ
     )
     .map((path) => path.split(sep).join("/"));
   // The allowed exceptions: a command's help, and the contents of two marker files, of which `restoreUnderway` is one.
-  t.same(files.sort(), ["cli/backup/archive.ts", "recovery/archive/layout.ts"]);
+  t.same(files.sort(), ["server/recovery/archive/layout.ts", "tools/cli/backup/archive.ts"]);
 });

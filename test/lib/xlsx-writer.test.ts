@@ -3,7 +3,7 @@ import { Uint8ArrayReader, ZipReader } from "@zip.js/zip.js/lib/zip-core-custom.
 import { unzipSync } from "fflate";
 import t from "tap";
 import { WorkbookWriter, workbookOf } from "../../src/lib/xlsx-writer.js";
-import { sheetRows } from "../../src/lists/spreadsheet/xlsx.js";
+import { sheetRows } from "../../src/tools/lists/spreadsheet/xlsx.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { startTestServer } from "../api/harness/rest.js";
 import { draw, NumberingWorld } from "../sequence/world.js";

@@ -1,10 +1,5 @@
 import t from "tap";
-import type { MemberView } from "../../src/api/backend.js";
 import { systemPause } from "../../src/lib/system-clock.js";
-import { NodeBackend } from "../../src/node/backend.js";
-import { DrawPause } from "../../src/node/draw-pause.js";
-import { caughtUpAndLive, proposeAtLevel, requireLevel } from "../../src/node/replica-calls.js";
-import { fullDiskCheck } from "../../src/node/telemetry/metrics/disk.js";
 import type { Waiter } from "../../src/raft/replica/requests/proposals.js";
 import { FIRST_LEVEL, NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
@@ -13,6 +8,11 @@ import type { Command } from "../../src/sequence/command.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import type { Query } from "../../src/sequence/query.js";
+import type { MemberView } from "../../src/server/api/backend.js";
+import { NodeBackend } from "../../src/server/node/backend.js";
+import { DrawPause } from "../../src/server/node/draw-pause.js";
+import { caughtUpAndLive, proposeAtLevel, requireLevel } from "../../src/server/node/replica-calls.js";
+import { fullDiskCheck } from "../../src/server/node/telemetry/metrics/disk.js";
 import { readyCluster, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
 import { configure, confirm, draw, NumberingWorld } from "../sequence/world.js";
 

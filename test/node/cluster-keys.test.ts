@@ -1,6 +1,6 @@
 import t from "tap";
-import { ReplicatedKeys } from "../../src/node/cluster-keys.js";
 import type { Replica } from "../../src/raft/host.js";
+import { ReplicatedKeys } from "../../src/server/node/cluster-keys.js";
 import { NumberingWorld } from "../sequence/world.js";
 
 const APPLIED = 100;

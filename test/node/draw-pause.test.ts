@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
 import { DRAWS_PAUSED } from "../../src/lib/restore-rule.js";
-import { DrawPause } from "../../src/node/draw-pause.js";
 import type { Replica } from "../../src/raft/host.js";
 import type { ReadWaiter } from "../../src/raft/replica/requests/reads.js";
+import { DrawPause } from "../../src/server/node/draw-pause.js";
 import { until } from "../cluster/harness/wait.js";
 import { archiveWorld, drawAndStop, PROVENANCE } from "../recovery/archive/archived-node.js";
 import { draw } from "../sequence/world.js";

@@ -1,7 +1,7 @@
 import t from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { startNode } from "../../src/node/node.js";
-import { createLogger } from "../../src/node/telemetry/logger.js";
+import { startNode } from "../../src/server/node/node.js";
+import { createLogger } from "../../src/server/node/telemetry/logger.js";
 import { soloNode } from "../cli/harness/single-node.js";
 import { deployment } from "../cluster/harness/deployment.js";
 import { until } from "../cluster/harness/wait.js";

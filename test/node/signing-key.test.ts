@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import type { AccessProblem } from "../../src/lib/access-problem.js";
-import { CheckpointKey } from "../../src/node/signing-key.js";
+import { CheckpointKey } from "../../src/server/node/signing-key.js";
 import { newSigningKey } from "../api/harness/signer.js";
 import { folio } from "../cli/harness/command-line.js";
 import { draw, soloNode } from "../cli/harness/single-node.js";

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts } from "../../cluster/free-ports.js";
-import { startNode } from "../../src/node/embedded/start-node.js";
+import { startNode } from "../../src/server/node/embedded/start-node.js";
 import { fetch, until } from "../cluster/harness/wait.js";
 import { blocksOf, root } from "../docs/page.js";
 import type { OwnProject } from "./own-project.js";

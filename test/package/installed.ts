@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import t, { type Test } from "tap";
-import { localPorts } from "../../src/cli/launcher/ports.js";
+import { localPorts } from "../../src/tools/cli/launcher/ports.js";
 import { codeIn, programsIn } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
 import { waitingInvoice } from "../docs/afterwards/waiting-invoice.js";

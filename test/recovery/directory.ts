@@ -5,7 +5,7 @@ import { type Stores, writeLog } from "../../src/raft/offline/stores.js";
 import { ReplicatedState } from "../../src/raft/state-machine/replicated-state.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
-import { allMachines, mountMachines } from "../../src/recovery/state-machines.js";
+import { allMachines, mountMachines } from "../../src/server/recovery/state-machines.js";
 import { within } from "../cluster/harness/wait.js";
 import { openMemoryLogStore } from "../simulation/engine/memory-log-store.js";
 

@@ -6,23 +6,23 @@ import { eachRow } from "../../src/raft/state-machine/row-scan.js";
 import { readSnapshotFile, snapshotFile } from "../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder, type SnapshotPart } from "../../src/raft/storage/snapshot/stream.js";
 import type { StateRow } from "../../src/raft/storage/state-store.js";
-import { type Archive, markLineage } from "../../src/recovery/archive/histories.js";
-import { nameFull, readCatalog } from "../../src/recovery/archive/layout.js";
-import { recoverNewCluster } from "../../src/recovery/rebuild/force-new-cluster.js";
+import type { Command } from "../../src/sequence/command.js";
+import { readReaches } from "../../src/sequence/machine/restore/reaches.js";
+import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
+import type { CommandResult } from "../../src/sequence/result.js";
+import { type Archive, markLineage } from "../../src/server/recovery/archive/histories.js";
+import { nameFull, readCatalog } from "../../src/server/recovery/archive/layout.js";
+import { recoverNewCluster } from "../../src/server/recovery/rebuild/force-new-cluster.js";
 import {
   type LaterHistory,
   type ReplacedData,
   type RestorePoint,
   readReachesAfter,
   readSkipping,
-} from "../../src/recovery/rebuild/issued.js";
-import { readLater } from "../../src/recovery/rebuild/later-history.js";
-import { OfflineNode } from "../../src/recovery/rebuild/offline-node.js";
-import { loadState, restoreStores } from "../../src/recovery/rebuild/restore-stores.js";
-import type { Command } from "../../src/sequence/command.js";
-import { readReaches } from "../../src/sequence/machine/restore/reaches.js";
-import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import type { CommandResult } from "../../src/sequence/result.js";
+} from "../../src/server/recovery/rebuild/issued.js";
+import { readLater } from "../../src/server/recovery/rebuild/later-history.js";
+import { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
+import { loadState, restoreStores } from "../../src/server/recovery/rebuild/restore-stores.js";
 import { memoryTarget } from "../simulation/engine/memory-target.js";
 import { close, Directory, leave } from "./directory.js";
 

@@ -8,16 +8,16 @@ import { readSnapshotFile, snapshotFile } from "../../src/raft/storage/snapshot/
 import { SnapshotDamaged } from "../../src/raft/storage/snapshot/header.js";
 import { SnapshotEncoder } from "../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateStore } from "../../src/raft/storage/state-store.js";
-import type { NewCluster } from "../../src/recovery/rebuild/force-new-cluster.js";
-import { readReachesAfter } from "../../src/recovery/rebuild/issued.js";
-import { restoreStores } from "../../src/recovery/rebuild/restore-stores.js";
-import { allMachines } from "../../src/recovery/state-machines.js";
 import type { AuditRecord } from "../../src/sequence/audit-trail.js";
 import type { Command } from "../../src/sequence/command.js";
 import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import { readReaches, type SkippedSeries } from "../../src/sequence/public/offline.js";
 import type { CommandResult } from "../../src/sequence/result.js";
+import type { NewCluster } from "../../src/server/recovery/rebuild/force-new-cluster.js";
+import { readReachesAfter } from "../../src/server/recovery/rebuild/issued.js";
+import { restoreStores } from "../../src/server/recovery/rebuild/restore-stores.js";
+import { allMachines } from "../../src/server/recovery/state-machines.js";
 import { FOUNDERS, LogWriter, SequenceNode } from "../raft/state-machine/sequence-node.js";
 import { levelRaise } from "../raft/state-machine/tally-node.js";
 import {

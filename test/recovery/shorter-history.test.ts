@@ -1,5 +1,5 @@
 import t from "tap";
-import { currentClusters } from "../../src/recovery/archive/histories.js";
+import { currentClusters } from "../../src/server/recovery/archive/histories.js";
 import { draw, NOVEMBER } from "../sequence/world.js";
 import {
   archiveOf,

@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts as Command } from "@commander-js/extra-typings";
-import { folioProgram } from "../../src/cli/commands.js";
+import { folioProgram } from "../../src/tools/cli/commands.js";
 import type { Surface, Trait } from "./surface.js";
 
 /** The commands of `folio`, with their arguments and options. */

@@ -18,7 +18,11 @@ export const surfaces: Readonly<Record<string, (t: Test) => Surface | Promise<Su
   protocols: protocolSurface,
   "command-line": commandLineSurface,
   typescript: () =>
-    typescriptSurface("src/client/index.ts", "src/node/embedded/start-node.ts", "src/node/embedded/testing.ts"),
+    typescriptSurface(
+      "src/client/index.ts",
+      "src/server/node/embedded/start-node.ts",
+      "src/server/node/embedded/testing.ts",
+    ),
   // Its classes have the same names as those of the main entry point.
   "typescript-fetch": () => typescriptSurface("src/client/fetch.ts"),
   python: pythonSurface,

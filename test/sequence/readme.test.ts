@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
 import * as stored from "../../src/generated/folio/sequence/v1/sequence.js";
-import type { OfflineNode } from "../../src/recovery/rebuild/offline-node.js";
 import type { Command, CommandResult } from "../../src/sequence/command.js";
 import { dayText } from "../../src/sequence/definition/closed-periods.js";
 import { decodeMarks } from "../../src/sequence/machine/codec/rows.js";
 import { skipAhead } from "../../src/sequence/machine/restore/safety-distance.js";
 import type { NumberRange } from "../../src/sequence/state/series.js";
+import type { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
 import {
   batch,
   configure,

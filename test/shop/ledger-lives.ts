@@ -2,11 +2,11 @@ import { deepStrictEqual as deepEqual, equal, ok, rejects } from "node:assert/st
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import type { Test } from "tap";
-import type { Backend } from "../../src/api/backend.js";
-import { resolveNumber } from "../../src/api/numbers/resolve-number.js";
 import { eachJournalEntry } from "../../src/raft/machine.js";
 import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
 import type { Query } from "../../src/sequence/query.js";
+import type { Backend } from "../../src/server/api/backend.js";
+import { resolveNumber } from "../../src/server/api/numbers/resolve-number.js";
 import { configure, NOBODY } from "../sequence/world.js";
 import { stockOf } from "./api/inventory/stock-edge.js";
 import { invoiceTotal, type LedgerOrder } from "./ledger.js";

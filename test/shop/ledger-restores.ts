@@ -8,9 +8,9 @@ import type { ProposedCommand } from "../../src/raft/replica/requests/proposals.
 import { ReplicatedState } from "../../src/raft/state-machine/replicated-state.js";
 import { eachRow } from "../../src/raft/state-machine/row-scan.js";
 import type { StateRow, StateStore } from "../../src/raft/storage/state-store.js";
-import { OfflineNode } from "../../src/recovery/rebuild/offline-node.js";
-import { restoreStores } from "../../src/recovery/rebuild/restore-stores.js";
-import { mountMachines, readShopUsage } from "../../src/recovery/state-machines.js";
+import { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
+import { restoreStores } from "../../src/server/recovery/rebuild/restore-stores.js";
+import { mountMachines, readShopUsage } from "../../src/server/recovery/state-machines.js";
 import { Directory, leave } from "../recovery/directory.js";
 import { configurationOf, partsOf } from "../recovery/memory-cluster.js";
 import { type AppliedState, LoneReplica } from "./api/inventory/stock-edge.js";

@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { guardOutput } from "../../src/cli/output/output-guard.js";
+import { guardOutput } from "../../src/tools/cli/output/output-guard.js";
 import { commitName } from "./commit.js";
 import { runModel } from "./model-runs.js";
 import { MUTANTS } from "./mutants/catalogue.js";

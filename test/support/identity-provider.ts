@@ -3,8 +3,8 @@ import { createServer as createSecureServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import type { Test } from "tap";
-import { ROLES } from "../../src/api/auth/roles.js";
 import type { Issued } from "../../src/lib/tls/issue-certificates.js";
+import { ROLES } from "../../src/server/api/auth/roles.js";
 import { once } from "../cluster/harness/wait.js";
 
 const ISSUER = "https://login.example";

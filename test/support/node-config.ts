@@ -1,4 +1,4 @@
-import { type Config, loadConfig } from "../../src/config/config.js";
+import { type Config, loadConfig } from "../../src/server/config/config.js";
 
 /** The configuration of a node in the test's process. By default no time zone is chosen, whatever the machine's is. */
 export function nodeConfig(env: NodeJS.ProcessEnv): Config {

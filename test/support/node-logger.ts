@@ -1,4 +1,4 @@
-import { createLogger } from "../../src/node/telemetry/logger.js";
+import { createLogger } from "../../src/server/node/telemetry/logger.js";
 import { appendLog } from "../runner/node-logs.js";
 
 /** A logger for a node in this process. The runner shows its lines only if the test fails. */

@@ -1,6 +1,6 @@
 import t from "tap";
 import { linksOfBlock } from "../../src/raft/state-machine/journal.js";
-import { BackupCheck } from "../../src/verify/backup.js";
+import { BackupCheck } from "../../src/tools/verify/backup.js";
 import { draw, NumberingWorld } from "../sequence/world.js";
 
 t.test("verify detects an altered, removed, added or moved journal entry", async (t) => {

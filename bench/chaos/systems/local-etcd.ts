@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { initialMemberIds } from "../../../src/cli/launcher/control.js";
-import { host } from "../../../src/cli/launcher/launcher.js";
+import { initialMemberIds } from "../../../src/tools/cli/launcher/control.js";
+import { host } from "../../../src/tools/cli/launcher/launcher.js";
 import { runProgram } from "../../lib/child.js";
 import { callEtcd, drawCall, type EtcdMember, etcdStatus, spawnEtcd } from "../../systems/etcd.js";
 import type { ServerProcess } from "../../systems/server-process.js";

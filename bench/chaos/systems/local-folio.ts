@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { initialMemberIds } from "../../../src/cli/launcher/control.js";
-import { host, LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { describeExit, nodeCommand } from "../../../src/cli/launcher/node-process.js";
-import { fetchClusterView } from "../../../src/cli/launcher/readiness.js";
+import { initialMemberIds } from "../../../src/tools/cli/launcher/control.js";
+import { host, LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
+import { describeExit, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
+import { fetchClusterView } from "../../../src/tools/cli/launcher/readiness.js";
 import { Network } from "../network.js";
 import { CLOCK_OFFSET_MS, type ScheduleOptions, SLOW_DISK_MS } from "../schedule.js";
 import { describeSettings, type Settings } from "../settings.js";

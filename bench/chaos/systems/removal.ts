@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Cluster } from "../../../src/api-calls/responses.js";
-import { LaunchError } from "../../../src/cli/launcher/errors.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
+import { LaunchError } from "../../../src/tools/cli/launcher/errors.js";
 import { NotInjected } from "../system.js";
 
 /** A node's view of its cluster. */

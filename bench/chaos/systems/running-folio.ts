@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { initialMemberIds } from "../../../src/cli/launcher/control.js";
 import type { FolioError } from "../../../src/client/index.js";
 import { errorText } from "../../../src/lib/thrown.js";
+import { initialMemberIds } from "../../../src/tools/cli/launcher/control.js";
 import { UsageError } from "../../lib/usage.js";
 import { sequencesNamed } from "../callers.js";
 import type { Violation } from "../history.js";

@@ -1,6 +1,13 @@
-import type { Consistency } from "../lib/administration.js";
-import type { LinkView } from "../lib/topology.js";
-import type { Command, CommandResult, LastBackup, Query, QueryAnswer, QueryKind } from "../sequence/public/requests.js";
+import type { Consistency } from "../../lib/administration.js";
+import type { LinkView } from "../../lib/topology.js";
+import type {
+  Command,
+  CommandResult,
+  LastBackup,
+  Query,
+  QueryAnswer,
+  QueryKind,
+} from "../../sequence/public/requests.js";
 
 export interface ProposeOptions {
   /** Milliseconds from now; at most REQUEST_DEADLINE_MS, which is also the default. */

@@ -1,4 +1,4 @@
-import { rpcFields } from "../generated/sequentialid/sequential_id.descriptor.js";
+import { rpcFields } from "../../generated/sequentialid/sequential_id.descriptor.js";
 import { exportRpc } from "./audit/export.js";
 import { LIST_RECORDS_RPC } from "./audit/list-rpc.js";
 import type { Backend, CheckpointSigner } from "./backend.js";

@@ -1,8 +1,8 @@
 import swagger from "@fastify/swagger";
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import { type FastifyServerOptions, fastify } from "fastify";
-import type { ConnectionLimit } from "../lib/net/connection-limit.js";
-import type { CallerSecurity } from "../lib/tls/tls-server.js";
+import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import type { CallerSecurity } from "../../lib/tls/tls-server.js";
 import type { TrustedProxies } from "./auth/trusted-proxies.js";
 import type { RequestLog } from "./observability/request-log.js";
 import { withFieldPurposes } from "./openapi/describe.js";

@@ -2,9 +2,9 @@ import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { type Static, type TSchema, Type } from "typebox";
 import { Check } from "typebox/schema";
+import { type ShopConfig, shopSettings } from "../../shop/settings/settings.js";
 import type { NamedKey } from "../api/auth/caller-name.js";
 import type { TokenSettings } from "../api/auth/token-claims.js";
-import { type ShopConfig, shopSettings } from "../shop/settings/settings.js";
 import { type KeySource, readKeyLists } from "./key-lists.js";
 import {
   type ArchiveLocation,

@@ -1,6 +1,7 @@
 // Parses API keys from variables and files. Messages give a key's position but never its text: they end up in logs.
+
+import type { AccessProblem } from "../../lib/access-problem.js";
 import { CALLER_NAME_EXPECTED, isCallerName, type NamedKey, NO_SECRET } from "../api/auth/caller-name.js";
-import type { AccessProblem } from "../lib/access-problem.js";
 import { ConfigError, isPlaceholder, plainList, plainText } from "./parsers.js";
 import { readSecretText, secretFileOf } from "./read-secret.js";
 import { splitLines } from "./small-file.js";

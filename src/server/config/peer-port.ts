@@ -1,4 +1,4 @@
-import { isLoopback } from "../lib/net/loopback.js";
+import { isLoopback } from "../../lib/net/loopback.js";
 import { addressAt, ConfigError, type Founder } from "./parsers.js";
 
 // Anyone who reaches a peer port without TLS can join the cluster, and then read and draw without a key.

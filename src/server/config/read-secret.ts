@@ -1,4 +1,4 @@
-import { errorText } from "../lib/thrown.js";
+import { errorText } from "../../lib/thrown.js";
 import { ConfigError, plainText, quoted } from "./parsers.js";
 import { readSmallFile } from "./small-file.js";
 

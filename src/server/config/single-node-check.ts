@@ -1,4 +1,4 @@
-import { isLoopback } from "../lib/net/loopback.js";
+import { isLoopback } from "../../lib/net/loopback.js";
 import { ConfigError, portOf, quoted } from "./parsers.js";
 import type { Misspelt } from "./unknown-variables.js";
 

@@ -1,4 +1,4 @@
-import { isOneEditAway } from "../lib/similar-names.js";
+import { isOneEditAway } from "../../lib/similar-names.js";
 import { SERVICE_ADDRESS } from "./parsers.js";
 
 /** An unknown variable, and the one that was probably meant. */

@@ -1,4 +1,8 @@
 import { Type } from "typebox";
+import * as wire from "../../generated/sequential_id/sequential_id.js";
+import { HealthResponse_Status } from "../../generated/sequentialid/sequential_id.js";
+import type { Definition } from "../../sequence/public/definitions.js";
+import { snakeCase } from "../../sequence/public/names.js";
 import type { EndpointContext, EndpointDependencies } from "../api/endpoint/context.js";
 import type { Fields } from "../api/endpoint/endpoint.js";
 import type { RpcsOf } from "../api/endpoint/rpc.js";
@@ -19,10 +23,6 @@ import { authorProperties, olderAuthorProperties } from "../api/schema/requests.
 import { configure, configureCommand, findDefinition, notCreated } from "../api/sequences/configure.js";
 import { resetCounter } from "../api/sequences/reset.js";
 import { ZoneCache } from "../api/sequences/zone-transitions.js";
-import * as wire from "../generated/sequential_id/sequential_id.js";
-import { HealthResponse_Status } from "../generated/sequentialid/sequential_id.js";
-import type { Definition } from "../sequence/public/definitions.js";
-import { snakeCase } from "../sequence/public/names.js";
 
 export const OLDER_SERVICE = "sequential_id.SequentialIDService";
 

@@ -1,16 +1,16 @@
+import {
+  defaultDefinition,
+  hasSampleSettings,
+  type ScopeValues,
+  SITES_SEQUENCE,
+} from "../../sequence/public/definitions.js";
+import { type CommandResult, type Found, type Provenance, RESERVED_MS_MAX } from "../../sequence/public/requests.js";
 import type { Backend, QueryResult } from "../api/backend.js";
 import { noticeOr, trackCommits } from "../api/endpoint/after-commit.js";
 import { expectResult } from "../api/endpoint/results.js";
 import { KEY_HEADER } from "../api/rest/request-context.js";
 import { Problem } from "../api/schema/problem.js";
 import { noSitesSequence } from "../api/schema/sites.js";
-import {
-  defaultDefinition,
-  hasSampleSettings,
-  type ScopeValues,
-  SITES_SEQUENCE,
-} from "../sequence/public/definitions.js";
-import { type CommandResult, type Found, type Provenance, RESERVED_MS_MAX } from "../sequence/public/requests.js";
 
 /**
  * The invoice type for bills that may never be sent. Their numbers are reserved instead of drawn, so they can expire.

@@ -1,9 +1,9 @@
+import type { ScopeValues } from "../../sequence/public/definitions.js";
+import { type FoundNumber, type Provenance, toNumberRef } from "../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../api/backend.js";
 import { expectResult, queryExisting } from "../api/endpoint/results.js";
 import { drawnSiteOf, isEqual } from "../api/numbers/resolve-number.js";
 import { Problem } from "../api/schema/problem.js";
-import type { ScopeValues } from "../sequence/public/definitions.js";
-import { type FoundNumber, type Provenance, toNumberRef } from "../sequence/public/requests.js";
 import { fieldName } from "./site-numbers.js";
 
 export interface SiteRelease {

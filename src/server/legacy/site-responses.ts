@@ -1,7 +1,7 @@
+import { instantText } from "../../lib/time.js";
+import { type Definition, EMPTY_SCOPE, scopeValuesOf } from "../../sequence/public/definitions.js";
+import type { AuditRecord } from "../../sequence/public/reports.js";
 import type { Backend } from "../api/backend.js";
-import { instantText } from "../lib/time.js";
-import { type Definition, EMPTY_SCOPE, scopeValuesOf } from "../sequence/public/definitions.js";
-import type { AuditRecord } from "../sequence/public/reports.js";
 
 // Responses of the older multi-site service, with its own names and values.
 

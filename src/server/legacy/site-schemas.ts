@@ -1,10 +1,10 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
+import { SITES_SEQUENCE } from "../../sequence/public/definitions.js";
 import { OLDER_ERRORS } from "../api/openapi/older-errors.js";
 import { FULL_NUMBERS_MAX, nameField, pageLimitField, prefixField, reasonField } from "../api/schema/fields.js";
 import { optional, withPurpose } from "../api/schema/purpose.js";
 import { problemResponses } from "../api/schema/responses.js";
 import { withUnknownFields } from "../api/schema/unknown-fields.js";
-import { SITES_SEQUENCE } from "../sequence/public/definitions.js";
 import { RESPONSE_EXAMPLES } from "./site-examples.js";
 
 const DOCUMENT =

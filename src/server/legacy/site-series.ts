@@ -1,8 +1,8 @@
+import { type ScopeValues, scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/public/definitions.js";
+import { normalForms, normalizedScope } from "../../sequence/public/names.js";
+import { NEWEST_RULES } from "../../sequence/public/requests.js";
 import type { Backend } from "../api/backend.js";
 import { invalidField } from "../api/schema/problem.js";
-import { type ScopeValues, scopeKeyOf, scopeValuesOf, seriesFields } from "../sequence/public/definitions.js";
-import { normalForms, normalizedScope } from "../sequence/public/names.js";
-import { NEWEST_RULES } from "../sequence/public/requests.js";
 import type { SiteStatistics } from "./site-statistics.js";
 
 /** Reads cover at most this many series of a sequence. A reset of more is rejected. */

@@ -1,7 +1,7 @@
+import type { AuditRecord } from "../../sequence/public/reports.js";
+import type { AuditFilter } from "../../sequence/public/requests.js";
 import type { Backend, ClusterView } from "../api/backend.js";
 import { ownEvents } from "../api/endpoint/results.js";
-import type { AuditRecord } from "../sequence/public/reports.js";
-import type { AuditFilter } from "../sequence/public/requests.js";
 import { STRATEGY, utcSeconds } from "./site-responses.js";
 
 const PAGE = 1000;

@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
-import type { AccessProblem, ReportProblems } from "../lib/access-problem.js";
-import { systemClock } from "../lib/system-clock.js";
+import type { AccessProblem, ReportProblems } from "../../lib/access-problem.js";
+import { systemClock } from "../../lib/system-clock.js";
 
 /** A source's warnings are logged at most this often, even if they keep changing. */
 const QUIET_MS = 30_000;

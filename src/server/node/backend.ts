@@ -1,14 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { CallerLimit } from "../api/auth/caller-limit.js";
-import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
-import { hasPlaceholder, placeholderRefusal } from "../api/numbers/placeholders.js";
-import { FutureDateAdvice } from "../api/sequences/future-date.js";
-import type { Consistency } from "../lib/administration.js";
-import { OperatingFailure } from "../lib/errors.js";
-import { WireWriter } from "../lib/protobuf-writer.js";
-import { type MemberReport, propose, type Replica, STOPPING } from "../raft/host.js";
-import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceQueries } from "../sequence/public/host.js";
-import { isOneSequence } from "../sequence/public/names.js";
+import type { Consistency } from "../../lib/administration.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import { WireWriter } from "../../lib/protobuf-writer.js";
+import { type MemberReport, propose, type Replica, STOPPING } from "../../raft/host.js";
+import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceQueries } from "../../sequence/public/host.js";
+import { isOneSequence } from "../../sequence/public/names.js";
 import {
   type Command,
   type CommandResult,
@@ -16,7 +12,11 @@ import {
   type Query,
   type QueryKind,
   type SeedSettings,
-} from "../sequence/public/requests.js";
+} from "../../sequence/public/requests.js";
+import { CallerLimit } from "../api/auth/caller-limit.js";
+import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../api/backend.js";
+import { hasPlaceholder, placeholderRefusal } from "../api/numbers/placeholders.js";
+import { FutureDateAdvice } from "../api/sequences/future-date.js";
 import type { DrawPause } from "./draw-pause.js";
 import { ReadTurns } from "./read-turns.js";
 import { caughtUpAndLive, commandFailure, isLive, requireLevel } from "./replica-calls.js";

@@ -1,7 +1,7 @@
+import { OperatingFailure } from "../../lib/errors.js";
+import { caughtUp, type Replica } from "../../raft/host.js";
+import { type KeyRing, keyIdOf } from "../../sequence/public/host.js";
 import type { ClusterKeys, KeyLag } from "../api/auth/api-keys.js";
-import { OperatingFailure } from "../lib/errors.js";
-import { caughtUp, type Replica } from "../raft/host.js";
-import { type KeyRing, keyIdOf } from "../sequence/public/host.js";
 
 type KeysReplica = Pick<Replica, "lag" | "read" | "view" | "isDistrusted">;
 

@@ -1,10 +1,10 @@
 import type { Logger } from "pino";
+import type { ReportProblems } from "../../lib/access-problem.js";
 import { ApiKeys, type KeySettings } from "../api/auth/api-keys.js";
 import type { KeylessSettings } from "../api/auth/keyless.js";
 import type { Config } from "../config/config.js";
 import { type KeySource, type KeyVariable, readKeyFile } from "../config/key-lists.js";
 import { ConfigError } from "../config/parsers.js";
-import type { ReportProblems } from "../lib/access-problem.js";
 
 /** A changed key file takes effect within this time. */
 const REREAD_MS = 60_000;

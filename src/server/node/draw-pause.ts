@@ -1,11 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
+import { DrawsPaused } from "../../lib/errors.js";
+import { DRAWS_PAUSED, RESTORE_STEPS } from "../../lib/restore-rule.js";
+import { caughtUp, type Replica } from "../../raft/host.js";
+import type { SequenceMachine } from "../../sequence/public/host.js";
+import type { Command } from "../../sequence/public/requests.js";
 import type { Backend } from "../api/backend.js";
-import { DrawsPaused } from "../lib/errors.js";
-import { DRAWS_PAUSED, RESTORE_STEPS } from "../lib/restore-rule.js";
-import { caughtUp, type Replica } from "../raft/host.js";
-import type { SequenceMachine } from "../sequence/public/host.js";
-import type { Command } from "../sequence/public/requests.js";
 import { commandFailure } from "./replica-calls.js";
 
 type PausedReplica = Pick<Replica, "isStarting" | "read" | "view">;

@@ -1,8 +1,8 @@
 import type { Logger } from "pino";
 import { Gauge, type Registry } from "prom-client";
-import { readLastFailure, type StateStore } from "../raft/machine.js";
-import type { SequenceMachine } from "../sequence/public/host.js";
-import { messageIdOf } from "../sequence/public/requests.js";
+import { readLastFailure, type StateStore } from "../../raft/machine.js";
+import type { SequenceMachine } from "../../sequence/public/host.js";
+import { messageIdOf } from "../../sequence/public/requests.js";
 
 /**
  * Reports commands that threw an exception while they were applied. Each is logged with its stack. A metric shows the

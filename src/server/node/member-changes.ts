@@ -1,6 +1,6 @@
 import type { Logger } from "pino";
-import { errorText } from "../lib/thrown.js";
-import type { StartedMemberChange } from "../raft/host.js";
+import { errorText } from "../../lib/thrown.js";
+import type { StartedMemberChange } from "../../raft/host.js";
 import type { NodeBackend } from "./backend.js";
 
 /** The journal's name for changes that a node makes without a caller. */

@@ -1,10 +1,10 @@
 import type { Logger } from "pino";
+import { HOUR_MS } from "../../lib/time.js";
+import type { HostOptions } from "../../raft/host.js";
 import type { NodeConfig } from "../config/config.js";
 import { idlePeerConnectionsMax } from "../config/connection-limits.js";
 import { addressAt } from "../config/parsers.js";
 import { peerHost } from "../config/peer-port.js";
-import { HOUR_MS } from "../lib/time.js";
-import type { HostOptions } from "../raft/host.js";
 import type { ArchiveLimits } from "../recovery/archive/limits.js";
 import { memberOptions } from "./join/membership.js";
 import { requirePorts } from "./join/port-check.js";

@@ -1,7 +1,7 @@
-import { OperatingFailure } from "../lib/errors.js";
-import { caughtUp, type ProposedCommand, propose, type Replica } from "../raft/host.js";
-import { isLiveLevel, OLDEST_LIVE_LEVEL } from "../raft/machine.js";
-import { type Command, MESSAGES } from "../sequence/public/requests.js";
+import { OperatingFailure } from "../../lib/errors.js";
+import { caughtUp, type ProposedCommand, propose, type Replica } from "../../raft/host.js";
+import { isLiveLevel, OLDEST_LIVE_LEVEL } from "../../raft/machine.js";
+import { type Command, MESSAGES } from "../../sequence/public/requests.js";
 
 type Levelled = Pick<Replica, "level"> & Partial<Pick<Replica, "isStarting">>;
 

@@ -1,11 +1,11 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
+import { isLoopback } from "../../lib/net/loopback.js";
 import { ANONYMOUS, type ApiKeys, type ClusterKeys } from "../api/auth/api-keys.js";
 import { DEMO_ADMIN_KEY, DEMO_KEY, keylessRefusal } from "../api/auth/keyless.js";
 import { describeKeyRequirements } from "../api/auth/startup-summary.js";
 import type { ClusterView, SecurityWarning } from "../api/backend.js";
 import type { Config } from "../config/config.js";
-import { isLoopback } from "../lib/net/loopback.js";
 import { plainPeersWarning } from "./join/tls.js";
 import type { Exposure, Plugin, Risk } from "./plugins/plugin.js";
 

@@ -1,3 +1,6 @@
+import type { Administration } from "../../lib/administration.js";
+import { ConnectionBudget, ConnectionLimit, type ConnectionLimitOptions } from "../../lib/net/connection-limit.js";
+import { systemClock } from "../../lib/system-clock.js";
 import { ApiKeys, type ClusterKeys } from "../api/auth/api-keys.js";
 import { EventTickets } from "../api/auth/event-tickets.js";
 import type { KnownTokens } from "../api/auth/jwt.js";
@@ -11,9 +14,6 @@ import type { Tracing } from "../api/observability/spans.js";
 import type { RestApp } from "../api/rest/types.js";
 import type { NodeConfig } from "../config/config.js";
 import { callerConnectionsMax, connectionsMax } from "../config/connection-limits.js";
-import type { Administration } from "../lib/administration.js";
-import { ConnectionBudget, ConnectionLimit, type ConnectionLimitOptions } from "../lib/net/connection-limit.js";
-import { systemClock } from "../lib/system-clock.js";
 import { ConfiguredKeys } from "./configured-keys.js";
 import { buildGrpcServer } from "./grpc-server.js";
 import type { SecuredOptions } from "./options.js";

@@ -3,13 +3,13 @@ import { existsSync } from "node:fs";
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import type { ReportProblems } from "../../lib/access-problem.js";
+import { createFile, publishFile, syncDirectory } from "../../lib/atomic-file.js";
+import { systemRandomness } from "../../lib/system-clock.js";
+import { errorText } from "../../lib/thrown.js";
 import type { CheckpointSigner } from "../api/backend.js";
 import { Problem } from "../api/schema/problem.js";
 import type { Config } from "../config/config.js";
-import type { ReportProblems } from "../lib/access-problem.js";
-import { createFile, publishFile, syncDirectory } from "../lib/atomic-file.js";
-import { systemRandomness } from "../lib/system-clock.js";
-import { errorText } from "../lib/thrown.js";
 import { readTextFile } from "./bootstrap/read-text.js";
 
 const FILE = "checkpoint-key.pem";

@@ -1,7 +1,7 @@
+import { systemClock } from "../../lib/system-clock.js";
+import type { Replica } from "../../raft/host.js";
+import type { SequenceMachine } from "../../sequence/public/host.js";
 import type { Tracing } from "../api/observability/spans.js";
-import { systemClock } from "../lib/system-clock.js";
-import type { Replica } from "../raft/host.js";
-import type { SequenceMachine } from "../sequence/public/host.js";
 import type { NodeOptions } from "./options.js";
 import type { NodeMetrics } from "./telemetry/metrics/registry.js";
 

@@ -1,7 +1,7 @@
-import { archiveCommand, ifManual, restoreCommand } from "../lib/advice.js";
-import { ArchiveFailure, ChoiceNeeded } from "../lib/recovery-errors.js";
-import { shellWord } from "../lib/shell-word.js";
-import { instantText } from "../lib/time.js";
+import { archiveCommand, ifManual, restoreCommand } from "../../lib/advice.js";
+import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { shellWord } from "../../lib/shell-word.js";
+import { instantText } from "../../lib/time.js";
 import {
   type Archive,
   currentClusters,

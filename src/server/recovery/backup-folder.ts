@@ -1,10 +1,10 @@
 import { createReadStream } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { invariant } from "../lib/assert.js";
-import { ChoiceNeeded } from "../lib/recovery-errors.js";
-import { errorText } from "../lib/thrown.js";
-import { readSnapshotFile, type SnapshotHeader } from "../raft/offline.js";
+import { invariant } from "../../lib/assert.js";
+import { ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { errorText } from "../../lib/thrown.js";
+import { readSnapshotFile, type SnapshotHeader } from "../../raft/offline.js";
 
 // The files of `folio backup`.
 

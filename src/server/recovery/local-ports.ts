@@ -1,12 +1,12 @@
 import { createReadStream } from "node:fs";
 import { realpath, stat } from "node:fs/promises";
 import { resolve } from "node:path";
+import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { systemClock, systemRandomness } from "../../lib/system-clock.js";
+import { localFolders } from "../../raft/data-dir/local-folders.js";
 import { nodeEnvironment } from "../config/config.js";
 import { ConfigError, parseArchive } from "../config/parsers.js";
 import { withSecretFiles } from "../config/secret-files.js";
-import { ArchiveFailure, ChoiceNeeded } from "../lib/recovery-errors.js";
-import { systemClock, systemRandomness } from "../lib/system-clock.js";
-import { localFolders } from "../raft/data-dir/local-folders.js";
 import type { ArchiveTarget } from "./archive/layout.js";
 import { withRetries } from "./archive/store.js";
 import { openTarget } from "./archive/target.js";

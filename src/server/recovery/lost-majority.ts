@@ -1,8 +1,8 @@
-import type { AccessProblem } from "../lib/access-problem.js";
-import { ARCHIVE, ifManual, recoverCommand, restoreCommand } from "../lib/advice.js";
-import { NO_REASON, type Reason } from "../raft/causes.js";
-import type { LostMajority } from "../raft/host.js";
-import { DATA_DIR } from "../raft/offline.js";
+import type { AccessProblem } from "../../lib/access-problem.js";
+import { ARCHIVE, ifManual, recoverCommand, restoreCommand } from "../../lib/advice.js";
+import { NO_REASON, type Reason } from "../../raft/causes.js";
+import type { LostMajority } from "../../raft/host.js";
+import { DATA_DIR } from "../../raft/offline.js";
 import { currentClusters, follows } from "./archive/histories.js";
 import { type Catalog, restorableEnd } from "./archive/layout.js";
 import { nodeNames } from "./raft-wording.js";

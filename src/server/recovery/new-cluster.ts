@@ -1,10 +1,10 @@
+import { isLoopback } from "../../lib/net/loopback.js";
+import { RESTORE_RULE, RESTORE_STEPS } from "../../lib/restore-rule.js";
+import { shellWord } from "../../lib/shell-word.js";
+import { instantText } from "../../lib/time.js";
+import type { NodeFolder } from "../../raft/offline.js";
+import type { SkippedSeries } from "../../sequence/public/offline.js";
 import { isUrl } from "../config/parsers.js";
-import { isLoopback } from "../lib/net/loopback.js";
-import { RESTORE_RULE, RESTORE_STEPS } from "../lib/restore-rule.js";
-import { shellWord } from "../lib/shell-word.js";
-import { instantText } from "../lib/time.js";
-import type { NodeFolder } from "../raft/offline.js";
-import type { SkippedSeries } from "../sequence/public/offline.js";
 import type { RecoveryPorts } from "./ports.js";
 import type { RecoveryReport } from "./rebuild/force-new-cluster.js";
 

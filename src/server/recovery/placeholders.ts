@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
+import { shellWord } from "../../lib/shell-word.js";
+import { DATA_DIR } from "../../raft/offline.js";
 import type { ArchiveLocation } from "../config/parsers.js";
-import { shellWord } from "../lib/shell-word.js";
-import { DATA_DIR } from "../raft/offline.js";
 
 // The reasons why a node isn't serving appear in responses that need no API key, so they have placeholders instead of
 // paths. `fillPlaceholders` puts the real paths in for the node's own log. GET /cluster names the archive to

@@ -1,5 +1,5 @@
-import type { Clock } from "../lib/clock.js";
-import type { DataFolders } from "../raft/offline.js";
+import type { Clock } from "../../lib/clock.js";
+import type { DataFolders } from "../../raft/offline.js";
 import type { ArchiveTarget } from "./archive/layout.js";
 
 /** Everything that the recovery commands need from their environment. local-ports.ts has the real implementation. */

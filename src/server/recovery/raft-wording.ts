@@ -5,8 +5,8 @@ import {
   KEEP_STORE_SALES,
   recoverCommand,
   restoreCommand,
-} from "../lib/advice.js";
-import { type Causes, type OtherClusters, setWording, type Wording } from "../raft/causes.js";
+} from "../../lib/advice.js";
+import { type Causes, type OtherClusters, setWording, type Wording } from "../../raft/causes.js";
 
 // Folio's sentences for the causes that the Raft library reports. Reword freely: programs read a cause's kind, never
 // its sentence. docs/troubleshooting.md quotes some of them.

@@ -1,6 +1,6 @@
-import { FolderInUse, RecoveryRefused } from "../lib/recovery-errors.js";
-import { shellWord } from "../lib/shell-word.js";
-import { instantText } from "../lib/time.js";
+import { FolderInUse, RecoveryRefused } from "../../lib/recovery-errors.js";
+import { shellWord } from "../../lib/shell-word.js";
+import { instantText } from "../../lib/time.js";
 import {
   levelAfterLog,
   type NodeFolder,
@@ -9,7 +9,7 @@ import {
   StorageFailure,
   type Survey,
   survey,
-} from "../raft/offline.js";
+} from "../../raft/offline.js";
 import { restoreAdvice } from "./lost-majority.js";
 import { describeNewCluster, type NewClusterReport } from "./new-cluster.js";
 import type { RecoveryPorts } from "./ports.js";

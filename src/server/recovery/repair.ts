@@ -1,7 +1,7 @@
 import { statfs } from "node:fs/promises";
-import { bytesIn, sizeText } from "../lib/disk-space.js";
-import { shellWord } from "../lib/shell-word.js";
-import { type FormerMember, type LostMember, removeLostMember } from "../raft/host.js";
+import { bytesIn, sizeText } from "../../lib/disk-space.js";
+import { shellWord } from "../../lib/shell-word.js";
+import { type FormerMember, type LostMember, removeLostMember } from "../../raft/host.js";
 
 /** The options of `folio repair --rejoin`. */
 export interface RepairRequest extends LostMember {

@@ -1,6 +1,6 @@
-import { InvariantViolation } from "../lib/assert.js";
-import { addressIn, StorageFailure } from "../raft/offline.js";
-import { readReaches } from "../sequence/public/offline.js";
+import { InvariantViolation } from "../../lib/assert.js";
+import { addressIn, StorageFailure } from "../../raft/offline.js";
+import { readReaches } from "../../sequence/public/offline.js";
 import type { RecoveryPorts } from "./ports.js";
 import { type ReplacedData, type RestorePoint, readReachesAfter, readSkipping } from "./rebuild/issued.js";
 import { OfflineNode } from "./rebuild/offline-node.js";

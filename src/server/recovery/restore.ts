@@ -1,6 +1,6 @@
-import { ChoiceNeeded } from "../lib/recovery-errors.js";
-import { instantText } from "../lib/time.js";
-import type { Stores } from "../raft/offline.js";
+import { ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { instantText } from "../../lib/time.js";
+import type { Stores } from "../../raft/offline.js";
 import { describeNewCluster, type NewClusterReport, type StartingNode } from "./new-cluster.js";
 import type { RecoveryPorts } from "./ports.js";
 import type { RestorePoint } from "./rebuild/issued.js";

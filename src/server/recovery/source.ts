@@ -1,7 +1,7 @@
+import { ArchiveFailure, ChoiceNeeded } from "../../lib/recovery-errors.js";
+import { instantText } from "../../lib/time.js";
+import { readSnapshotFile, SnapshotDamaged, type SnapshotHeader } from "../../raft/offline.js";
 import { isUrl } from "../config/parsers.js";
-import { ArchiveFailure, ChoiceNeeded } from "../lib/recovery-errors.js";
-import { instantText } from "../lib/time.js";
-import { readSnapshotFile, SnapshotDamaged, type SnapshotHeader } from "../raft/offline.js";
 import { type Archive, currentClusters } from "./archive/histories.js";
 import { ArchiveDamaged, type ArchiveTarget, describeFailure, readCatalog } from "./archive/layout.js";
 import { mayBeStale, verifyBackup } from "./backup-folder.js";

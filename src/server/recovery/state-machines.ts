@@ -1,6 +1,6 @@
-import type { Machine, StateStore } from "../raft/machine.js";
-import { SequenceMachine } from "../sequence/public/host.js";
-import { planShopRestore, readShopUsage, type ShopUsage, shopMachines } from "../shop/state-machines.js";
+import type { Machine, StateStore } from "../../raft/machine.js";
+import { SequenceMachine } from "../../sequence/public/host.js";
+import { planShopRestore, readShopUsage, type ShopUsage, shopMachines } from "../../shop/state-machines.js";
 
 // The offline tools reach the shop only through this file.
 export { planShopRestore, readShopUsage, type ShopUsage };

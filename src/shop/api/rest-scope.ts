@@ -1,9 +1,9 @@
-import { tenantProblem } from "../../api/endpoint/restricted-keys.js";
-import { Resends } from "../../api/rest/resends.js";
-import { addDialectRoutes } from "../../api/rest/route.js";
-import type { PluginRoutes, RestApp } from "../../api/rest/types.js";
-import { Problem } from "../../api/schema/problem.js";
 import { propertiesOf } from "../../lib/properties.js";
+import { tenantProblem } from "../../server/api/endpoint/restricted-keys.js";
+import { Resends } from "../../server/api/rest/resends.js";
+import { addDialectRoutes } from "../../server/api/rest/route.js";
+import type { PluginRoutes, RestApp } from "../../server/api/rest/types.js";
+import { Problem } from "../../server/api/schema/problem.js";
 import type { StockPort } from "./inventory/backend.js";
 import { requireCoveredRoute } from "./orders/access.js";
 import { auditEndpoints } from "./orders/audit-routes.js";

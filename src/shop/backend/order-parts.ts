@@ -1,6 +1,4 @@
 import { randomUUID } from "node:crypto";
-import type { Backend } from "../../api/backend.js";
-import { provenance } from "../../api/schema/caller.js";
 import { formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
 import { numberRenderer } from "../../sequence/public/formats.js";
@@ -11,6 +9,8 @@ import {
   toNumberRef,
   type Void,
 } from "../../sequence/public/requests.js";
+import type { Backend } from "../../server/api/backend.js";
+import { provenance } from "../../server/api/schema/caller.js";
 import type { Author, NumberStatus } from "../api/orders/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import type { CreateOrder } from "../../generated/folio/orders/v1/orders.js";
-import { type AdmitDraw, caughtUpAndLive } from "../../node/replica-calls.js";
 import type { Replica, TransactionResults } from "../../raft/host.js";
 import { SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
 import type { CommandResult } from "../../sequence/public/requests.js";
+import { type AdmitDraw, caughtUpAndLive } from "../../server/node/replica-calls.js";
 import type {
   Author,
   Credit,

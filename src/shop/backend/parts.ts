@@ -1,8 +1,8 @@
 import { invariant } from "../../lib/assert.js";
-import { type AdmitDraw, proposeAtLevel } from "../../node/replica-calls.js";
 import type { CommandPart, Replica } from "../../raft/host.js";
 import { encodeCommand as encodeSequenceCommand, SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
 import { type Command, levelOf as sequenceLevelOf } from "../../sequence/public/requests.js";
+import { type AdmitDraw, proposeAtLevel } from "../../server/node/replica-calls.js";
 import { type StockCommand, levelOf as stockLevelOf } from "../domain/inventory/command.js";
 import {
   encodeCommand as encodeStockCommand,

@@ -1,8 +1,8 @@
 import type { Change } from "../../generated/folio/inventory/v1/inventory.js";
-import { type AdmitDraw, caughtUpAndLive } from "../../node/replica-calls.js";
 import type { Replica, TransactionResults } from "../../raft/host.js";
 import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
 import type { Draw } from "../../sequence/public/requests.js";
+import { type AdmitDraw, caughtUpAndLive } from "../../server/node/replica-calls.js";
 import { type Count, type DrawRights, type StockPort, undecided } from "../api/inventory/backend.js";
 import { STALE_COUNT } from "../domain/inventory/change.js";
 import { levelOf, type StockCommand } from "../domain/inventory/command.js";

@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import type { Clock } from "../../lib/clock.js";
 import { OperatingFailure } from "../../lib/errors.js";
-import { isLive, requireLevel } from "../../node/replica-calls.js";
+import { isLive, requireLevel } from "../../server/node/replica-calls.js";
 import type { SaleAuthor, StorePort, StoreStatus, StoreUpdate } from "../api/store/backend.js";
 import type { StockCommand } from "../domain/inventory/command.js";
 import {

@@ -1,19 +1,26 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode } from "../../api-calls/exit-code.js";
-import { BackupTarget } from "../../cli/base/backup-target.js";
-import type { ConnectionOptions } from "../../cli/base/connection.js";
-import { defineCommand, type OptionsOf } from "../../cli/base/define-command.js";
-import { asCommandFailure } from "../../cli/base/file-errors.js";
-import { counter } from "../../cli/base/option-values.js";
-import { requireConsent } from "../../cli/base/prompt.js";
-import { checkFirst, LISTING, LOCAL_WRITE } from "../../cli/effects.js";
-import { CONNECTED_CODES, FILE_EXISTS, NO_SHOP, PARTLY_DONE, READ_CODES, WRITE_CODES } from "../../cli/exit-codes.js";
-import { warn, withFileName } from "../../cli/import/list-options.js";
-import { addOutputOption, writeLine, writeListing } from "../../cli/output/output.js";
-import type { Column } from "../../cli/output/tables.js";
 import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
-import { readListFile } from "../../lists/spreadsheet/read-file.js";
+import { CommandFailure } from "../../tools/api-calls/errors.js";
+import { exitCode } from "../../tools/api-calls/exit-code.js";
+import { BackupTarget } from "../../tools/cli/base/backup-target.js";
+import type { ConnectionOptions } from "../../tools/cli/base/connection.js";
+import { defineCommand, type OptionsOf } from "../../tools/cli/base/define-command.js";
+import { asCommandFailure } from "../../tools/cli/base/file-errors.js";
+import { counter } from "../../tools/cli/base/option-values.js";
+import { requireConsent } from "../../tools/cli/base/prompt.js";
+import { checkFirst, LISTING, LOCAL_WRITE } from "../../tools/cli/effects.js";
+import {
+  CONNECTED_CODES,
+  FILE_EXISTS,
+  NO_SHOP,
+  PARTLY_DONE,
+  READ_CODES,
+  WRITE_CODES,
+} from "../../tools/cli/exit-codes.js";
+import { warn, withFileName } from "../../tools/cli/import/list-options.js";
+import { addOutputOption, writeLine, writeListing } from "../../tools/cli/output/output.js";
+import type { Column } from "../../tools/cli/output/tables.js";
+import { readListFile } from "../../tools/lists/spreadsheet/read-file.js";
 import { changeOf, PRODUCT_FIELDS, type ProductResponse } from "../domain/inventory/product-fields.js";
 import { badRowsError, countBadRows, groupFaults, type RowFault } from "../lists/bad-rows.js";
 import { DECIMAL_MARKS, type DecimalMark } from "../lists/decimal-mark.js";

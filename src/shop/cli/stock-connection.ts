@@ -1,8 +1,11 @@
 import { type Command, Option } from "@commander-js/extra-typings";
-import { DEMO_KEY } from "../../api/auth/keyless.js";
-import { CommandFailure } from "../../api-calls/errors.js";
-import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
-import { readToday } from "../../api-calls/today.js";
+import { FolioError } from "../../client/error.js";
+import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
+import { originOf, RestError, sendJson } from "../../client/rest/core.js";
+import { DEMO_KEY } from "../../server/api/auth/keyless.js";
+import { CommandFailure } from "../../tools/api-calls/errors.js";
+import { exitCode, exitCodeOf } from "../../tools/api-calls/exit-code.js";
+import { readToday } from "../../tools/api-calls/today.js";
 import {
   addKeyOption,
   addServerOptions,
@@ -10,12 +13,9 @@ import {
   type ConnectionOptions,
   connectRest,
   credentialHeaders,
-} from "../../cli/base/connection.js";
-import { localZone } from "../../cli/base/dates.js";
-import { type OptionsOf, optionGroup } from "../../cli/base/define-command.js";
-import { FolioError } from "../../client/error.js";
-import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
-import { originOf, RestError, sendJson } from "../../client/rest/core.js";
+} from "../../tools/cli/base/connection.js";
+import { localZone } from "../../tools/cli/base/dates.js";
+import { type OptionsOf, optionGroup } from "../../tools/cli/base/define-command.js";
 
 const SERVER = "FOLIO_STOCK_SERVER";
 const DEFAULT_SERVER = "http://127.0.0.1:8081";

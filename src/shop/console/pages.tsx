@@ -1,9 +1,9 @@
-import type { Access } from "../../console/access.js";
-import { LoadState } from "../../console/components/feedback.js";
-import { loadBundle } from "../../console/load-bundle.js";
-import type { Page } from "../../console/page.js";
-import type { Address } from "../../console/router.js";
-import { useLoaded } from "../../console/state.js";
+import type { Access } from "../../tools/console/access.js";
+import { LoadState } from "../../tools/console/components/feedback.js";
+import { loadBundle } from "../../tools/console/load-bundle.js";
+import type { Page } from "../../tools/console/page.js";
+import type { Address } from "../../tools/console/router.js";
+import { useLoaded } from "../../tools/console/state.js";
 import { OrderLinks } from "./parts/order-links.js";
 import "./orders.css";
 

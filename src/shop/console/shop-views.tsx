@@ -1,4 +1,4 @@
-import type { Address } from "../../console/router.js";
+import type { Address } from "../../tools/console/router.js";
 import { CartPage } from "./pages/cart.js";
 import { OrderPage } from "./pages/order.js";
 import { OrdersPage } from "./pages/orders.js";

@@ -1,5 +1,5 @@
-import type { Connection } from "../../console/api/connection.js";
-import { useLoaded, useShared } from "../../console/state.js";
+import type { Connection } from "../../tools/console/api/connection.js";
+import { useLoaded, useShared } from "../../tools/console/state.js";
 import type { ProductResponse } from "../domain/inventory/product-fields.js";
 import { decimalsOf } from "../domain/orders/money.js";
 

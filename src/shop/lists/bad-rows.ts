@@ -1,7 +1,7 @@
 // Reports the rows of a product list that can't be imported.
 
-import { ListError } from "../../lists/spreadsheet/errors.js";
-import type { Line } from "../../lists/spreadsheet/rows.js";
+import { ListError } from "../../tools/lists/spreadsheet/errors.js";
+import type { Line } from "../../tools/lists/spreadsheet/rows.js";
 import { columnOption } from "./product-columns.js";
 
 /** One thing that is wrong with a row. A row can have several. */

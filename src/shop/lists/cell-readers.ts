@@ -1,5 +1,5 @@
 import { unescapeFormulas } from "../../lib/csv-writer.js";
-import { numberRepairer } from "../../lists/number-lists/number-text.js";
+import { numberRepairer } from "../../tools/lists/number-lists/number-text.js";
 import { EXPECTED, TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import {
   AMBIGUOUS,

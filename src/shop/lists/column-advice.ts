@@ -1,9 +1,9 @@
 // Says which ignored columns could hold a field that a product list seems to lack. It never chooses one.
 
 import { shellWord } from "../../lib/shell-word.js";
-import { plainName } from "../../lists/number-lists/column-names.js";
-import { firstExamples } from "../../lists/number-lists/question.js";
-import { type Row, textsIn } from "../../lists/spreadsheet/rows.js";
+import { plainName } from "../../tools/lists/number-lists/column-names.js";
+import { firstExamples } from "../../tools/lists/number-lists/question.js";
+import { type Row, textsIn } from "../../tools/lists/spreadsheet/rows.js";
 import { PRODUCT_FIELDS } from "../domain/inventory/product-fields.js";
 import { type NumberStyle, readerOf } from "./cell-readers.js";
 import {

@@ -1,6 +1,6 @@
 // Decides whether a quantity such as 24.000 has decimals or a thousands separator.
 
-import { numberRepairer } from "../../lists/number-lists/number-text.js";
+import { numberRepairer } from "../../tools/lists/number-lists/number-text.js";
 
 export const DECIMAL_MARKS = { point: ".", comma: "," } as const;
 export type DecimalMark = keyof typeof DECIMAL_MARKS;

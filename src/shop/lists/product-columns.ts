@@ -1,9 +1,9 @@
 // Finds a product list's header, and decides which column holds which field.
 
-import { plainName } from "../../lists/number-lists/column-names.js";
-import { findColumn } from "../../lists/number-lists/table.js";
-import { ListError } from "../../lists/spreadsheet/errors.js";
-import type { Row, Sheet } from "../../lists/spreadsheet/rows.js";
+import { plainName } from "../../tools/lists/number-lists/column-names.js";
+import { findColumn } from "../../tools/lists/number-lists/table.js";
+import { ListError } from "../../tools/lists/spreadsheet/errors.js";
+import type { Row, Sheet } from "../../tools/lists/spreadsheet/rows.js";
 import { PRODUCT_FIELDS, type ProductField, type ProductResponse } from "../domain/inventory/product-fields.js";
 
 export type FieldName = Exclude<keyof ProductResponse, "updated_at">;

@@ -1,7 +1,7 @@
 // Previews and imports a product list, for the command line and the console.
 
-import { ListError } from "../../lists/spreadsheet/errors.js";
-import { abridge } from "../../lists/spreadsheet/rows.js";
+import { ListError } from "../../tools/lists/spreadsheet/errors.js";
+import { abridge } from "../../tools/lists/spreadsheet/rows.js";
 import { PRODUCT_FIELDS, type ProductResponse, sharesOnTop } from "../domain/inventory/product-fields.js";
 import type { RowFault } from "./bad-rows.js";
 import { type ColumnOptions, columnOption, type FieldName, fieldWord } from "./product-columns.js";

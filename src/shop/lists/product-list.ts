@@ -1,9 +1,9 @@
-import { plainName } from "../../lists/number-lists/column-names.js";
-import { CellCheck, describeFlaw, isUnreadable } from "../../lists/spreadsheet/cell-check.js";
-import { encodingHint } from "../../lists/spreadsheet/encoding.js";
-import { ListError, lineInSheet } from "../../lists/spreadsheet/errors.js";
-import { type FileOptions, openSheets } from "../../lists/spreadsheet/open-sheets.js";
-import { abridge, type Line, type Row, type Sheet, textsIn } from "../../lists/spreadsheet/rows.js";
+import { plainName } from "../../tools/lists/number-lists/column-names.js";
+import { CellCheck, describeFlaw, isUnreadable } from "../../tools/lists/spreadsheet/cell-check.js";
+import { encodingHint } from "../../tools/lists/spreadsheet/encoding.js";
+import { ListError, lineInSheet } from "../../tools/lists/spreadsheet/errors.js";
+import { type FileOptions, openSheets } from "../../tools/lists/spreadsheet/open-sheets.js";
+import { abridge, type Line, type Row, type Sheet, textsIn } from "../../tools/lists/spreadsheet/rows.js";
 import { TEXT_LENGTH_MAX } from "../domain/inventory/product-fields.js";
 import { REPEATED_ID, type RowFault } from "./bad-rows.js";
 import { type NumberStyle, type Reader, readerOf } from "./cell-readers.js";

@@ -1,4 +1,4 @@
-import type { Row } from "../../lists/spreadsheet/rows.js";
+import type { Row } from "../../tools/lists/spreadsheet/rows.js";
 import { type FieldName, matches, type ProductColumn } from "./product-columns.js";
 
 /** What Shopify writes as the option of a product that has no variants. */

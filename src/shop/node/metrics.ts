@@ -1,6 +1,6 @@
-import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
-import type { PluginHost } from "../../node/plugins/plugin.js";
 import type { CommandResult } from "../../sequence/public/requests.js";
+import { BufferedCounter } from "../../server/api/observability/buffered-metrics.js";
+import type { PluginHost } from "../../server/node/plugins/plugin.js";
 import type { OnProposed } from "../backend/parts.js";
 import { MOVEMENT_KINDS, type Movement } from "../domain/inventory/history.js";
 import type { InventoryMachine } from "../domain/inventory/machine/inventory-machine.js";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { bytesIn } from "../../lib/disk-space.js";
 import { systemClock } from "../../lib/system-clock.js";
-import type { OpenPlugin, PluginHost, PluginPort } from "../../node/plugins/plugin.js";
+import type { OpenPlugin, PluginHost, PluginPort } from "../../server/node/plugins/plugin.js";
 import { StockAccess } from "../api/inventory/access.js";
 import { buildStockApp } from "../api/inventory/app.js";
 import { KEY_RETENTION_MS } from "../api/inventory/backend.js";

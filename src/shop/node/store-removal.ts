@@ -1,5 +1,5 @@
-import type { PluginHost } from "../../node/plugins/plugin.js";
 import { caughtUp } from "../../raft/host.js";
+import type { PluginHost } from "../../server/node/plugins/plugin.js";
 import type { InventoryQueries } from "../domain/inventory/machine/queries.js";
 
 /** The name that a store's node reports to its peers. Nothing else tells them which member runs which store. */

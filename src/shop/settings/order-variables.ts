@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
-import { ConfigError, isPlaceholder } from "../../config/parsers.js";
-import { described, flag, integer, optionalPort } from "../../config/variable-schemas.js";
+import { ConfigError, isPlaceholder } from "../../server/config/parsers.js";
+import { described, flag, integer, optionalPort } from "../../server/config/variable-schemas.js";
 import type { LoginSettings } from "../api/users/token-issuer.js";
 
 const name = (preset: string) =>

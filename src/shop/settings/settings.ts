@@ -1,5 +1,12 @@
 import { type Static, Type } from "typebox";
-import { described, flag, integer, optionalPort, type PluginSettings, port } from "../../config/variable-schemas.js";
+import {
+  described,
+  flag,
+  integer,
+  optionalPort,
+  type PluginSettings,
+  port,
+} from "../../server/config/variable-schemas.js";
 import { type OrdersConfig, ordersConfig, orderVariables } from "./order-variables.js";
 
 const LIMIT_TYPES = ["ip", "global", "both"] as const;

@@ -1,4 +1,4 @@
-import { isPattern, tenantOf } from "../sequence/public/names.js";
+import { isPattern, tenantOf } from "../../sequence/public/names.js";
 import type { Api } from "./calls.js";
 import { PAGE, pages } from "./pages.js";
 import type { Gap } from "./responses.js";

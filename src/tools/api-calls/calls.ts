@@ -1,5 +1,5 @@
-import type { Repeatability } from "../client/failover.js";
-import { toHttp } from "../client/rest/routes.js";
+import type { Repeatability } from "../../client/failover.js";
+import { toHttp } from "../../client/rest/routes.js";
 import type { Body, EndpointName, Exact, FileName, Request } from "./responses.js";
 
 export interface CallOptions {

@@ -1,4 +1,4 @@
-import { lettersOf, writeLetters } from "../sequence/public/formats.js";
+import { lettersOf, writeLetters } from "../../sequence/public/formats.js";
 import type { Api } from "./calls.js";
 import type { AuditEntry, Definition } from "./responses.js";
 

@@ -1,4 +1,4 @@
-import { isAttemptId } from "../sequence/public/names.js";
+import { isAttemptId } from "../../sequence/public/names.js";
 import type { FoundNumbers } from "./responses.js";
 
 // Helps a person to find the document that has a number. The command line and the console share this.

@@ -1,4 +1,4 @@
-import { propertiesOf } from "../lib/properties.js";
+import { propertiesOf } from "../../lib/properties.js";
 import type { ExitCode } from "./exit-code.js";
 
 /** An expected failure of a command. The message is shown to the user, without a stack trace. */

@@ -1,4 +1,4 @@
-import type { FolioErrorCode } from "../client/error.js";
+import type { FolioErrorCode } from "../../client/error.js";
 
 /** The exit codes that scripts rely on. Each command declares what they mean for it. */
 export const exitCode = {

@@ -1,15 +1,15 @@
-import { toSettingChange } from "../api/schema/setting-names.js";
-import { propertiesOf } from "../lib/properties.js";
+import { propertiesOf } from "../../lib/properties.js";
 import {
   changeDefinition,
   type Definition,
   type DefinitionChange,
   defaultDefinition,
   hasKnownWords,
-} from "../sequence/public/definitions.js";
-import { readNotation, readTemplate } from "../sequence/public/formats.js";
-import { tenantOf } from "../sequence/public/names.js";
-import { isRefused } from "../sequence/public/requests.js";
+} from "../../sequence/public/definitions.js";
+import { readNotation, readTemplate } from "../../sequence/public/formats.js";
+import { tenantOf } from "../../sequence/public/names.js";
+import { isRefused } from "../../sequence/public/requests.js";
+import { toSettingChange } from "../../server/api/schema/setting-names.js";
 import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";

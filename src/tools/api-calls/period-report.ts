@@ -1,5 +1,5 @@
-import type { PeriodReport } from "../api/periods/report-schema.js";
-import { fileStem } from "../sequence/public/names.js";
+import { fileStem } from "../../sequence/public/names.js";
+import type { PeriodReport } from "../../server/api/periods/report-schema.js";
 
 /** Lays out a period's report for a bookkeeper, and assembles the auditor's file. The command line and the console share it. */
 

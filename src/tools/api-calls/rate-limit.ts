@@ -1,4 +1,4 @@
-import { propertiesOf } from "../lib/properties.js";
+import { propertiesOf } from "../../lib/properties.js";
 import type { Api } from "./calls.js";
 import { errorCode } from "./errors.js";
 

@@ -1,4 +1,4 @@
-import { templateOf } from "../sequence/public/formats.js";
+import { templateOf } from "../../sequence/public/formats.js";
 import { parseDefinition } from "./format-history.js";
 import type { Definition } from "./responses.js";
 

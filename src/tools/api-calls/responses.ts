@@ -1,6 +1,6 @@
-import type { Requests, Responses } from "../api/endpoints.js";
-import type { SnakeCase } from "../sequence/public/definitions.js";
-import type { AUDIT_FIELDS, AuditValues } from "../sequence/public/reports.js";
+import type { SnakeCase } from "../../sequence/public/definitions.js";
+import type { AUDIT_FIELDS, AuditValues } from "../../sequence/public/reports.js";
+import type { Requests, Responses } from "../../server/api/endpoints.js";
 
 // The command line and the console get the API's types here, and import nothing else of the server.
 

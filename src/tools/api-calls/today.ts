@@ -1,4 +1,4 @@
-import { isPattern } from "../sequence/public/names.js";
+import { isPattern } from "../../sequence/public/names.js";
 import { orShared } from "./audit-reader.js";
 import type { Api } from "./calls.js";
 import { unless } from "./errors.js";

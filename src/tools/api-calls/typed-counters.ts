@@ -1,6 +1,5 @@
-import { toSettingChange } from "../api/schema/setting-names.js";
-import { type CivilDate, parseCivilDate } from "../sequence/definition/civil-date.js";
-import { type Definition, defaultDefinition, periodOf } from "../sequence/public/definitions.js";
+import { type CivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
+import { type Definition, defaultDefinition, periodOf } from "../../sequence/public/definitions.js";
 import {
   draftDefinition,
   readCounterSettings,
@@ -10,7 +9,8 @@ import {
   type TargetSeries,
   type TypedCounter,
   typedCounters,
-} from "../sequence/public/formats.js";
+} from "../../sequence/public/formats.js";
+import { toSettingChange } from "../../server/api/schema/setting-names.js";
 import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";

@@ -1,5 +1,5 @@
-import { errorText } from "../lib/thrown.js";
-import { isAttemptId } from "../sequence/public/names.js";
+import { errorText } from "../../lib/thrown.js";
+import { isAttemptId } from "../../sequence/public/names.js";
 import type { Api } from "./calls.js";
 import { drawText } from "./draws.js";
 import { collect, items } from "./pages.js";

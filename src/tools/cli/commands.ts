@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
-import { stockCommand } from "../shop/cli/stock-command.js";
+import { stockCommand } from "../../shop/cli/stock-command.js";
 import { auditCommand } from "./audit/audit.js";
 import { closeCommand, reportCommand } from "./audit/close.js";
 import { correctDateCommand } from "./audit/correct-date.js";

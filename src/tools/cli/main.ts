@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
+import { WORKER_MARKER } from "../../server/node/workers/messages.js";
 import { exitCode } from "../api-calls/exit-code.js";
-import { WORKER_MARKER } from "../node/workers/messages.js";
 import { ignoreHangup, ignoreStopSignals } from "./base/signals.js";
 import { guardOutput } from "./output/output-guard.js";
 
-/** package.json is three folders above dist/src/cli, and above dist/bin/folio. */
+/** package.json is three folders above dist/bin/folio, where this file runs. */
 const packagePath = new URL("../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
 

@@ -1,9 +1,9 @@
 import { Command, CommanderError, type CommandUnknownOpts } from "@commander-js/extra-typings";
+import { FolioError } from "../../client/error.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { installRaftWording } from "../../server/recovery/raft-wording.js";
 import { CommandFailure, errorCause } from "../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../api-calls/exit-code.js";
-import { FolioError } from "../client/error.js";
-import { escapeInvisible } from "../lib/escape-invisible.js";
-import { installRaftWording } from "../recovery/raft-wording.js";
 import { outcomesOf } from "./base/define-command.js";
 import { withHint, withoutUnsafeSuggestions } from "./base/unknown-command.js";
 import type { Effect } from "./effects.js";

@@ -1,6 +1,6 @@
-import { mayActAs, type Role } from "../api/auth/roles.js";
+import { ANY, intersect, tenantOf, withTenant } from "../../sequence/public/names.js";
+import { mayActAs, type Role } from "../../server/api/auth/roles.js";
 import type { Cluster } from "../api-calls/responses.js";
-import { ANY, intersect, tenantOf, withTenant } from "../sequence/public/names.js";
 
 /** What the pages show and offer, given the user's key and the chosen tenant. */
 export interface Access {

@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { SHOP_PAGES } from "../../shop/console/pages.js";
 import type { Cluster } from "../api-calls/responses.js";
-import { SHOP_PAGES } from "../shop/console/pages.js";
 import { accessOf } from "./access.js";
 import { CallFailure, type Connection, isAboutAddress } from "./api/connection.js";
 import { ClusterPage, useClusterEvents } from "./cluster/cluster-page.js";

@@ -1,5 +1,5 @@
 import { options } from "preact";
-import { escapeInvisible } from "../lib/escape-invisible.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 
 /**
  * Installs a Preact hook that escapes invisible characters in all rendered text. Otherwise a right-to-left mark in a

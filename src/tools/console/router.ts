@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import { ANY, tenantOf } from "../sequence/public/names.js";
+import { ANY, tenantOf } from "../../sequence/public/names.js";
 import { readAgain } from "./read-again.js";
 
 /** The current route, kept in the URL fragment so that every view can be linked to under any base path. */

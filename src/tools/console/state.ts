@@ -1,8 +1,8 @@
 import { createContext } from "preact";
 import { useCallback, useContext, useEffect, useRef, useState } from "preact/hooks";
+import { asError } from "../../lib/thrown.js";
 import type { Cluster } from "../api-calls/responses.js";
 import { readToday, type Today } from "../api-calls/today.js";
-import { asError } from "../lib/thrown.js";
 import type { Access } from "./access.js";
 import type { Connection, Download } from "./api/connection.js";
 import { type Condition, isOutage } from "./cluster/condition.js";

@@ -1,4 +1,4 @@
-import { SUSPICIOUS_IDS } from "../sequence/public/advice.js";
+import { SUSPICIOUS_IDS } from "../../sequence/public/advice.js";
 import { parseSamples } from "./diagnose.js";
 import type { NodeReport } from "./node-report.js";
 

@@ -1,5 +1,5 @@
+import { isLoopback } from "../../lib/net/loopback.js";
 import type { Cluster, Member } from "../api-calls/responses.js";
-import { isLoopback } from "../lib/net/loopback.js";
 import { accessFindings } from "./access.js";
 import type { Finding } from "./finding.js";
 import { LinkSurvey } from "./links.js";

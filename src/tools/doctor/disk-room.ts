@@ -1,4 +1,4 @@
-import { sizeText } from "../lib/disk-space.js";
+import { sizeText } from "../../lib/disk-space.js";
 import { formatFinding, maxSample } from "./diagnose.js";
 import { describeNode, type FullReport, hasCluster, type NodeReport } from "./node-report.js";
 

@@ -1,4 +1,4 @@
-import { errorText } from "../lib/thrown.js";
+import { errorText } from "../../lib/thrown.js";
 
 export interface Finding {
   /** The subject: "the cluster", a node or a sequence. */

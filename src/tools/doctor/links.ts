@@ -1,5 +1,5 @@
+import { isFarther, Topology } from "../../lib/topology.js";
 import type { Cluster, Member } from "../api-calls/responses.js";
-import { isFarther, Topology } from "../lib/topology.js";
 import { hasTlsProblem } from "./access.js";
 import type { Finding } from "./finding.js";
 import type { NodeReport } from "./node-report.js";

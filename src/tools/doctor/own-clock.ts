@@ -1,4 +1,4 @@
-import { DAY_MS } from "../lib/time.js";
+import { DAY_MS } from "../../lib/time.js";
 import type { Finding } from "./finding.js";
 import type { FullReport } from "./node-report.js";
 

@@ -1,7 +1,7 @@
+import { portalOf } from "../../sequence/public/advice.js";
 import type { Api } from "../api-calls/calls.js";
 import { errorCode, FORBIDDEN } from "../api-calls/errors.js";
 import { items } from "../api-calls/pages.js";
-import { portalOf } from "../sequence/public/advice.js";
 import { unchecked } from "./finding.js";
 
 /** With more, `folio doctor` could run out of time. */

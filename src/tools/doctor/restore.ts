@@ -1,5 +1,5 @@
+import { RESTORE_RULE, RESTORE_STEPS } from "../../lib/restore-rule.js";
 import type { Cluster } from "../api-calls/responses.js";
-import { RESTORE_RULE, RESTORE_STEPS } from "../lib/restore-rule.js";
 import type { Finding } from "./finding.js";
 
 /**

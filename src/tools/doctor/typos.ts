@@ -1,8 +1,8 @@
+import { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typosAmong } from "../../sequence/public/advice.js";
+import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
 import { errorCode } from "../api-calls/errors.js";
 import { items } from "../api-calls/pages.js";
-import { PREFIXES_COMPARED_MAX, type PrefixInUse, type Typo, typosAmong } from "../sequence/public/advice.js";
-import { ANY, tenantOf, withTenant } from "../sequence/public/names.js";
 import { type Finding, unchecked } from "./finding.js";
 
 /**

@@ -1,10 +1,10 @@
+import { shellWord } from "../../lib/shell-word.js";
+import { ANY, withTenant } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../api-calls/errors.js";
 import { readConfig } from "../api-calls/format-history.js";
 import { collect, items, PAGE } from "../api-calls/pages.js";
 import type { AuditEntry } from "../api-calls/responses.js";
-import { shellWord } from "../lib/shell-word.js";
-import { ANY, withTenant } from "../sequence/public/names.js";
 
 /** The kinds of audit records that can give out numbers. "takenOver" is an import. */
 const ISSUING = ["drawn", "takenOver", "reserved", "confirmed"];

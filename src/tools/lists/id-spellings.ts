@@ -1,4 +1,4 @@
-import { isAttemptId, isUuid } from "../sequence/public/names.js";
+import { isAttemptId, isUuid } from "../../sequence/public/names.js";
 import { isRoundingOf } from "./spreadsheet/long-digits.js";
 
 /**

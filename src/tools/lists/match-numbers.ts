@@ -1,13 +1,12 @@
-import type { CounterRange } from "../api-calls/responses.js";
-import { propertiesOf } from "../lib/properties.js";
-import { formatCivilDate, parseCivilDate } from "../sequence/definition/civil-date.js";
+import { propertiesOf } from "../../lib/properties.js";
+import { formatCivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
 import {
   type Definition,
   dayOfPeriod,
   outsideRefusal,
   periodOf,
   type ScopeValues,
-} from "../sequence/public/definitions.js";
+} from "../../sequence/public/definitions.js";
 import {
   dateFits,
   lettersOf,
@@ -19,9 +18,10 @@ import {
   readLetters,
   templateOf,
   wrongCheckTest,
-} from "../sequence/public/formats.js";
-import { localName, withPlainBlanks } from "../sequence/public/names.js";
-import { isRefused } from "../sequence/public/requests.js";
+} from "../../sequence/public/formats.js";
+import { localName, withPlainBlanks } from "../../sequence/public/names.js";
+import { isRefused } from "../../sequence/public/requests.js";
+import type { CounterRange } from "../api-calls/responses.js";
 import { type NumberTest, numberTest } from "./number-lists/cell-text.js";
 import { type ExportedRow, isEnding } from "./number-lists/folio-export.js";
 import type { ListedNumber, NumberList } from "./number-lists/number-list.js";

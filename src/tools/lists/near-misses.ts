@@ -1,11 +1,7 @@
 // A near miss is a row such as n-0004 or N-004 in a list for N-{SEQ:4}. It doesn't fit the format, but probably means
 // N-0004. If it were left out like a credit note, Folio could give that number to a second document.
 
-import { orShared } from "../api-calls/audit-reader.js";
-import type { Api } from "../api-calls/calls.js";
-import { FORBIDDEN, unless } from "../api-calls/errors.js";
-import { items } from "../api-calls/pages.js";
-import { type Definition, givenScope } from "../sequence/public/definitions.js";
+import { type Definition, givenScope } from "../../sequence/public/definitions.js";
 import {
   type LookAlike,
   lookAlikeReader,
@@ -13,7 +9,11 @@ import {
   type NumberPlace,
   numberHead,
   placeReader,
-} from "../sequence/public/formats.js";
+} from "../../sequence/public/formats.js";
+import { orShared } from "../api-calls/audit-reader.js";
+import type { Api } from "../api-calls/calls.js";
+import { FORBIDDEN, unless } from "../api-calls/errors.js";
+import { items } from "../api-calls/pages.js";
 import { createPlacer, hasNumber, isMismatch } from "./match-numbers.js";
 import { dashRepairer } from "./number-lists/look-alikes.js";
 import type { NumberList } from "./number-lists/number-list.js";

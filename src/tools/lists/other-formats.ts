@@ -1,12 +1,12 @@
 // A list may have other documents' numbers too. Those that fit another format are never taken for misspelt ones.
 
+import type { Definition } from "../../sequence/public/definitions.js";
+import { ANY, localName, tenantOf, withTenant } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../api-calls/errors.js";
 import { parseDefinition, readFormats, type SequenceFormats } from "../api-calls/format-history.js";
 import { collect, items } from "../api-calls/pages.js";
 import type { Definition as Config } from "../api-calls/responses.js";
-import type { Definition } from "../sequence/public/definitions.js";
-import { ANY, localName, tenantOf, withTenant } from "../sequence/public/names.js";
 import { DASHES, dashesOf } from "./number-lists/look-alikes.js";
 
 const SEQUENCES_READ_MAX = 10_000;

@@ -1,7 +1,7 @@
+import { type Definition, seriesFields } from "../../sequence/public/definitions.js";
+import { numberRenderer, type PlacedCounter, placeReader, templateOf } from "../../sequence/public/formats.js";
+import { localName, tenantOf } from "../../sequence/public/names.js";
 import type { SequenceFormats } from "../api-calls/format-history.js";
-import { type Definition, seriesFields } from "../sequence/public/definitions.js";
-import { numberRenderer, type PlacedCounter, placeReader, templateOf } from "../sequence/public/formats.js";
-import { localName, tenantOf } from "../sequence/public/names.js";
 import { hasNumber } from "./match-numbers.js";
 import { COLUMN_ROLES, type ColumnRole } from "./number-lists/column-names.js";
 import {

@@ -1,3 +1,5 @@
+import { plainId } from "../../sequence/public/advice.js";
+import { type MisspeltTenant, misspeltTenantMessage, misspeltTenants, tenantOf } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
 import { CommandFailure } from "../api-calls/errors.js";
 import { exitCode } from "../api-calls/exit-code.js";
@@ -5,8 +7,6 @@ import { parseDefinition, readConfig, readFormats } from "../api-calls/format-hi
 import { collect, items } from "../api-calls/pages.js";
 import type { Body } from "../api-calls/responses.js";
 import { readToday } from "../api-calls/today.js";
-import { plainId } from "../sequence/public/advice.js";
-import { type MisspeltTenant, misspeltTenantMessage, misspeltTenants, tenantOf } from "../sequence/public/names.js";
 import { deletedWarning } from "./deleted.js";
 import { readDashTwins } from "./other-formats.js";
 import type { ListedSequence } from "./read-files.js";

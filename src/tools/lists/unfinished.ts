@@ -1,8 +1,8 @@
+import { folioCommand } from "../../lib/shell-word.js";
+import { errorText } from "../../lib/thrown.js";
 import type { Api } from "../api-calls/calls.js";
 import { errorCode, FORBIDDEN } from "../api-calls/errors.js";
 import type { Body, Request } from "../api-calls/responses.js";
-import { folioCommand } from "../lib/shell-word.js";
-import { errorText } from "../lib/thrown.js";
 
 /** Messages about imports that stopped before the end of their list. The command line and the console share them. */
 

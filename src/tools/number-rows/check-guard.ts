@@ -1,6 +1,6 @@
 // Decides whether a table's guard protects the rows that the command numbers.
 
-import { folioCommand, shellWord } from "../lib/shell-word.js";
+import { folioCommand, shellWord } from "../../lib/shell-word.js";
 import { type BaseTable, findBaseTable, type Obstacle } from "./base-table.js";
 import type { Query } from "./database.js";
 import { ROW_TRIGGER } from "./guard-sql.js";

@@ -6,9 +6,9 @@ import { userInfo } from "node:os";
 import { join } from "node:path";
 import type { ConnectionOptions } from "node:tls";
 import type { ClientConfig } from "pg";
+import { errorText } from "../../lib/thrown.js";
 import { CommandFailure } from "../api-calls/errors.js";
 import { exitCode } from "../api-calls/exit-code.js";
-import { errorText } from "../lib/thrown.js";
 
 /** The parameters of DATABASE_URL, and the variable that each falls back to. */
 const VARIABLES = {

@@ -1,8 +1,8 @@
 import pg from "pg";
+import { propertiesOf } from "../../lib/properties.js";
+import { errorText } from "../../lib/thrown.js";
 import { CommandFailure } from "../api-calls/errors.js";
 import { exitCode } from "../api-calls/exit-code.js";
-import { propertiesOf } from "../lib/properties.js";
-import { errorText } from "../lib/thrown.js";
 import { connectWithBinding } from "./channel-binding.js";
 import { type Attempt, type DatabaseSettings, setupFailure } from "./database-settings.js";
 

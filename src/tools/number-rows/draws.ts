@@ -1,8 +1,8 @@
+import type { RestError } from "../../client/rest/core.js";
+import { invariant } from "../../lib/assert.js";
+import { propertiesOf } from "../../lib/properties.js";
 import type { Api } from "../api-calls/calls.js";
 import { errorCode, unless } from "../api-calls/errors.js";
-import type { RestError } from "../client/rest/core.js";
-import { invariant } from "../lib/assert.js";
-import { propertiesOf } from "../lib/properties.js";
 import { checkLatest, type LatestCheck } from "./latest-number.js";
 import type { NumberedRow, Page, WaitingRow } from "./read.js";
 import { isRejection } from "./rejections.js";

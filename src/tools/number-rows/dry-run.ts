@@ -1,7 +1,7 @@
 // Reports what a start would do. It draws nothing, and writes nothing.
 
+import { isPrefix } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
-import { isPrefix } from "../sequence/public/names.js";
 import { checkGuard } from "./check-guard.js";
 import type { Database, Query } from "./database.js";
 import { checkExistence } from "./existence.js";

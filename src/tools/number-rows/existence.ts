@@ -1,8 +1,8 @@
 // Finds out, without a draw, whether a prefix has a sequence to draw from.
 
+import { localName, withTenant } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
 import { errorCause, unless } from "../api-calls/errors.js";
-import { localName, withTenant } from "../sequence/public/names.js";
 import { isRejection } from "./rejections.js";
 
 export interface Existence {

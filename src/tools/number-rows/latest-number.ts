@@ -1,8 +1,8 @@
 // Checks a sequence's latest number in the table against Folio. If they disagree, new numbers could repeat old ones.
 
+import { comparableDocument } from "../../sequence/public/names.js";
 import type { Api } from "../api-calls/calls.js";
 import type { FoundNumbers } from "../api-calls/responses.js";
-import { comparableDocument } from "../sequence/public/names.js";
 import type { NumberedRow } from "./read.js";
 import { isRejection } from "./rejections.js";
 

@@ -1,7 +1,7 @@
 // Reads a table's list of numbers, as `folio import`, `reconcile` and `finish-restore` take it.
 
-import { shellWord } from "../lib/shell-word.js";
-import { ANY } from "../sequence/public/names.js";
+import { shellWord } from "../../lib/shell-word.js";
+import { ANY } from "../../sequence/public/names.js";
 import type { Query } from "./database.js";
 import { setupFailure } from "./database-settings.js";
 import { readGuardsVoidedAt } from "./installed-guard.js";

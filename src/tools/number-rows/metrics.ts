@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { Counter, Gauge, Registry } from "prom-client";
-import { errorText } from "../lib/thrown.js";
+import { errorText } from "../../lib/thrown.js";
 import { setupFailure } from "./database-settings.js";
 import type { Status } from "./numbering.js";
 

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { FolioError } from "../../client/error.js";
+import { errorText } from "../../lib/thrown.js";
 import type { Api } from "../api-calls/calls.js";
 import { CommandFailure } from "../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../api-calls/exit-code.js";
-import { FolioError } from "../client/error.js";
-import { errorText } from "../lib/thrown.js";
 import { checkGuard } from "./check-guard.js";
 import { type Database, outage, type Query } from "./database.js";
 import { setupFailure } from "./database-settings.js";

@@ -1,11 +1,11 @@
 // Finds the table's numbers that Folio has yet to draw, such as those that an import missed. A run would repeat them.
 
+import type { Definition } from "../../sequence/public/definitions.js";
+import { type PlacedCounter, placeReader } from "../../sequence/public/formats.js";
 import type { Api } from "../api-calls/calls.js";
 import { CommandFailure, unless } from "../api-calls/errors.js";
 import { exitCode } from "../api-calls/exit-code.js";
 import { parseDefinition } from "../api-calls/format-history.js";
-import type { Definition } from "../sequence/public/definitions.js";
-import { type PlacedCounter, placeReader } from "../sequence/public/formats.js";
 import type { Database, Query } from "./database.js";
 import { isKnown } from "./latest-number.js";
 import { isRejection } from "./rejections.js";

@@ -1,6 +1,6 @@
 // The queries that read the table's rows.
 
-import { isUuid } from "../sequence/public/names.js";
+import { isUuid } from "../../sequence/public/names.js";
 import type { Query } from "./database.js";
 import type { ScopeRole } from "./layout.js";
 import type { Table } from "./table.js";

@@ -1,5 +1,5 @@
+import { RestError } from "../../client/rest/core.js";
 import { errorCause } from "../api-calls/errors.js";
-import { RestError } from "../client/rest/core.js";
 
 /** With these, Folio rejects what was asked. Other errors, and those of a gateway, are outages. */
 const REJECTION_STATUSES = [400, 403, 404, 409, 413, 422];

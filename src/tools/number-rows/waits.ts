@@ -1,6 +1,6 @@
 // The rows and sequences that are set aside so that they don't hold up the others, and the log that says why.
 
-import { escapeInvisible } from "../lib/escape-invisible.js";
+import { escapeInvisible } from "../../lib/escape-invisible.js";
 import type { Backlog } from "./read.js";
 
 export const MINUTE_MS = 60_000;

@@ -1,4 +1,4 @@
-import { propertiesOf } from "../lib/properties.js";
+import { propertiesOf } from "../../lib/properties.js";
 import {
   CheckpointFault,
   parseCheckpoints,

@@ -1,4 +1,4 @@
-import { isJournalKey, linksOfBlock } from "../raft/offline.js";
+import { isJournalKey, linksOfBlock } from "../../raft/offline.js";
 import { type SignedCheckpoint, signingKeysOf } from "./checkpoint.js";
 
 export interface JournalReport {

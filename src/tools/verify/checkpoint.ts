@@ -1,6 +1,6 @@
 import { createPublicKey, verify } from "node:crypto";
-import { propertiesOf } from "../lib/properties.js";
-import { type Checkpoint, checkpointText, sealText } from "../sequence/public/reports.js";
+import { propertiesOf } from "../../lib/properties.js";
+import { type Checkpoint, checkpointText, sealText } from "../../sequence/public/reports.js";
 
 export interface SignedCheckpoint extends Checkpoint {
   readonly publicKey: string;

@@ -1,5 +1,5 @@
-import { propertiesOf } from "../lib/properties.js";
-import type { NumberRange } from "../sequence/public/requests.js";
+import { propertiesOf } from "../../lib/properties.js";
+import type { NumberRange } from "../../sequence/public/requests.js";
 
 /** One parsed line of an export. */
 export type ExportedRecord = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
-import { EarlierRecords, type Links, nextLink, withoutLinks } from "../sequence/public/proofs.js";
-import type { ExportedRecord } from "../sequence/public/reports.js";
+import { EarlierRecords, type Links, nextLink, withoutLinks } from "../../sequence/public/proofs.js";
+import type { ExportedRecord } from "../../sequence/public/reports.js";
 import { type SignedCheckpoint, signingKeysOf } from "./checkpoint.js";
 import { type Account, CompletenessCheck } from "./completeness.js";
 

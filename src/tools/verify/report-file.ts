@@ -1,7 +1,7 @@
 import { getManyValues, none } from "stream-chain/core";
 import { Assembler } from "stream-json/core/assembler.js";
 import { jsonParser, type Token } from "stream-json/core/parser.js";
-import { propertiesOf } from "../lib/properties.js";
+import { propertiesOf } from "../../lib/properties.js";
 import type { SavedReport } from "./report.js";
 
 export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;

@@ -1,5 +1,5 @@
-import { propertiesOf } from "../lib/properties.js";
-import { differences, FigureCheck, type SavedReport, type ZoneLookup } from "../sequence/public/proofs.js";
+import { propertiesOf } from "../../lib/properties.js";
+import { differences, FigureCheck, type SavedReport, type ZoneLookup } from "../../sequence/public/proofs.js";
 import { hasValidSeal, type SignedCheckpoint } from "./checkpoint.js";
 
 export type { SavedReport, ZoneLookup };

@@ -1,6 +1,6 @@
 import t from "tap";
-import { RecordExports } from "../../../src/api/audit/export-pages.js";
-import { primeStream } from "../../../src/api/rest/primed-stream.js";
+import { RecordExports } from "../../../src/server/api/audit/export-pages.js";
+import { primeStream } from "../../../src/server/api/rest/primed-stream.js";
 import { until } from "../../cluster/harness/wait.js";
 import { batch, configure, NumberingWorld } from "../../sequence/world.js";
 import { garbageCollector } from "../../support/garbage-collector.js";

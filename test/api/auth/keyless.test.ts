@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import t from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { keylessRefusal, LOOPBACK_ONLY } from "../../../src/api/auth/keyless.js";
 import { NO_LIMITS } from "../../../src/sequence/state/api-keys.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { keylessRefusal, LOOPBACK_ONLY } from "../../../src/server/api/auth/keyless.js";
 import { holds } from "../../sequence/holds.js";
 import { call, startTestServer } from "../harness/rest.js";
 

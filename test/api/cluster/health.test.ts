@@ -1,8 +1,8 @@
 import t from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { LOOPBACK_ONLY } from "../../../src/api/auth/keyless.js";
-import { ClusterCallers } from "../../../src/api/rest/hooks/cluster-auth.js";
-import { createMetrics } from "../../../src/node/telemetry/metrics/registry.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { LOOPBACK_ONLY } from "../../../src/server/api/auth/keyless.js";
+import { ClusterCallers } from "../../../src/server/api/rest/hooks/cluster-auth.js";
+import { createMetrics } from "../../../src/server/node/telemetry/metrics/registry.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { call, startTestServer } from "../harness/rest.js";
 

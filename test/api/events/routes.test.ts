@@ -1,7 +1,7 @@
 import type { AddressInfo } from "node:net";
 import t, { type Test } from "tap";
-import { EventTickets } from "../../../src/api/auth/event-tickets.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
+import { EventTickets } from "../../../src/server/api/auth/event-tickets.js";
 import { until } from "../../cluster/harness/wait.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";

@@ -1,8 +1,6 @@
 import { connect } from "node:http2";
 import { status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import type { ProposeOptions } from "../../../src/api/backend.js";
 import { type EventsOptions, FolioClient, type FolioEvent } from "../../../src/client/index.js";
 import {
   ExportRecordsRequest,
@@ -10,6 +8,8 @@ import {
   WatchRequest,
 } from "../../../src/generated/sequentialid/sequential_id.js";
 import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import type { ProposeOptions } from "../../../src/server/api/backend.js";
 import { until } from "../../cluster/harness/wait.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";

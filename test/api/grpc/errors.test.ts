@@ -1,7 +1,5 @@
 import { Metadata, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import {
   GetNextRequest,
   GetStatusRequest,
@@ -10,6 +8,8 @@ import {
 import { InvariantViolation } from "../../../src/lib/assert.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { RefusalCode } from "../../../src/sequence/result.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { RateLimiter } from "../../../src/server/api/auth/rate-limit.js";
 import { type Callback, detailsOf, errorOf, responseOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 

@@ -1,7 +1,7 @@
 import type { Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
-import { isLive, requireLevel } from "../../../src/node/replica-calls.js";
 import { levelOf } from "../../../src/sequence/command.js";
+import type { Backend } from "../../../src/server/api/backend.js";
+import { isLive, requireLevel } from "../../../src/server/node/replica-calls.js";
 import { firstLevelOf } from "../../sequence/model/first-level.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { ScriptedBackend } from "./rest.js";

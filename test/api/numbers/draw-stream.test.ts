@@ -1,8 +1,6 @@
 import { once } from "node:events";
 import { type ClientDuplexStream, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import t from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { RateLimiter } from "../../../src/api/auth/rate-limit.js";
 import {
   type StreamedAnswer,
   StreamNextRequest,
@@ -11,6 +9,8 @@ import {
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { Command } from "../../../src/sequence/command.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { RateLimiter } from "../../../src/server/api/auth/rate-limit.js";
 import { until as untilPolled } from "../../cluster/harness/wait.js";
 import { detailsOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";

@@ -1,9 +1,9 @@
 import t from "tap";
-import { hasPlaceholder, placeholderRefusal } from "../../../src/api/numbers/placeholders.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
-import { TestFolio } from "../../../src/node/embedded/testing.js";
 import type { Draw, Reserve } from "../../../src/sequence/command.js";
 import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
+import { hasPlaceholder, placeholderRefusal } from "../../../src/server/api/numbers/placeholders.js";
+import { TestFolio } from "../../../src/server/node/embedded/testing.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";

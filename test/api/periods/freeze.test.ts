@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
+import type { PeriodReport } from "../../../src/server/api/periods/report-schema.js";
 import { folio } from "../../cli/harness/command-line.js";
 import {
   batch,

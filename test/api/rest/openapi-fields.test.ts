@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import t from "tap";
-import type { RestApp } from "../../../src/api/rest/types.js";
+import type { RestApp } from "../../../src/server/api/rest/types.js";
 import { shopRoutes } from "../../../src/shop/api/rest-scope.js";
 import { stockOf } from "../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../shop/api/orders/services.js";

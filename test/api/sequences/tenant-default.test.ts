@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
-import { readInitialSequences } from "../../../src/node/bootstrap/initial-sequences.js";
-import { TestFolio } from "../../../src/node/embedded/testing.js";
+import type { Backend } from "../../../src/server/api/backend.js";
+import { readInitialSequences } from "../../../src/server/node/bootstrap/initial-sequences.js";
+import { TestFolio } from "../../../src/server/node/embedded/testing.js";
 import { fileKeeper } from "../../cli/harness/sequences-file.js";
 import { NumberingWorld } from "../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";

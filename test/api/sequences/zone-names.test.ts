@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { expandZone } from "../../../src/api/sequences/zone-transitions.js";
+import { expandZone } from "../../../src/server/api/sequences/zone-transitions.js";
 import { person } from "../../cli/harness/terminal-user.js";
 
 t.test("a new time zone must be UTC or have a slash in its name", async (t) => {

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import type { CommandUnknownOpts as Command } from "@commander-js/extra-typings";
-import { folioProgram } from "../../../src/cli/commands.js";
+import { folioProgram } from "../../../src/tools/cli/commands.js";
 import { commandsBelow, fullName } from "./command-tree.js";
 
 // One use of each command, for test/long/cli/every-command.test.ts.

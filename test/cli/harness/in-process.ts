@@ -2,16 +2,16 @@ import { ok } from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
-import { outcomesOf } from "../../../src/cli/base/define-command.js";
-import { folioProgram, runFolio } from "../../../src/cli/commands.js";
-import { GENERAL_CODES } from "../../../src/cli/exit-codes.js";
+import { outcomesOf } from "../../../src/tools/cli/base/define-command.js";
+import { folioProgram, runFolio } from "../../../src/tools/cli/commands.js";
+import { GENERAL_CODES } from "../../../src/tools/cli/exit-codes.js";
 import { within } from "../../cluster/harness/wait.js";
 import { commandsBelow, fullName } from "./command-tree.js";
 
 export interface Outcome {
   /**
    * The exit code: 2 = invalid input or not confirmed, 3 = not found, 4 = a conflict or a failed check, 5 = access
-   * denied, 6 = not executed, 7 = outcome unknown. src/cli/exit-codes.ts has the details.
+   * denied, 6 = not executed, 7 = outcome unknown. src/tools/cli/exit-codes.ts has the details.
    */
   readonly code: number;
   readonly stdout: string;

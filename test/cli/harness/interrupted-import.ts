@@ -1,6 +1,6 @@
 import type { Test } from "tap";
-import { Problem } from "../../../src/api/schema/problem.js";
 import type { Command } from "../../../src/sequence/command.js";
+import { Problem } from "../../../src/server/api/schema/problem.js";
 import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { Random } from "../../simulation/engine/random.js";
 import { WRITE } from "./import-fixture.js";

@@ -1,8 +1,8 @@
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import t, { type Test } from "tap";
-import { findDataDir, requireFixedDataDir } from "../../../src/cli/serve/data-dir.js";
-import { loadConfig } from "../../../src/config/config.js";
+import { loadConfig } from "../../../src/server/config/config.js";
+import { findDataDir, requireFixedDataDir } from "../../../src/tools/cli/serve/data-dir.js";
 import { withoutOddFileNames } from "../../support/probes.js";
 
 const skip = withoutOddFileNames;

@@ -2,7 +2,7 @@ import { FolioError } from "../../../src/client/error.js";
 import type { TransactionCalls } from "../../../src/client/transactions/calls.js";
 import type { NumberProblem } from "../../../src/client/transactions/changes.js";
 import { FolioTransactions } from "../../../src/client/transactions/folio-transactions.js";
-import { TestFolio } from "../../../src/node/embedded/testing.js";
+import { TestFolio } from "../../../src/server/node/embedded/testing.js";
 
 /** A cutoff so far ahead that even numbers drawn just now count as old. */
 export const ANY_TIME = { drawnBefore: "2999-01-01T00:00:00Z" };

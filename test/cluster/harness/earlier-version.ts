@@ -85,6 +85,8 @@ export function programOfVersion(commit: string): string {
 export function bundleSources(folder: string): string {
   // The node reads the console's files at startup. Their content doesn't matter here.
   cpSync(join(ROOT, "dist/bin/console"), join(ROOT, folder, "dist/bin/console"), { recursive: true });
-  inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/src/cli/main.ts`, `${folder}/${BUNDLE}`]);
+  // Up to 0.24.0, the command line wasn't in src/tools.
+  const cli = existsSync(join(ROOT, folder, "src/tools")) ? "src/tools/cli" : "src/cli";
+  inRoot(process.execPath, ["scripts/bundle.mjs", `${folder}/${cli}/main.ts`, `${folder}/${BUNDLE}`]);
   return join(ROOT, folder, BUNDLE, "main.js");
 }

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import { reservePorts } from "../../../cluster/free-ports.js";
-import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { trustedFetch } from "../../../src/client/rest/fetch.js";
+import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { until, within } from "./wait.js";
 
 export const cliEntry = fileURLToPath(import.meta.resolve("#folio"));

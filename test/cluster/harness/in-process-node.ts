@@ -1,12 +1,12 @@
 // biome-ignore lint/style/noRestrictedImports: a node runs until it is stopped, however long that takes
 import { once } from "node:events";
 import { appendFileSync } from "node:fs";
-import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../src/cli/launcher/node-process.js";
-import { nodeEnvironment } from "../../../src/config/config.js";
-import { claimNodeIdentity } from "../../../src/node/join/membership.js";
-import { startNode } from "../../../src/node/node.js";
-import { createLogger } from "../../../src/node/telemetry/logger.js";
 import { Interrupted } from "../../../src/raft/host/join.js";
+import { nodeEnvironment } from "../../../src/server/config/config.js";
+import { claimNodeIdentity } from "../../../src/server/node/join/membership.js";
+import { startNode } from "../../../src/server/node/node.js";
+import { createLogger } from "../../../src/server/node/telemetry/logger.js";
+import type { NodeExit, NodeProcessOptions, NodeRun } from "../../../src/tools/cli/launcher/node-process.js";
 import { nodeConfig } from "../../support/node-config.js";
 
 /** The shutdown grace period of `folio node`. */

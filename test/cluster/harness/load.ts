@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { httpCall } from "../../../bench/chaos/http-call.js";
 import type { DrawAttempt } from "../../../bench/history/history.js";
 import { judge } from "../../../bench/history/judge.js";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { within } from "./wait.js";
 
 /** Longer than a node's deadline. */

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { exitOf } from "./wait.js";

@@ -1,5 +1,5 @@
 import { equal } from "node:assert/strict";
-import { DrawPause } from "../../../src/node/draw-pause.js";
+import { DrawPause } from "../../../src/server/node/draw-pause.js";
 import { ADMIN_KEY } from "./real-cluster.js";
 import { fetch } from "./wait.js";
 

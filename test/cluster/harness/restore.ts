@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { NodeLayout } from "../../../src/cli/launcher/launcher.js";
+import type { NodeLayout } from "../../../src/tools/cli/launcher/launcher.js";
 import { HOST } from "./real-cluster.js";
 import { WAIT_MS } from "./wait.js";
 

@@ -2,7 +2,7 @@
 import { type EventEmitter, once as onceUnlimited } from "node:events";
 import { sep } from "node:path";
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
-import type { NodeExit, NodeRun } from "../../../src/cli/launcher/node-process.js";
+import type { NodeExit, NodeRun } from "../../../src/tools/cli/launcher/node-process.js";
 
 /** Long enough for a busy machine, and well below the runner's limit for a whole file. */
 export const WAIT_MS = 180_000;

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { localPorts, whyPortIsTaken } from "../../../src/cli/launcher/ports.js";
+import { localPorts, whyPortIsTaken } from "../../../src/tools/cli/launcher/ports.js";
 import { WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 import { appendLog } from "../../runner/node-logs.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
 import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
 import { makesPrintedCalls } from "../../legacy/printed-calls.js";

@@ -1,8 +1,8 @@
 import { appendFileSync, chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { localPorts } from "../../../src/cli/launcher/ports.js";
 import { trustedFetch } from "../../../src/client/rest/fetch.js";
+import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { fetch, WAIT_MS } from "../../cluster/harness/wait.js";
 import { Applications } from "../../long/cluster/disaster/applications.js";
 import { postgres } from "../../support/postgres.js";

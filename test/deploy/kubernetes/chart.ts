@@ -2,7 +2,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { numberRowsCommand } from "../../../src/cli/number-rows/command.js";
+import { numberRowsCommand } from "../../../src/tools/cli/number-rows/command.js";
 import { once, until, WAIT_MS } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";

@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import type { Cluster } from "../../../src/api-calls/responses.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { until } from "../../cluster/harness/wait.js";
 import type { Machine } from "./machine.js";
 import { block, type Site, SLOWLY } from "./site.js";

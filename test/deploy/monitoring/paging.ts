@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { stringify } from "yaml";
-import { parseSamples } from "../../../src/doctor/diagnose.js";
+import { parseSamples } from "../../../src/tools/doctor/diagnose.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { MONITORING, promtool } from "./prometheus.js";

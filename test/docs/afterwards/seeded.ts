@@ -5,7 +5,7 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import type { NodeControl } from "../../../bench/chaos/systems/preload.js";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { agreedLeader, DEFAULT_CREATION, realCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";

@@ -1,9 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { unzipSync, zipSync } from "fflate";
 import t from "tap";
-import { groupBySeries } from "../../../src/lists/importing/group-by-series.js";
-import type { ListOptions } from "../../../src/lists/number-lists/number-list.js";
 import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { groupBySeries } from "../../../src/tools/lists/importing/group-by-series.js";
+import type { ListOptions } from "../../../src/tools/lists/number-lists/number-list.js";
 import { stopClock } from "../../support/clock.js";
 import { DN, errorMessage, INV, placed, summary } from "./placed.js";
 import { workbook } from "./workbook.js";

@@ -2,8 +2,8 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
-import { Spool } from "../../../src/lists/restoring/spool.js";
-import { streamRows } from "../../../src/lists/spreadsheet/stream-file.js";
+import { Spool } from "../../../src/tools/lists/restoring/spool.js";
+import { streamRows } from "../../../src/tools/lists/spreadsheet/stream-file.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 
 const ENCODINGS = {

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
-import { EventFeed } from "../../../src/api/events/feed.js";
 import { WatchRequest } from "../../../src/generated/sequentialid/sequential_id.js";
+import type { Backend } from "../../../src/server/api/backend.js";
+import { EventFeed } from "../../../src/server/api/events/feed.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
 import { call, startTestServer } from "../../api/harness/rest.js";

@@ -1,11 +1,11 @@
 import t from "tap";
-import type { Backend } from "../../../src/api/backend.js";
-import type { PeriodReport } from "../../../src/api/periods/report-schema.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { isJournalKey } from "../../../src/raft/state-machine/journal.js";
 import type { Days } from "../../../src/sequence/definition/closed-periods.js";
 import type { Found } from "../../../src/sequence/query.js";
 import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
+import type { Backend } from "../../../src/server/api/backend.js";
+import type { PeriodReport } from "../../../src/server/api/periods/report-schema.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
 import {

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { Backend } from "../../../src/server/api/backend.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";

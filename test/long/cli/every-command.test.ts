@@ -1,7 +1,7 @@
 import { existsSync, rmSync } from "node:fs";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { outcomesOf } from "../../../src/cli/base/define-command.js";
+import { outcomesOf } from "../../../src/tools/cli/base/define-command.js";
 import { folio, restNode } from "../../cli/harness/command-line.js";
 import { allCommands, FILES, hasOption, STEPS } from "../../cli/harness/command-steps.js";
 import { gateway, signOnPage } from "../../cli/harness/gateway.js";

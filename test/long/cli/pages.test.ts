@@ -1,7 +1,7 @@
 import t from "tap";
-import { connect } from "../../../src/cli/base/connection.js";
-import { continuationAdvice } from "../../../src/lists/deleted.js";
-import { readDocumentUse } from "../../../src/lists/reconciling/issued-numbers.js";
+import { connect } from "../../../src/tools/cli/base/connection.js";
+import { continuationAdvice } from "../../../src/tools/lists/deleted.js";
+import { readDocumentUse } from "../../../src/tools/lists/reconciling/issued-numbers.js";
 import { person } from "../../cli/harness/terminal-user.js";
 import { NOBODY, type NumberingWorld, reset, voided } from "../../sequence/world.js";
 

@@ -9,7 +9,7 @@ import { temporaryFolder } from "../../support/temporary-folder.js";
 const FOLIO = fileURLToPath(import.meta.resolve("#folio"));
 const DIST = new URL("../../../", import.meta.url);
 const BUNDLE = new URL("bin/folio/", DIST);
-const SERVER = "src/node/node.ts";
+const SERVER = "src/server/node/node.ts";
 
 /** The source files in a built file. The bundler names each in a comment. */
 function sourcesIn(file: URL | string): readonly string[] {
@@ -32,17 +32,17 @@ async function sourcesLoadedBy(scratch: string, args: readonly string[]): Promis
 
 t.test("folio --version loads no command and no library", async (t) => {
   t.strictSame(await sourcesLoadedBy(t.testdir(), [FOLIO, "--version"]), [
-    "src/api-calls/exit-code.ts",
-    "src/cli/base/signals.ts",
-    "src/cli/main.ts",
-    "src/cli/output/output-guard.ts",
-    "src/node/workers/messages.ts",
+    "src/tools/api-calls/exit-code.ts",
+    "src/tools/cli/base/signals.ts",
+    "src/tools/cli/main.ts",
+    "src/tools/cli/output/output-guard.ts",
+    "src/server/node/workers/messages.ts",
   ]);
 });
 
 t.test("folio --help loads the commands that call a cluster, but no server, LevelDB or gRPC", async (t) => {
   const loaded = await sourcesLoadedBy(t.testdir(), [FOLIO, "--help"]);
-  t.ok(loaded.includes("src/cli/numbers/draw.ts"));
+  t.ok(loaded.includes("src/tools/cli/numbers/draw.ts"));
   const heavy =
     /^src\/raft\/(?:host\/|replica\/replica\.ts|transport\/grpc\/)|^node_modules\/(?:fastify|classic-level|@grpc)\//;
   t.strictSame(
@@ -67,7 +67,7 @@ t.test("an embedded node doesn't use the code cache, or load pg", async (t) => {
     await (await startNode({ dataDir: process.argv[1] })).close();`;
   const loaded = await sourcesLoadedBy(scratch, ["--input-type=module", "-e", program, join(scratch, "data")]);
   t.ok(loaded.includes(SERVER));
-  t.notOk(loaded.includes("src/cli/serve/code-cache.ts"));
+  t.notOk(loaded.includes("src/tools/cli/serve/code-cache.ts"));
   t.notOk(loaded.some(isPg));
 });
 

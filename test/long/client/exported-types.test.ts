@@ -12,8 +12,8 @@ const MAIN = "client/index";
 const ENTRIES: Readonly<Record<string, readonly string[]>> = {
   [MAIN]: [],
   "client/fetch": [],
-  "node/embedded/start-node": [MAIN],
-  "node/embedded/testing": [MAIN],
+  "server/node/embedded/start-node": [MAIN],
+  "server/node/embedded/testing": [MAIN],
 };
 
 const PACKAGE = join(root, "dist/package").replaceAll("\\", "/");

@@ -1,7 +1,7 @@
 import { connect, constants } from "node:http2";
 import { connect as connectSocket } from "node:net";
 import t from "tap";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { faultsOf, startLoad } from "../../cluster/harness/load.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster, statusOf } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, fetch, until } from "../../cluster/harness/wait.js";

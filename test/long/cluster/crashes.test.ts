@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { foreignEnvironment } from "../../../src/cli/launcher/node-process.js";
+import { foreignEnvironment } from "../../../src/tools/cli/launcher/node-process.js";
 import { createDataDir, soloNode } from "../../cli/harness/single-node.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";

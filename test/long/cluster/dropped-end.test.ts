@@ -1,8 +1,8 @@
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { FLAG_FILE } from "../../../src/raft/storage/leveldb/flag.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { type Damage, damageLog } from "../../cluster/harness/corrupt-log.js";
 import { next } from "../../cluster/harness/folio-cluster.js";

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
-import type { NodePorts } from "../../../src/cli/launcher/ports.js";
-import { isVoter, poll, serves } from "../../../src/cli/launcher/readiness.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
+import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
+import type { NodePorts } from "../../../src/tools/cli/launcher/ports.js";
+import { isVoter, poll, serves } from "../../../src/tools/cli/launcher/readiness.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { type ClientReadableStream, credentials, Metadata, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
 import { FolioRestClient } from "../../../src/client/rest/client.js";
 import {
   AuditRequest,
@@ -13,6 +12,7 @@ import {
   SequentialIDServiceClient,
   WatchRequest,
 } from "../../../src/generated/sequentialid/sequential_id.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, HOST, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, once, until, WAIT_MS, within } from "../../cluster/harness/wait.js";

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import type { Members } from "../../../src/cli/launcher/control.js";
-import type { LocalCluster, LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
-import { whyNoQuorum } from "../../../src/cli/launcher/readiness.js";
+import type { Members } from "../../../src/tools/cli/launcher/control.js";
+import type { LocalCluster, LocalClusterOptions } from "../../../src/tools/cli/launcher/launcher.js";
+import { whyNoQuorum } from "../../../src/tools/cli/launcher/readiness.js";
 import { next } from "../../cluster/harness/folio-cluster.js";
 import { TestCluster } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";

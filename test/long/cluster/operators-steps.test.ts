@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import type { NodePorts } from "../../../src/cli/launcher/ports.js";
+import type { NodePorts } from "../../../src/tools/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { endPause } from "../../cluster/harness/pause.js";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
-import { serves } from "../../../src/cli/launcher/readiness.js";
+import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
+import { serves } from "../../../src/tools/cli/launcher/readiness.js";
 import { host } from "../../cluster/harness/folio-cluster.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";

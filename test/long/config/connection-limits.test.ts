@@ -1,5 +1,5 @@
 import t from "tap";
-import { connectionsMaxFor, parseDescriptorLimit } from "../../../src/config/connection-limits.js";
+import { connectionsMaxFor, parseDescriptorLimit } from "../../../src/server/config/connection-limits.js";
 import { limitedNode, NEEDS_LINUX } from "../../config/limited-node.js";
 
 function limits(soft: string): string {

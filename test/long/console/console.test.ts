@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { Page, Request, Response } from "playwright-core";
 import t, { type Test } from "tap";
-import type { Cluster } from "../../../src/api-calls/responses.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { ADMIN_KEY, agreedLeader, getJson, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";

@@ -1,6 +1,6 @@
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { startNode } from "../../../src/node/embedded/start-node.js";
+import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";

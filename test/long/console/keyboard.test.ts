@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { startNode } from "../../../src/node/embedded/start-node.js";
+import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { close, open, press, pressEnter, reach, requireAccessible, write } from "../../console/keyboard.js";

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Cluster } from "../../../src/api-calls/responses.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { startNode } from "../../../src/node/embedded/start-node.js";
+import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { pressEnter, requireAccessible } from "../../console/keyboard.js";

@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { stringify } from "yaml";
-import { registerCertificateGauge } from "../../../src/node/telemetry/metrics/scraped.js";
+import { registerCertificateGauge } from "../../../src/server/node/telemetry/metrics/scraped.js";
 import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
 import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster, WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";

@@ -3,7 +3,7 @@ import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import type { Finding } from "../../../src/doctor/diagnose.js";
+import type { Finding } from "../../../src/tools/doctor/diagnose.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { commandEnvironment } from "../../cli/harness/in-process.js";
 import { deployment } from "../../cluster/harness/deployment.js";

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import pg from "pg";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import type { Backend } from "../../../src/api/backend.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { EventRecord } from "../../../src/sequence/query-types/audit.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import type { Backend } from "../../../src/server/api/backend.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/grpc.js";
 import { until } from "../../cluster/harness/wait.js";

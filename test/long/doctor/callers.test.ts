@@ -3,7 +3,7 @@ import { json } from "node:stream/consumers";
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
-import { watchDocumentIds } from "../../../src/node/tasks/document-ids.js";
+import { watchDocumentIds } from "../../../src/server/node/tasks/document-ids.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, realCluster } from "../../cluster/harness/real-cluster.js";
 import { within } from "../../cluster/harness/wait.js";

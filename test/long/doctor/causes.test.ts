@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import type { Cluster } from "../../../src/api-calls/responses.js";
-import { diagnose } from "../../../src/doctor/diagnose.js";
-import { outageVerdict } from "../../../src/doctor/outage.js";
-import { NodeBackend } from "../../../src/node/backend.js";
 import { explain, NO_REASON, setWording, type Wording } from "../../../src/raft/causes.js";
 import { OLDEST_LIVE_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { installRaftWording, RAFT_WORDING } from "../../../src/recovery/raft-wording.js";
+import { NodeBackend } from "../../../src/server/node/backend.js";
+import { installRaftWording, RAFT_WORDING } from "../../../src/server/recovery/raft-wording.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
+import { diagnose } from "../../../src/tools/doctor/diagnose.js";
+import { outageVerdict } from "../../../src/tools/doctor/outage.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
 import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import type { ClusterView } from "../../../src/api/backend.js";
-import { NodeBackend } from "../../../src/node/backend.js";
-import { lostMajorityAdvice } from "../../../src/recovery/lost-majority.js";
+import type { ClusterView } from "../../../src/server/api/backend.js";
+import { NodeBackend } from "../../../src/server/node/backend.js";
+import { lostMajorityAdvice } from "../../../src/server/recovery/lost-majority.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../../cli/harness/command-line.js";

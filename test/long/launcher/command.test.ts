@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { garbageCollector } from "../../support/garbage-collector.js";
 
 const fakeNode = fileURLToPath(new URL("../../cluster/harness/fake-node.js", import.meta.url));

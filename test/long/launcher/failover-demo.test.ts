@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Body } from "../../../src/api-calls/responses.js";
+import type { Body } from "../../../src/tools/api-calls/responses.js";
 import { ADMIN_KEY, agreedLeader, realCluster, WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import type { Members } from "../../../src/cli/launcher/control.js";
-import { LaunchError } from "../../../src/cli/launcher/errors.js";
-import type { LocalClusterOptions } from "../../../src/cli/launcher/launcher.js";
-import { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import type { NodeExit } from "../../../src/cli/launcher/node-process.js";
+import type { Members } from "../../../src/tools/cli/launcher/control.js";
+import { LaunchError } from "../../../src/tools/cli/launcher/errors.js";
+import type { LocalClusterOptions } from "../../../src/tools/cli/launcher/launcher.js";
+import { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
+import type { NodeExit } from "../../../src/tools/cli/launcher/node-process.js";
 import { fetch } from "../../cluster/harness/wait.js";
 
 /**

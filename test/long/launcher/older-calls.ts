@@ -1,7 +1,7 @@
 import { credentials } from "@grpc/grpc-js";
 import type { Test } from "tap";
-import { localPorts, NODES_MOVE_BY } from "../../../src/cli/launcher/ports.js";
 import { GetNextRequest, SequentialIDServiceClient } from "../../../src/generated/sequential_id/sequential_id.js";
+import { localPorts, NODES_MOVE_BY } from "../../../src/tools/cli/launcher/ports.js";
 import { responseOf } from "../../api/harness/grpc.js";
 import { host } from "../../cluster/harness/folio-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";

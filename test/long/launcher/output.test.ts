@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { mkdirSync, openSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { cliEntry, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
 

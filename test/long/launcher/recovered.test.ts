@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { localPorts } from "../../../src/cli/launcher/ports.js";
+import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { damageLog } from "../../cluster/harness/corrupt-log.js";
 import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";

@@ -42,7 +42,7 @@ function programWith(t: Test, changes: readonly Change[]): string {
   cpSync(dirname(cliEntry), folder, { recursive: true });
   const chunks = readdirSync(folder).filter((name) => name.endsWith(".cjs"));
   const read = (name: string) => readFileSync(join(folder, name), "utf8");
-  const chunk = String(chunks.find((name) => read(name).includes("//! src/number-rows/draws.ts")));
+  const chunk = String(chunks.find((name) => read(name).includes("//! src/tools/number-rows/draws.ts")));
   for (const [right, wrong] of changes) {
     t.equal(read(chunk).split(right).length, 2, `the command has ${right} once`);
     writeFileSync(join(folder, chunk), read(chunk).replace(right, wrong));

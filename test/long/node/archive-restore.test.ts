@@ -1,16 +1,16 @@
 import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
+import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
+import { proposeDistance } from "../../../src/sequence/machine/restore/proposal.js";
 import {
   encodeSegment,
   listSegments,
   nameSegment,
   readCatalog,
   readSegment,
-} from "../../../src/recovery/archive/layout.js";
-import { openTarget } from "../../../src/recovery/archive/target.js";
-import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
-import { proposeDistance } from "../../../src/sequence/machine/restore/proposal.js";
+} from "../../../src/server/recovery/archive/layout.js";
+import { openTarget } from "../../../src/server/recovery/archive/target.js";
 import { folio } from "../../cli/harness/command-line.js";
 import {
   type ArchiveWorld,

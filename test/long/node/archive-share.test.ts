@@ -3,7 +3,7 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import type { Cluster } from "../../../src/api-calls/responses.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { getJson, HOST } from "../../cluster/harness/real-cluster.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";

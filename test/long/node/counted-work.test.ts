@@ -1,5 +1,5 @@
 import t from "tap";
-import { parseSamples } from "../../../src/doctor/diagnose.js";
+import { parseSamples } from "../../../src/tools/doctor/diagnose.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { openClient } from "../../support/client.js";

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import t from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { ignoredSettings } from "../../../src/node/bootstrap/ignored-settings.js";
-import { type RunningNode, startNode } from "../../../src/node/node.js";
-import { createLogger } from "../../../src/node/telemetry/logger.js";
 import { DEFAULT_SETTINGS, type Settings } from "../../../src/sequence/state/settings.js";
+import { ignoredSettings } from "../../../src/server/node/bootstrap/ignored-settings.js";
+import { type RunningNode, startNode } from "../../../src/server/node/node.js";
+import { createLogger } from "../../../src/server/node/telemetry/logger.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
 import { nodeConfig } from "../../support/node-config.js";

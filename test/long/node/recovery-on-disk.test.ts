@@ -10,9 +10,9 @@ import { openLevelLogStore } from "../../../src/raft/storage/leveldb/log-store.j
 import { StorageFailure } from "../../../src/raft/storage/log-store.js";
 import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
-import { type NewCluster, recoverNewCluster } from "../../../src/recovery/rebuild/force-new-cluster.js";
-import { restoreStores } from "../../../src/recovery/rebuild/restore-stores.js";
-import { allMachines } from "../../../src/recovery/state-machines.js";
+import { type NewCluster, recoverNewCluster } from "../../../src/server/recovery/rebuild/force-new-cluster.js";
+import { restoreStores } from "../../../src/server/recovery/rebuild/restore-stores.js";
+import { allMachines } from "../../../src/server/recovery/state-machines.js";
 import { FOUNDERS, LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { failureOf } from "../../raft/storage/fixtures.js";
 import { close, leadAlone, replicatedOf } from "../../recovery/directory.js";

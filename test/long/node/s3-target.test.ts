@@ -4,8 +4,14 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import t from "tap";
-import { listSegments, nameFull, nameSegment, prune, readCatalog } from "../../../src/recovery/archive/layout.js";
-import { withRetries } from "../../../src/recovery/archive/store.js";
+import {
+  listSegments,
+  nameFull,
+  nameSegment,
+  prune,
+  readCatalog,
+} from "../../../src/server/recovery/archive/layout.js";
+import { withRetries } from "../../../src/server/recovery/archive/store.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
 import { DIRECTORY_BUCKET, mockS3, refuse } from "../../recovery/archive/mock-s3.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { startNode } from "../../../src/node/embedded/start-node.js";
+import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { newSigningKey } from "../../api/harness/signer.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
@@ -13,7 +13,7 @@ import { fetch, once, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
 import { yearsAgo } from "../../support/clock.js";
 
-const MODULE = JSON.stringify(new URL("../../../src/node/embedded/start-node.js", import.meta.url));
+const MODULE = JSON.stringify(new URL("../../../src/server/node/embedded/start-node.js", import.meta.url));
 
 interface Program {
   readonly path: string;

@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import type { Backend } from "../../../src/api/backend.js";
 import type { FolioCalls } from "../../../src/client/folio-calls.js";
 import { FolioClient } from "../../../src/client/index.js";
-import { startNode } from "../../../src/node/embedded/start-node.js";
-import { TestFolio } from "../../../src/node/embedded/testing.js";
+import type { Backend } from "../../../src/server/api/backend.js";
+import { startNode } from "../../../src/server/node/embedded/start-node.js";
+import { TestFolio } from "../../../src/server/node/embedded/testing.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
 import { fetch, once, within } from "../../cluster/harness/wait.js";

@@ -34,6 +34,11 @@ function adapted(source: string, path: string): string {
     .replace("Object.getOwnPropertyNames(PlainCalls.prototype)", "[]");
 }
 
+/** Where a file that the release's tests import is now. */
+function todaysPath(path: string): string {
+  return path.replace(/^src\/(api|config|node)\//, "src/server/$1/");
+}
+
 /** Stands in for tap, so that the tests can be chosen before they run. */
 const COLLECTOR = `export const tests = [];
 export default { test: (title, ...rest) => tests.push([title, rest.at(-1)]) };`;
@@ -48,7 +53,7 @@ function releasedSources(commit: string): Plugin {
         const folder = namespace === "released" ? posix.dirname(importer) : "test";
         const source = posix.join(folder, path).replace(/\.js$/, ".ts");
         if (/^test\/(long\/)?client\//.test(source)) return { path: source, namespace: "released" };
-        return { path: pathToFileURL(compiledOf(source)).href, external: true };
+        return { path: pathToFileURL(compiledOf(todaysPath(source))).href, external: true };
       });
       onResolve({ filter: /./ }, ({ path }) => ({ path, external: true }));
       onLoad({ filter: /./, namespace: "released" }, ({ path }) => ({

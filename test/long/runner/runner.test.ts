@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { whyPortIsTaken } from "../../../src/cli/launcher/ports.js";
+import { whyPortIsTaken } from "../../../src/tools/cli/launcher/ports.js";
 import { until } from "../../cluster/harness/wait.js";
 import { compiledOf, testsAt } from "../../runner/files.js";
 import { slowestFirst } from "../../runner/slow-files.js";

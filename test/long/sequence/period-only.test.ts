@@ -1,11 +1,11 @@
 import t from "tap";
 import { seeded } from "../../../bench/lib/random.js";
-import { readFormats } from "../../../src/api-calls/format-history.js";
 import { csvLine } from "../../../src/lib/csv-writer.js";
-import { readListFiles } from "../../../src/lists/read-files.js";
-import { compareList } from "../../../src/lists/reconciling/compare.js";
-import { UNCOUNTED } from "../../../src/lists/reconciling/coverage.js";
-import { ListError } from "../../../src/lists/spreadsheet/errors.js";
+import { readFormats } from "../../../src/tools/api-calls/format-history.js";
+import { readListFiles } from "../../../src/tools/lists/read-files.js";
+import { compareList } from "../../../src/tools/lists/reconciling/compare.js";
+import { UNCOUNTED } from "../../../src/tools/lists/reconciling/coverage.js";
+import { ListError } from "../../../src/tools/lists/spreadsheet/errors.js";
 import type { LifeRun } from "../../sequence/model/life.js";
 import { RestDriver } from "../../sequence/model/rest.js";
 import { playLives } from "../../sequence/model/run.js";

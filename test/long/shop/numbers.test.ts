@@ -1,8 +1,8 @@
 import t from "tap";
-import { callWith } from "../../../src/api-calls/calls.js";
-import { readUnsettled, SHOWN } from "../../../src/api-calls/unconfirmed.js";
 import { FolioClient as FetchClient } from "../../../src/client/fetch.js";
 import { FolioClient } from "../../../src/client/index.js";
+import { callWith } from "../../../src/tools/api-calls/calls.js";
+import { readUnsettled, SHOWN } from "../../../src/tools/api-calls/unconfirmed.js";
 import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { CART } from "../../shop/api/whole-shop.js";

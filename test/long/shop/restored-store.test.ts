@@ -3,7 +3,7 @@ import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess, nodeCommand } from "../../../src/cli/launcher/node-process.js";
+import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, HOST } from "../../cluster/harness/real-cluster.js";
 import { exitOf, fetch, until } from "../../cluster/harness/wait.js";

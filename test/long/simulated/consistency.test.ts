@@ -1,8 +1,8 @@
 import t from "tap";
 import { survey } from "../../../src/raft/offline/survey.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
-import { possibleLoss } from "../../../src/recovery/recover.js";
-import { allMachines } from "../../../src/recovery/state-machines.js";
+import { possibleLoss } from "../../../src/server/recovery/recover.js";
+import { allMachines } from "../../../src/server/recovery/state-machines.js";
 import { dropMessages } from "../../raft/replica/harness/dropped-end.js";
 import { aFollower, fetched, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
 import { Load } from "../../raft/replica/harness/load.js";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig } from "../../../src/config/config.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 import { Divergence } from "../../simulation/checkers/divergence.js";
 import { EventQueue } from "../../simulation/engine/event-queue.js";
 import { type LinkWeather, SimulatedNetwork, steadyWeather } from "../../simulation/engine/network.js";

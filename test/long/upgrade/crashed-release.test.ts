@@ -1,6 +1,6 @@
 import t from "tap";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { commandOfVersion } from "../../cluster/harness/earlier-version.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { commandOfVersion, LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
 import { faultsOf } from "../../cluster/harness/load.js";

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import type { Test } from "tap";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import type { RELEASES } from "../../cluster/harness/earlier-version.js";
 import { until, within } from "../../cluster/harness/wait.js";

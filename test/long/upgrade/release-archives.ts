@@ -1,9 +1,9 @@
 import { cp, rename } from "node:fs/promises";
 import type { Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import type { Cluster } from "../../../src/api-calls/responses.js";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { endPause } from "../../cluster/harness/pause.js";
 import { ADMIN_KEY, getJson, HOST, statusOf, TestCluster } from "../../cluster/harness/real-cluster.js";

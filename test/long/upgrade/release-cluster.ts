@@ -5,7 +5,7 @@ import {
   type NodeProcessOptions,
   type NodeRun,
   nodeCommand,
-} from "../../../src/cli/launcher/node-process.js";
+} from "../../../src/tools/cli/launcher/node-process.js";
 import { commandOfVersion, hasCommit } from "../../cluster/harness/earlier-version.js";
 import { InProcessNode } from "../../cluster/harness/in-process-node.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";

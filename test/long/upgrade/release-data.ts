@@ -1,6 +1,6 @@
 import type { Test } from "tap";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { RELEASES } from "../../cluster/harness/earlier-version.js";
 import { until } from "../../cluster/harness/wait.js";
 import type { Choice } from "../../released/choice.js";

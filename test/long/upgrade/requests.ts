@@ -1,5 +1,5 @@
-import type { Cluster } from "../../../src/api-calls/responses.js";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { ADMIN_KEY, getJson } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 

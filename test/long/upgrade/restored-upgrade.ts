@@ -1,7 +1,7 @@
 import type { Test } from "tap";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { isLiveLevel } from "../../../src/raft/state-machine/feature-levels.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { liftPause } from "../../cluster/harness/pause.js";

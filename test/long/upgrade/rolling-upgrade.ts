@@ -1,10 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
-import type { LocalCluster } from "../../../src/cli/launcher/launcher.js";
-import { nodeCommand } from "../../../src/cli/launcher/node-process.js";
 import { isLiveLevel, NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { publicSettingName, SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";

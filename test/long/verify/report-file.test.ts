@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { parseReportFile } from "../../../src/verify/report-file.js";
+import { parseReportFile } from "../../../src/tools/verify/report-file.js";
 
 function* inChunks(bytes: Buffer, size: number): Generator<Buffer> {
   for (let start = 0; start < bytes.length; start += size) yield bytes.subarray(start, start + size);

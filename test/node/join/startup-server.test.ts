@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import t from "tap";
-import { StartupServer } from "../../../src/node/join/startup-server.js";
+import { StartupServer } from "../../../src/server/node/join/startup-server.js";
 import { certify, testAuthority, watched } from "../../lib/certificates.js";
 
 t.test("closing the startup server frees its port, even during a TLS handshake", async (t) => {

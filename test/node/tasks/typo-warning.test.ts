@@ -1,6 +1,6 @@
 import { pino } from "pino";
 import t from "tap";
-import { watchTypos } from "../../../src/node/tasks/warnings.js";
+import { watchTypos } from "../../../src/server/node/tasks/warnings.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { until } from "../../cluster/harness/wait.js";
 import { draw, NumberingWorld } from "../../sequence/world.js";

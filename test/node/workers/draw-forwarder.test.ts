@@ -1,14 +1,14 @@
 import fc from "fast-check";
 import { pino } from "pino";
 import t from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import type { DrawBackend } from "../../../src/api/backend.js";
-import { drawCommand } from "../../../src/api/numbers/draw.js";
-import { Admission } from "../../../src/node/workers/admission.js";
-import { SealedCredentials } from "../../../src/node/workers/credentials.js";
-import { DrawForwarder } from "../../../src/node/workers/draw-forwarder.js";
-import type { ToNode } from "../../../src/node/workers/messages.js";
 import type { Draw } from "../../../src/sequence/command.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import type { DrawBackend } from "../../../src/server/api/backend.js";
+import { drawCommand } from "../../../src/server/api/numbers/draw.js";
+import { Admission } from "../../../src/server/node/workers/admission.js";
+import { SealedCredentials } from "../../../src/server/node/workers/credentials.js";
+import { DrawForwarder } from "../../../src/server/node/workers/draw-forwarder.js";
+import type { ToNode } from "../../../src/server/node/workers/messages.js";
 import { holds } from "../../sequence/holds.js";
 
 // A worker process parses draws and forwards them to its node, but can't check API keys. `SealedCredentials` therefore

@@ -2,7 +2,6 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join as pathOf } from "node:path";
 import { pino } from "pino";
 import t, { type Test } from "tap";
-import { loadConfig } from "../../../src/config/config.js";
 import { clearDirectory, readClaim, writeClaim } from "../../../src/raft/data-dir/identity.js";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import {
@@ -21,6 +20,7 @@ import {
   type ChangeMembersRequest,
   PeerCallFailure,
 } from "../../../src/raft/transport/transport.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 import { until } from "../../cluster/harness/wait.js";
 
 // A node with NODE_ID=auto keeps its node id and store id in an identity file, the "claim". Its stage is "claimed"

@@ -1,10 +1,10 @@
 import { pino } from "pino";
 import t, { type Test } from "tap";
-import { loadConfig } from "../../../src/config/config.js";
 import { NO_REASON } from "../../../src/raft/causes.js";
 import { OwnMembership, type OwnMembershipOptions } from "../../../src/raft/host/own-membership.js";
 import { nonMemberView } from "../../../src/raft/replica/health/report.js";
 import type { Description } from "../../../src/raft/transport/transport.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 import { until } from "../../cluster/harness/wait.js";
 
 const ID = 10_000;

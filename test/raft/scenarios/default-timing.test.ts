@@ -1,6 +1,6 @@
 import t from "tap";
-import { loadConfig } from "../../../src/config/config.js";
 import { quietHeartbeatMs } from "../../../src/raft/core/state.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 import { readyCluster, type VirtualCluster } from "../replica/harness/virtual-cluster.js";
 
 // The other scenarios have short election timeouts. These use a node's defaults, in simulated time.

@@ -1,5 +1,5 @@
 import { setImmediate as drainMicrotasks } from "node:timers/promises";
-import { Archiver } from "../../../src/recovery/archive/archiver.js";
+import { Archiver } from "../../../src/server/recovery/archive/archiver.js";
 import { sourceOf } from "../../cluster/harness/wait.js";
 import { type Answer, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
 import { type Delivery, memoryTarget, type Objects } from "../../simulation/engine/memory-target.js";

@@ -1,11 +1,11 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { claimNodeIdentity } from "../../../src/node/join/membership.js";
-import { startNode } from "../../../src/node/node.js";
-import { createLogger } from "../../../src/node/telemetry/logger.js";
-import type { ArchiveLimits } from "../../../src/recovery/archive/limits.js";
 import type { Command, Draw } from "../../../src/sequence/command.js";
+import { claimNodeIdentity } from "../../../src/server/node/join/membership.js";
+import { startNode } from "../../../src/server/node/node.js";
+import { createLogger } from "../../../src/server/node/telemetry/logger.js";
+import type { ArchiveLimits } from "../../../src/server/recovery/archive/limits.js";
 import { folio } from "../../cli/harness/command-line.js";
 import { liftPause } from "../../cluster/harness/pause.js";
 import { until } from "../../cluster/harness/wait.js";

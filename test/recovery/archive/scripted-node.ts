@@ -5,10 +5,10 @@ import { blockIdAt } from "../../../src/raft/offline/entries.js";
 import type { Closure } from "../../../src/raft/replica/requests/gate.js";
 import { journalKey } from "../../../src/raft/state-machine/journal.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
-import { type ArchivedReplica, Archiver } from "../../../src/recovery/archive/archiver.js";
-import { listSegments, readCatalog, restorableRanges } from "../../../src/recovery/archive/layout.js";
-import type { ArchiveLimits } from "../../../src/recovery/archive/limits.js";
-import type { Store } from "../../../src/recovery/archive/store.js";
+import { type ArchivedReplica, Archiver } from "../../../src/server/recovery/archive/archiver.js";
+import { listSegments, readCatalog, restorableRanges } from "../../../src/server/recovery/archive/layout.js";
+import type { ArchiveLimits } from "../../../src/server/recovery/archive/limits.js";
+import type { Store } from "../../../src/server/recovery/archive/store.js";
 import { memoryTarget, type Objects } from "../../simulation/engine/memory-target.js";
 
 export const ID = "c".repeat(32);

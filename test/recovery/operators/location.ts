@@ -1,4 +1,4 @@
-import type { ArchiveTarget } from "../../../src/recovery/archive/layout.js";
+import type { ArchiveTarget } from "../../../src/server/recovery/archive/layout.js";
 import { type Delivery, memoryTarget, type Objects } from "../../simulation/engine/memory-target.js";
 import { type Block, lineOf } from "./blocks.js";
 

@@ -1,7 +1,7 @@
 import type { Mutant } from "../../simulation/mutants/mutant.js";
 
 function mutant(bug: string, name: string, file: string, find: string, replace: string): Mutant {
-  return { bug, name, patches: [{ file: `src/recovery/${file}.js`, find, replace }] };
+  return { bug, name, patches: [{ file: `src/server/recovery/${file}.js`, find, replace }] };
 }
 
 /** Bugs that the archive code once had, as patches that bring them back. The random histories must catch each. */
@@ -73,12 +73,12 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     name: "an overtaken leader only stops itself",
     patches: [
       {
-        file: "src/recovery/archive/gate.js",
+        file: "src/server/recovery/archive/gate.js",
         find: "stopsPeers = this.#isHeld",
         replace: "stopsPeers = false",
       },
       {
-        file: "src/recovery/archive/gate.js",
+        file: "src/server/recovery/archive/gate.js",
         find: 'isOvertaken ? "overtaken"',
         replace: 'false ? "overtaken"',
       },

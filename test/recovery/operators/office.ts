@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import type { Backend } from "../../../src/api/backend.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { Backend } from "../../../src/server/api/backend.js";
 import { ScriptedBackend, startTestServer } from "../../api/harness/rest.js";
 import { folio } from "../../cli/harness/command-line.js";
 import type { Outcome } from "../../cli/harness/in-process.js";

@@ -1,11 +1,11 @@
 import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../../src/lib/recovery-errors.js";
 import type { Stores } from "../../../src/raft/offline/stores.js";
-import { startAfresh } from "../../../src/recovery/archives.js";
-import type { NewClusterReport, StartCommands } from "../../../src/recovery/new-cluster.js";
-import { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
-import type { SourceOptions } from "../../../src/recovery/rebuild/sources.js";
-import { recover } from "../../../src/recovery/recover.js";
-import { previewRestore, restore } from "../../../src/recovery/restore.js";
+import { startAfresh } from "../../../src/server/recovery/archives.js";
+import type { NewClusterReport, StartCommands } from "../../../src/server/recovery/new-cluster.js";
+import { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
+import type { SourceOptions } from "../../../src/server/recovery/rebuild/sources.js";
+import { recover } from "../../../src/server/recovery/recover.js";
+import { previewRestore, restore } from "../../../src/server/recovery/restore.js";
 import type { Directory } from "../directory.js";
 import type { Block, Restored } from "./blocks.js";
 import { addressOf, Disks, type Site } from "./cluster.js";

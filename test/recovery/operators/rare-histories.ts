@@ -9,7 +9,7 @@ interface RareHistory {
   readonly patches: readonly Patch[];
 }
 
-const REBUILD = "src/recovery/rebuild";
+const REBUILD = "src/server/recovery/rebuild";
 const WAYS_OUT = "test/recovery/operators/ways-out.js";
 
 const plain = (seed: number): Script => ({ seed, nodes: 1, isPlain: true });
@@ -32,7 +32,7 @@ export const RARE_HISTORIES: readonly RareHistory[] = [
     script: plain(10777),
     patches: [
       {
-        file: "src/recovery/archive/histories.js",
+        file: "src/server/recovery/archive/histories.js",
         find: "seen.some((end) => endsAt(other, end))",
         replace: "seen.some((end) => endsAt(other, end) || other.end.index < end.index)",
       },

@@ -5,12 +5,12 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import { readHeader } from "../../../src/raft/state-machine/header.js";
 import { scanRows } from "../../../src/raft/state-machine/row-scan.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
-import type { ArchivedReplica } from "../../../src/recovery/archive/archiver.js";
-import { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { Query, QueryAnswer, QueryKind } from "../../../src/sequence/query.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import type { ArchivedReplica } from "../../../src/server/recovery/archive/archiver.js";
+import { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
 import { NO_PEERS } from "../archive/scripted-node.js";
 import type { Block, Facts } from "./blocks.js";
 import { addressOf, type Cluster, type Disks, type Settings, type Site } from "./cluster.js";

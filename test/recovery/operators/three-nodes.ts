@@ -12,12 +12,12 @@ import {
   type PeerAddress,
   type SnapshotResponse,
 } from "../../../src/raft/transport/transport.js";
-import { mountMachines } from "../../../src/recovery/state-machines.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
 import type { SequenceTables } from "../../../src/sequence/machine/tables/tables.js";
 import type { CommandResult } from "../../../src/sequence/result.js";
+import { mountMachines } from "../../../src/server/recovery/state-machines.js";
 import { SimulatedNetwork, steadyWeather } from "../../simulation/engine/network.js";
 import type { NodeTime } from "../../simulation/engine/node-time.js";
 import type { Facts } from "./blocks.js";

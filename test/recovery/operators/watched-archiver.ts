@@ -1,5 +1,5 @@
-import { Archiver, type ArchiverOptions } from "../../../src/recovery/archive/archiver.js";
-import type { ArchiveTarget } from "../../../src/recovery/archive/layout.js";
+import { Archiver, type ArchiverOptions } from "../../../src/server/recovery/archive/archiver.js";
+import type { ArchiveTarget } from "../../../src/server/recovery/archive/layout.js";
 import { DAY_MS } from "../../sequence/world.js";
 import { type Block, type Exception, isHidden, protects } from "./blocks.js";
 import type { Cluster, Site } from "./cluster.js";

@@ -1,4 +1,4 @@
-import { ARCHIVE_LIMITS } from "../../../src/recovery/archive/limits.js";
+import { ARCHIVE_LIMITS } from "../../../src/server/recovery/archive/limits.js";
 import type { Random } from "../../simulation/engine/random.js";
 import { contains, lineOf } from "./blocks.js";
 import type { Company } from "./company.js";

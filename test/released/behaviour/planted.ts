@@ -19,14 +19,14 @@ interface Planted {
 export const PLANTED: readonly Planted[] = [
   {
     name: "a moved column",
-    file: "src/cli/import/reconcile.ts",
+    file: "src/tools/cli/import/reconcile.ts",
     find: '"listed_dates", "document_date",',
     replace: '"document_date", "listed_dates",',
     reported: /^folio reconcile .* -o csv: column (?:listed_dates: 10 -> 11|document_date: 11 -> 10)$/,
   },
   {
     name: "another exit code",
-    file: "src/cli/audit/gaps.ts",
+    file: "src/tools/cli/audit/gaps.ts",
     find: "if (!page.valid)",
     replace: "if (!page.valid) process.exitCode = exitCode.conflict; else if (false)",
     reported: /^folio validate -o json: exit: 1 -> 4$/,
@@ -40,21 +40,21 @@ export const PLANTED: readonly Planted[] = [
   },
   {
     name: "another gRPC status",
-    file: "src/api/schema/problem.ts",
+    file: "src/server/api/schema/problem.ts",
     find: 'grpc: "ABORTED"',
     replace: 'grpc: "FAILED_PRECONDITION"',
     reported: /^gRPC .*: status: ABORTED -> FAILED_PRECONDITION$/,
   },
   {
     name: "a gRPC error that no longer names its field",
-    file: "src/api/grpc/error-status.ts",
+    file: "src/server/api/grpc/error-status.ts",
     find: "{ field, cause, rejected, request_id: requestId }",
     replace: "{ cause, rejected, request_id: requestId }",
     reported: /^gRPC .*: failure\.details\[0\]\.metadata\.field: ".+" -> absent$/,
   },
   {
     name: "a retry on StreamNext that isn't marked as one",
-    file: "src/api/numbers/draw-stream.ts",
+    file: "src/server/api/numbers/draw-stream.ts",
     find: "{ requestId, number, failure: undefined }",
     replace: "{ requestId, number: { ...number, replayed: false }, failure: undefined }",
     reported: /^gRPC \S+\/StreamNext .*\.number\.replayed: true -> false$/,

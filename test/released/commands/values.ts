@@ -1,4 +1,3 @@
-import { ROLES } from "../../../src/api/auth/roles.js";
 import { KEY_ACTIONS } from "../../../src/sequence/commands/change-key.js";
 import { PERIOD_MODES } from "../../../src/sequence/commands/close-period.js";
 import {
@@ -8,6 +7,7 @@ import {
   type SettingName,
 } from "../../../src/sequence/definition/definition.js";
 import { TEMPLATE_LENGTH_MAX } from "../../../src/sequence/definition/template/parser.js";
+import { ROLES } from "../../../src/server/api/auth/roles.js";
 import { ORDER_STATUSES } from "../../../src/shop/domain/orders/orders.js";
 import { printfTemplates, tokenTemplates } from "./tokens.js";
 

@@ -9,9 +9,9 @@ import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
-import { mountMachines } from "../../../src/recovery/state-machines.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import { mountMachines } from "../../../src/server/recovery/state-machines.js";
 import { within } from "../../cluster/harness/wait.js";
 
 /** What a version of Folio needs to apply a log. */

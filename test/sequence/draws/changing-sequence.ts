@@ -1,6 +1,6 @@
-import type { OfflineNode } from "../../../src/recovery/rebuild/offline-node.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { skipAhead } from "../../../src/sequence/machine/restore/safety-distance.js";
+import type { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
 import { configure, draw, NOBODY, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 export const PREFIX = "RE";

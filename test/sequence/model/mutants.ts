@@ -270,14 +270,14 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     bug: "void-by-counter",
     name: "voiding a number from before a forced reset voids the new one with its counter",
     patches: [
-      { file: "src/api/numbers/resolve-number.js", find: "if (!found.isCurrent)", replace: "if (false)" },
+      { file: "src/server/api/numbers/resolve-number.js", find: "if (!found.isCurrent)", replace: "if (false)" },
       { file: "src/sequence/settlement/number.js", find: '?? "forgotten"', replace: "?? newest" },
     ],
   },
   {
     bug: "import-by-counter",
     name: "an import takes a number for another with the same counter",
-    patches: [{ file: "src/api/import/import.js", find: "if (found === undefined)", replace: "if (true)" }],
+    patches: [{ file: "src/server/api/import/import.js", find: "if (found === undefined)", replace: "if (true)" }],
   },
   mutant(
     "old-maximum",
@@ -473,7 +473,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   {
     bug: "forgotten-voids",
     name: "reconcile takes void numbers from before a forced reset for numbers in use",
-    patches: [{ file: "src/lists/reconciling/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" }],
+    patches: [
+      { file: "src/tools/lists/reconciling/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" },
+    ],
   },
   // Only the lives of restore-lives.ts find these.
   mutant(
@@ -576,7 +578,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "letters-no-digit",
     "a list's rows without a digit are left out",
-    "../lists/number-lists/cell-text",
+    "../tools/lists/number-lists/cell-text",
     "lettered.some(",
     "[].some(",
   ),

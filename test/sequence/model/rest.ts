@@ -3,13 +3,13 @@
 import type { InjectOptions } from "fastify";
 import { pino } from "pino";
 import { Registry } from "prom-client";
-import type { Backend } from "../../../src/api/backend.js";
-import type { RestApp } from "../../../src/api/rest/types.js";
-import { type Api, callWith } from "../../../src/api-calls/calls.js";
-import { buildRestApp } from "../../../src/node/rest-app.js";
 import type { Command, CommandResult, ScopeValues, Void } from "../../../src/sequence/command.js";
 import { publicRange } from "../../../src/sequence/definition/ranges.js";
 import type { Found } from "../../../src/sequence/query.js";
+import type { Backend } from "../../../src/server/api/backend.js";
+import type { RestApp } from "../../../src/server/api/rest/types.js";
+import { buildRestApp } from "../../../src/server/node/rest-app.js";
+import { type Api, callWith } from "../../../src/tools/api-calls/calls.js";
 import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
 import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
 import { ownSigner } from "../../api/harness/signer.js";

@@ -1,9 +1,9 @@
 import { equal } from "node:assert/strict";
 import type { Test } from "tap";
-import { provenance } from "../../../src/api/schema/caller.js";
 import type { Command } from "../../../src/sequence/command.js";
 import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
+import { provenance } from "../../../src/server/api/schema/caller.js";
 import { startStockServer } from "./inventory/stock-edge.js";
 import { startServices, stockUp } from "./orders/services.js";
 

@@ -1,8 +1,8 @@
 import type { Test } from "tap";
-import type { RestApp } from "../../../src/api/rest/types.js";
 import { systemClock } from "../../../src/lib/system-clock.js";
 import type { ProposedCommand, Waiter } from "../../../src/raft/replica/requests/proposals.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { RestApp } from "../../../src/server/api/rest/types.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { buildStoreApp, type StoreServerOptions } from "../../../src/shop/api/store/app.js";
 import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";

@@ -1,7 +1,7 @@
 import { Registry } from "prom-client";
 import t from "tap";
-import { NumberMetrics } from "../../../src/api/observability/number-metrics.js";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { NumberMetrics } from "../../../src/server/api/observability/number-metrics.js";
 import { type Part, proposeParts, sequencePart, stockPart } from "../../../src/shop/backend/parts.js";
 import { measureCommands } from "../../../src/shop/node/metrics.js";
 import { draw } from "../../sequence/world.js";

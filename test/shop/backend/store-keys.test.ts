@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import t from "tap";
-import { ApiKeys } from "../../../src/api/auth/api-keys.js";
-import { ClusterCallers } from "../../../src/api/rest/hooks/cluster-auth.js";
-import { ReplicatedKeys } from "../../../src/node/cluster-keys.js";
 import { KeyRing, NO_LIMITS } from "../../../src/sequence/state/api-keys.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { ClusterCallers } from "../../../src/server/api/rest/hooks/cluster-auth.js";
+import { ReplicatedKeys } from "../../../src/server/node/cluster-keys.js";
 import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { until } from "../../cluster/harness/wait.js";
 import { stockOf } from "../api/inventory/stock-edge.js";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig } from "../../../src/config/config.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 
 t.test("the user and order services have their own ports, and their rate limits use the legacy variable names", (t) => {
   const { orders } = loadConfig({

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig } from "../../../src/config/config.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 import { fault } from "../../config/config-fault.js";
 
 t.test("the stock port's rate limits are configured with the legacy environment variables", async (t) => {

@@ -5,19 +5,19 @@ import { journalLink } from "../../../src/raft/state-machine/journal.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../src/raft/storage/state-store.js";
 import type { SnapshotSource } from "../../../src/raft/transport/transport.js";
-import { type ArchivedReplica, Archiver } from "../../../src/recovery/archive/archiver.js";
+import { type ArchivedReplica, Archiver } from "../../../src/server/recovery/archive/archiver.js";
 import {
   ArchiveDamaged,
   type ArchiveTarget,
   listSegments,
   readCatalog,
   readSegment,
-} from "../../../src/recovery/archive/layout.js";
-import { ARCHIVE_LIMITS } from "../../../src/recovery/archive/limits.js";
-import { DigestMismatch } from "../../../src/recovery/rebuild/apply-archived.js";
-import { ArchiveBroken, loadArchived } from "../../../src/recovery/rebuild/archived-log.js";
-import { WHOLE_HISTORY } from "../../../src/recovery/rebuild/cut.js";
-import { loadState } from "../../../src/recovery/rebuild/restore-stores.js";
+} from "../../../src/server/recovery/archive/layout.js";
+import { ARCHIVE_LIMITS } from "../../../src/server/recovery/archive/limits.js";
+import { DigestMismatch } from "../../../src/server/recovery/rebuild/apply-archived.js";
+import { ArchiveBroken, loadArchived } from "../../../src/server/recovery/rebuild/archived-log.js";
+import { WHOLE_HISTORY } from "../../../src/server/recovery/rebuild/cut.js";
+import { loadState } from "../../../src/server/recovery/rebuild/restore-stores.js";
 import { type Delivery, memoryTarget, type Objects } from "./memory-target.js";
 import type { ArchivePlan } from "./plan/plan.js";
 import { Random } from "./random.js";

@@ -1,4 +1,4 @@
-import type { ArchiveTarget, Bytes } from "../../../src/recovery/archive/layout.js";
+import type { ArchiveTarget, Bytes } from "../../../src/server/recovery/archive/layout.js";
 
 export type Objects = Map<string, Buffer>;
 /** Decides when a call to the object store runs, and whether it fails. Tests use it to inject delays and errors. */

@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
-import { type Checkpoint, checkpointText } from "../../sequence/public/reports.js";
-import type { ChainHead, Query } from "../../sequence/public/requests.js";
+import { type Checkpoint, checkpointText } from "../../../sequence/public/reports.js";
+import type { ChainHead, Query } from "../../../sequence/public/requests.js";
 import type { CheckpointSigner } from "../backend.js";
 import type { EndpointDependencies } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

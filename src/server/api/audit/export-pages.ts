@@ -1,7 +1,7 @@
-import type { Consistency } from "../../lib/administration.js";
-import { dayStart } from "../../sequence/public/definitions.js";
-import { documentFilter } from "../../sequence/public/reports.js";
-import type { Query } from "../../sequence/public/requests.js";
+import type { Consistency } from "../../../lib/administration.js";
+import { dayStart } from "../../../sequence/public/definitions.js";
+import { documentFilter } from "../../../sequence/public/reports.js";
+import type { Query } from "../../../sequence/public/requests.js";
 import { CallerLimit } from "../auth/caller-limit.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";

@@ -1,10 +1,10 @@
 import { setImmediate as turn } from "node:timers/promises";
 import type { Logger } from "pino";
 import { Type } from "typebox";
-import type { ExportRecordsResponse } from "../../generated/sequentialid/sequential_id.js";
-import { invariant } from "../../lib/assert.js";
-import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
-import { fileStem } from "../../sequence/public/names.js";
+import type { ExportRecordsResponse } from "../../../generated/sequentialid/sequential_id.js";
+import { invariant } from "../../../lib/assert.js";
+import { BYTE_ORDER_MARK, csvLine } from "../../../lib/csv-writer.js";
+import { fileStem } from "../../../sequence/public/names.js";
 import type { Backend } from "../backend.js";
 import { requestReader } from "../endpoint/messages.js";
 import type { StreamingRpcNamed } from "../endpoint/rpc.js";
@@ -89,7 +89,7 @@ function csvWriter(): PageWriter {
 
 async function workbookWriter(): Promise<PageWriter> {
   // Loaded on demand, because most nodes never need the library.
-  const { WorkbookWriter } = await import("../../lib/xlsx-writer.js");
+  const { WorkbookWriter } = await import("../../../lib/xlsx-writer.js");
   const workbook = new WorkbookWriter(COLUMNS);
   return async ({ lines, next }) => {
     for (const [index, line] of lines.entries()) {

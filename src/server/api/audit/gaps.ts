@@ -1,16 +1,16 @@
 import { type Static, Type } from "typebox";
-import { instantText } from "../../lib/time.js";
-import { formatCivilDate } from "../../sequence/definition/civil-date.js";
+import { instantText } from "../../../lib/time.js";
+import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
 import {
   type Definition,
   daysOfPeriod,
   declareUnusedBy,
   defaultDefinition,
-} from "../../sequence/public/definitions.js";
-import { shownCounter } from "../../sequence/public/formats.js";
-import { isPattern, isPrefix, selects } from "../../sequence/public/names.js";
-import { RESERVATION_EXPIRED } from "../../sequence/public/reports.js";
-import type { Gap, GapCursor, GapPosition, SlotState } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/definitions.js";
+import { shownCounter } from "../../../sequence/public/formats.js";
+import { isPattern, isPrefix, selects } from "../../../sequence/public/names.js";
+import { RESERVATION_EXPIRED } from "../../../sequence/public/reports.js";
+import type { Gap, GapCursor, GapPosition, SlotState } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { gapsExample } from "../schema/examples.js";

@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
-import type { AuditRecord } from "../../sequence/public/reports.js";
-import type { Query } from "../../sequence/public/requests.js";
+import type { AuditRecord } from "../../../sequence/public/reports.js";
+import type { Query } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";

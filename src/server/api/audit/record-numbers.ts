@@ -1,6 +1,6 @@
-import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
-import type { AuditRecord } from "../../sequence/public/reports.js";
-import { documentOf } from "../../sequence/public/requests.js";
+import { EMPTY_SCOPE } from "../../../sequence/public/definitions.js";
+import type { AuditRecord } from "../../../sequence/public/reports.js";
+import { documentOf } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 
 /** Limits the lookup of a number that was released and drawn again many times. */

@@ -1,5 +1,5 @@
-import { ALL_DAYS, type Days } from "../../sequence/public/definitions.js";
-import type { Found, OrShared } from "../../sequence/public/requests.js";
+import { ALL_DAYS, type Days } from "../../../sequence/public/definitions.js";
+import type { Found, OrShared } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { invalidField } from "../schema/problem.js";

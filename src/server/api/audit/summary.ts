@@ -1,7 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { type Static, Type } from "typebox";
-import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
-import type { SeriesName } from "../../sequence/public/reports.js";
+import { EMPTY_SCOPE } from "../../../sequence/public/definitions.js";
+import type { SeriesName } from "../../../sequence/public/reports.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { summaryExample } from "../schema/examples.js";

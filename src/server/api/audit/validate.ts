@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
-import { PREFIX_SYNTAX } from "../../sequence/public/names.js";
-import type { SeriesCount, SeriesRef } from "../../sequence/public/requests.js";
+import { PREFIX_SYNTAX } from "../../../sequence/public/names.js";
+import type { SeriesCount, SeriesRef } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { validationExample } from "../schema/examples.js";

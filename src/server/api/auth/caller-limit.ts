@@ -1,4 +1,4 @@
-import { OperatingFailure } from "../../lib/errors.js";
+import { OperatingFailure } from "../../../lib/errors.js";
 
 /**
  * Limits how many long reads, exports or event streams are open, so that no caller can take them all. There are twice

@@ -1,5 +1,5 @@
 import { decodeJwt, errors } from "jose";
-import type { AccessProblem } from "../../lib/access-problem.js";
+import type { AccessProblem } from "../../../lib/access-problem.js";
 import { KeysUnavailable, ProviderKeys, type ProviderOptions } from "./provider-keys.js";
 import { callerOf, type TokenCaller, type TokenSettings } from "./token-claims.js";
 

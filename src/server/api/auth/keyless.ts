@@ -1,5 +1,5 @@
 import { isIPv4 } from "node:net";
-import { isLoopback } from "../../lib/net/loopback.js";
+import { isLoopback } from "../../../lib/net/loopback.js";
 
 /** The administrator's key of local clusters and of the manual's examples. */
 export const DEMO_ADMIN_KEY = "admin-demo";

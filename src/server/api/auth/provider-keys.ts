@@ -9,8 +9,8 @@ import {
   type JWTVerifyResult,
   jwtVerify,
 } from "jose";
-import type { ReportProblems } from "../../lib/access-problem.js";
-import { propertiesOf } from "../../lib/properties.js";
+import type { ReportProblems } from "../../../lib/access-problem.js";
+import { propertiesOf } from "../../../lib/properties.js";
 
 /** A key that the provider has revoked stays valid for at most this long, plus the time of the fetch. */
 const REFRESH_MS = 300_000;

@@ -1,6 +1,6 @@
 import type { JWTPayload } from "jose";
-import { propertiesOf } from "../../lib/properties.js";
-import { isTenant } from "../../sequence/public/names.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { isTenant } from "../../../sequence/public/names.js";
 import { ROLES, type Role } from "./roles.js";
 
 export interface TokenSettings {

@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { type Static, Type } from "typebox";
-import { instantText } from "../../lib/time.js";
-import { snakeCase, withPlainBlanks } from "../../sequence/public/names.js";
-import { type ChangeKey, type KeyLimits, limitsRefusal } from "../../sequence/public/requests.js";
+import { instantText } from "../../../lib/time.js";
+import { snakeCase, withPlainBlanks } from "../../../sequence/public/names.js";
+import { type ChangeKey, type KeyLimits, limitsRefusal } from "../../../sequence/public/requests.js";
 import { CLUSTER_KEY_PREFIX } from "../auth/api-keys.js";
 import { CALLER_NAME_EXPECTED, isCallerName } from "../auth/caller-name.js";
 import { ROLE_MEANINGS, ROLES } from "../auth/roles.js";

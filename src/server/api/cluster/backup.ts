@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import { Type } from "typebox";
-import type { Administration } from "../../lib/administration.js";
-import { instantText } from "../../lib/time.js";
+import type { Administration } from "../../../lib/administration.js";
+import { instantText } from "../../../lib/time.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { confirmDownload, sendDownload } from "../rest/download.js";
 import { primeStream } from "../rest/primed-stream.js";

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import { instantText } from "../../lib/time.js";
-import type { ClockSetBack } from "../../sequence/public/requests.js";
+import { instantText } from "../../../lib/time.js";
+import type { ClockSetBack } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";

@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import type { MembershipChange, MembershipOutcome } from "../../lib/administration.js";
+import type { MembershipChange, MembershipOutcome } from "../../../lib/administration.js";
 import { defineEndpoint, type RestContext } from "../endpoint/endpoint.js";
 import { memberExample, membershipExample } from "../schema/examples.js";
 import {

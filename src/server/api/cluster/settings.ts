@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { KEYS_MAX } from "../../sequence/public/requests.js";
+import { KEYS_MAX } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { flagField, integer, reasonField } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";

@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import type { Found } from "../../sequence/public/requests.js";
+import type { Found } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { reasonField } from "../schema/fields.js";
 import { authorProperties } from "../schema/requests.js";

@@ -1,8 +1,8 @@
 import { type Static, Type } from "typebox";
-import type { AccessProblem } from "../../lib/access-problem.js";
-import { ARCHIVE } from "../../lib/advice.js";
-import { shellWord } from "../../lib/shell-word.js";
-import { instantText } from "../../lib/time.js";
+import type { AccessProblem } from "../../../lib/access-problem.js";
+import { ARCHIVE } from "../../../lib/advice.js";
+import { shellWord } from "../../../lib/shell-word.js";
+import { instantText } from "../../../lib/time.js";
 import type { ArchiveView, ClusterView, MemberView, SecurityWarning } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { isOfTenants } from "../endpoint/restricted-keys.js";

@@ -1,6 +1,6 @@
 import type { FastifyReply } from "fastify";
 import { Type } from "typebox";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { KeyTokens } from "../auth/token-issuer.js";
 import { readClientCredentials } from "../rest/hooks/auth.js";

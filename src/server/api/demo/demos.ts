@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
-import { errorText } from "../../lib/thrown.js";
-import type { ScopeValues } from "../../sequence/public/definitions.js";
-import { SITES_SEQUENCE } from "../../sequence/public/definitions.js";
+import { errorText } from "../../../lib/thrown.js";
+import type { ScopeValues } from "../../../sequence/public/definitions.js";
+import { SITES_SEQUENCE } from "../../../sequence/public/definitions.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
 import { DEMO_NAMES, type DemoReport, pluralize } from "./report.js";
 import { isCorrect, verdictStep, verdictText } from "./verdict.js";

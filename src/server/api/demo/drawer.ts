@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { OperatingFailure } from "../../lib/errors.js";
-import type { ScopeValues } from "../../sequence/public/definitions.js";
-import { SITES_SEQUENCE } from "../../sequence/public/definitions.js";
-import { compareMessageIds } from "../../sequence/public/reports.js";
-import type { Command, CommandResult, Draw, Provenance } from "../../sequence/public/requests.js";
+import { OperatingFailure } from "../../../lib/errors.js";
+import type { ScopeValues } from "../../../sequence/public/definitions.js";
+import { SITES_SEQUENCE } from "../../../sequence/public/definitions.js";
+import { compareMessageIds } from "../../../sequence/public/reports.js";
+import type { Command, CommandResult, Draw, Provenance } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { afterCommit } from "../endpoint/after-commit.js";
 import { ownEvents } from "../endpoint/results.js";

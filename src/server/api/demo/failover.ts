@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Administration } from "../../lib/administration.js";
-import { errorText } from "../../lib/thrown.js";
+import type { Administration } from "../../../lib/administration.js";
+import { errorText } from "../../../lib/thrown.js";
 import type { Backend, MemberView } from "../backend.js";
 import { type DemoNumbers, SCOPES } from "./drawer.js";
 import { DEMO_NAMES, type DemoReport, pluralize } from "./report.js";

@@ -1,5 +1,5 @@
-import { type AuditRecord, isDraw } from "../../sequence/public/reports.js";
-import { type NumberRange, sizeOf } from "../../sequence/public/requests.js";
+import { type AuditRecord, isDraw } from "../../../sequence/public/reports.js";
+import { type NumberRange, sizeOf } from "../../../sequence/public/requests.js";
 import { pluralize } from "./report.js";
 
 // Other callers draw and release numbers while a demo runs. So the demo's own numbers can have holes and repeats

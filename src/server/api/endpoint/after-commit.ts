@@ -1,7 +1,7 @@
 // NOT_EXECUTED promises that nothing has changed, and clients retry it without a key. A read or a further command that
 // fails with it only speaks for itself, so that code must not reach a caller whose change is already committed.
 
-import { OperatingFailure } from "../../lib/errors.js";
+import { OperatingFailure } from "../../../lib/errors.js";
 import type { Backend } from "../backend.js";
 import { Problem } from "../schema/problem.js";
 import { confirmAfter } from "./still-admitted.js";

@@ -1,7 +1,7 @@
-import type { AccessProblem } from "../../lib/access-problem.js";
-import type { Administration } from "../../lib/administration.js";
-import { snakeCase } from "../../sequence/public/names.js";
-import type { Command, CommandResult } from "../../sequence/public/requests.js";
+import type { AccessProblem } from "../../../lib/access-problem.js";
+import type { Administration } from "../../../lib/administration.js";
+import { snakeCase } from "../../../sequence/public/names.js";
+import type { Command, CommandResult } from "../../../sequence/public/requests.js";
 import type { Backend, CheckpointSigner, ProposeOptions, SecurityWarning } from "../backend.js";
 import { type Caller, requestProvenance } from "../schema/caller.js";
 import { trackCommits } from "./after-commit.js";

@@ -1,5 +1,5 @@
 import type { Static, TObject, TProperties } from "typebox";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { fieldsValidator } from "../schema/validator.js";
 
 // Converts between protobuf messages (camelCase, bigint) and the JSON that schemas describe (snake_case, number).

@@ -1,4 +1,4 @@
-import { plainId } from "../../sequence/public/advice.js";
+import { plainId } from "../../../sequence/public/advice.js";
 import {
   ANY,
   localName,
@@ -7,8 +7,8 @@ import {
   selects,
   tenantOf,
   withTenant,
-} from "../../sequence/public/names.js";
-import type { Found } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/names.js";
+import type { Found } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
 import { PAGE_LIMIT_MAX } from "../schema/fields.js";

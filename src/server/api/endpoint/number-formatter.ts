@@ -1,9 +1,9 @@
-import { invariant } from "../../lib/assert.js";
-import { instantText } from "../../lib/time.js";
-import { type CivilDate, formatCivilDate, isSameDay } from "../../sequence/definition/civil-date.js";
-import { fewLeft } from "../../sequence/public/advice.js";
-import { NumberRenderers, type RenderNumber } from "../../sequence/public/formats.js";
-import type { Drawn, FormattedNumber, NumberRange } from "../../sequence/public/requests.js";
+import { invariant } from "../../../lib/assert.js";
+import { instantText } from "../../../lib/time.js";
+import { type CivilDate, formatCivilDate, isSameDay } from "../../../sequence/definition/civil-date.js";
+import { fewLeft } from "../../../sequence/public/advice.js";
+import { NumberRenderers, type RenderNumber } from "../../../sequence/public/formats.js";
+import type { Drawn, FormattedNumber, NumberRange } from "../../../sequence/public/requests.js";
 import { FULL_NUMBERS_MAX } from "../schema/fields.js";
 
 /** The values in a draw's response, before REST or gRPC gives them field names. */

@@ -1,8 +1,8 @@
-import type { Consistency } from "../../lib/administration.js";
-import type { Definition } from "../../sequence/public/definitions.js";
-import { intersect, isPattern, selects, sortKey, tenantOf } from "../../sequence/public/names.js";
-import { CLUSTER_KINDS } from "../../sequence/public/reports.js";
-import type { Query } from "../../sequence/public/requests.js";
+import type { Consistency } from "../../../lib/administration.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { intersect, isPattern, selects, sortKey, tenantOf } from "../../../sequence/public/names.js";
+import { CLUSTER_KINDS } from "../../../sequence/public/reports.js";
+import type { Query } from "../../../sequence/public/requests.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend } from "../backend.js";
 import { Problem } from "../schema/problem.js";

@@ -1,7 +1,14 @@
-import type { Consistency } from "../../lib/administration.js";
-import { invariant } from "../../lib/assert.js";
-import type { Definition } from "../../sequence/public/definitions.js";
-import type { CommandResult, Found, Query, QueryAnswer, QueryKind, Refused } from "../../sequence/public/requests.js";
+import type { Consistency } from "../../../lib/administration.js";
+import { invariant } from "../../../lib/assert.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import type {
+  CommandResult,
+  Found,
+  Query,
+  QueryAnswer,
+  QueryKind,
+  Refused,
+} from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noSequence, refusalProblem } from "../schema/problem.js";
 

@@ -1,4 +1,4 @@
-import type { SequentialIDServiceService } from "../../generated/sequentialid/sequential_id.js";
+import type { SequentialIDServiceService } from "../../../generated/sequentialid/sequential_id.js";
 import type { Role } from "../auth/roles.js";
 import type { ProposeOptions } from "../backend.js";
 import type { Caller } from "../schema/caller.js";

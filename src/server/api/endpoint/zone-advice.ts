@@ -1,5 +1,5 @@
-import { zoneAdvice } from "../../sequence/public/advice.js";
-import type { Command, CommandResult, Draw, Refused } from "../../sequence/public/requests.js";
+import { zoneAdvice } from "../../../sequence/public/advice.js";
+import type { Command, CommandResult, Draw, Refused } from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "./after-commit.js";
 

@@ -1,8 +1,8 @@
 import { performance } from "node:perf_hooks";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Consistency } from "../../lib/administration.js";
-import { instantText } from "../../lib/time.js";
-import type { ForeignCursor, Found, Query } from "../../sequence/public/requests.js";
+import type { Consistency } from "../../../lib/administration.js";
+import { instantText } from "../../../lib/time.js";
+import type { ForeignCursor, Found, Query } from "../../../sequence/public/requests.js";
 import { CallerLimit } from "../auth/caller-limit.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { invalidField } from "../schema/problem.js";

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
 import { type Static, Type } from "typebox";
-import type { Found, Query } from "../../sequence/public/requests.js";
+import type { Found, Query } from "../../../sequence/public/requests.js";
 import { auditFilter, filterProperties } from "../audit/filter.js";
 import { eventJson, numberedRecordSchema } from "../audit/record-schema.js";
 import { callerKey } from "../auth/caller-key.js";

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import type { WatchRequest, WatchResponse } from "../../generated/sequentialid/sequential_id.js";
-import type { Query } from "../../sequence/public/requests.js";
+import type { WatchRequest, WatchResponse } from "../../../generated/sequentialid/sequential_id.js";
+import type { Query } from "../../../sequence/public/requests.js";
 import { auditFilter } from "../audit/filter.js";
 import { messageFilterProperties, toEventMessage } from "../audit/record-messages.js";
 import { requestReader } from "../endpoint/messages.js";

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { EventRecord, Found } from "../../sequence/public/requests.js";
+import type { EventRecord, Found } from "../../../sequence/public/requests.js";
 import { eventJson } from "../audit/record-schema.js";
 import { BROWSER_HEADERS } from "../rest/hooks/cors.js";
 import { accepts } from "../rest/request-context.js";

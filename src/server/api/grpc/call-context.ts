@@ -1,5 +1,5 @@
 import type { Metadata, ServerUnaryCall } from "@grpc/grpc-js";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { type Authorisation, bearerToken, type CallerAccess } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
 import type { CallSource } from "../auth/keyless.js";

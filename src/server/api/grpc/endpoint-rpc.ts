@@ -1,6 +1,6 @@
 import type { TProperties } from "typebox";
-import { rpcFields } from "../../generated/sequentialid/sequential_id.descriptor.js";
-import { SequentialIDServiceService } from "../../generated/sequentialid/sequential_id.js";
+import { rpcFields } from "../../../generated/sequentialid/sequential_id.descriptor.js";
+import { SequentialIDServiceService } from "../../../generated/sequentialid/sequential_id.js";
 import { callerKey } from "../auth/caller-key.js";
 import { type EndpointContext, type EndpointDependencies, runInContext } from "../endpoint/context.js";
 import type { Endpoint, Fields } from "../endpoint/endpoint.js";

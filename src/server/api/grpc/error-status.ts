@@ -1,7 +1,7 @@
 import { Metadata, type StatusObject, status } from "@grpc/grpc-js";
-import { ErrorInfo, RetryInfo, Status } from "../../generated/folio_client/status_details.js";
-import type { StreamedFailure } from "../../generated/sequentialid/sequential_id.js";
-import { formatPositions, rejectedPositions } from "../../lib/rejected-positions.js";
+import { ErrorInfo, RetryInfo, Status } from "../../../generated/folio_client/status_details.js";
+import type { StreamedFailure } from "../../../generated/sequentialid/sequential_id.js";
+import { formatPositions, rejectedPositions } from "../../../lib/rejected-positions.js";
 import type { Problem } from "../schema/problem.js";
 
 /**

@@ -1,4 +1,4 @@
-import { type HealthResponse, HealthResponse_Status } from "../../generated/sequentialid/sequential_id.js";
+import { type HealthResponse, HealthResponse_Status } from "../../../generated/sequentialid/sequential_id.js";
 import type { ClusterView } from "../backend.js";
 
 // Separate from health.ts, whose library can't be bundled into `folio-numbers/testing`.

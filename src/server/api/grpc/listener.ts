@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
-import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
-import type { IdleConnections } from "../../lib/net/idle-connections.js";
-import { type Lookup, listenAll } from "../../lib/net/listen-all.js";
+import type { ConnectionLimit } from "../../../lib/net/connection-limit.js";
+import type { IdleConnections } from "../../../lib/net/idle-connections.js";
+import { type Lookup, listenAll } from "../../../lib/net/listen-all.js";
 
 /**
  * A connection that sends nothing for this long is dead, since a live one answers a ping every 30 seconds (server.ts).

@@ -1,8 +1,8 @@
 import type { handleBidiStreamingCall, Server, ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { ReflectionService } from "@grpc/reflection";
-import { fileDescriptor as healthFileDescriptor } from "../../generated/health/v1/health.descriptor.js";
-import { fileDescriptor as olderFileDescriptor } from "../../generated/sequential_id/sequential_id.descriptor.js";
-import { fileDescriptor } from "../../generated/sequentialid/sequential_id.descriptor.js";
+import { fileDescriptor as healthFileDescriptor } from "../../../generated/health/v1/health.descriptor.js";
+import { fileDescriptor as olderFileDescriptor } from "../../../generated/sequential_id/sequential_id.descriptor.js";
+import { fileDescriptor } from "../../../generated/sequentialid/sequential_id.descriptor.js";
 import type { PluginProtocol } from "./service-definitions.js";
 
 const METHOD = "ServerReflectionInfo";

@@ -1,5 +1,5 @@
 import type { TProperties } from "typebox";
-import { invariant } from "../../lib/assert.js";
+import { invariant } from "../../../lib/assert.js";
 
 interface SchemaNode {
   readonly properties?: TProperties;

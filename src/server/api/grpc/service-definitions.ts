@@ -1,7 +1,7 @@
 import type { BinaryReader } from "@bufbuild/protobuf/wire";
 import type { ServiceDefinition } from "@grpc/grpc-js";
-import * as older from "../../generated/sequential_id/sequential_id.js";
-import * as wire from "../../generated/sequentialid/sequential_id.js";
+import * as older from "../../../generated/sequential_id/sequential_id.js";
+import * as wire from "../../../generated/sequentialid/sequential_id.js";
 import type { DrawStreamRpc, Rpc, StreamingRpc } from "../endpoint/rpc.js";
 import { decodeRequest, type Layout, type Malformed } from "./strict-decode.js";
 

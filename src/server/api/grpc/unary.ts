@@ -8,7 +8,7 @@ import {
   type sendUnaryData,
 } from "@grpc/grpc-js";
 import type { Logger } from "pino";
-import { InvariantViolation } from "../../lib/assert.js";
+import { InvariantViolation } from "../../../lib/assert.js";
 import type { Authorisation } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
 import type { Role } from "../auth/roles.js";

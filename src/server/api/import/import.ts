@@ -1,10 +1,10 @@
 import { type Static, Type } from "typebox";
-import { invariant } from "../../lib/assert.js";
-import { OperatingFailure } from "../../lib/errors.js";
-import { scopeKeyOf } from "../../sequence/public/definitions.js";
-import { numberRenderer } from "../../sequence/public/formats.js";
-import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
-import { countMissing } from "../../sequence/public/reports.js";
+import { invariant } from "../../../lib/assert.js";
+import { OperatingFailure } from "../../../lib/errors.js";
+import { scopeKeyOf } from "../../../sequence/public/definitions.js";
+import { numberRenderer } from "../../../sequence/public/formats.js";
+import { ANY, tenantOf, withTenant } from "../../../sequence/public/names.js";
+import { countMissing } from "../../../sequence/public/reports.js";
 import {
   type CommandResult,
   type Import,
@@ -13,7 +13,7 @@ import {
   type NumberRange,
   refused,
   sizeOf,
-} from "../../sequence/public/requests.js";
+} from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { checkImportedTenant } from "../endpoint/new-tenant.js";

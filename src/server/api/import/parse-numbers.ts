@@ -1,13 +1,13 @@
-import { formatCivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import { type Definition, dayOfPeriod, localDate, periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
+import { formatCivilDate, parseCivilDate } from "../../../sequence/definition/civil-date.js";
+import { type Definition, dayOfPeriod, localDate, periodOf, scopeKeyOf } from "../../../sequence/public/definitions.js";
 import {
   dateFits,
   NumberRenderers,
   type PlacedCounter,
   placeReader,
   wrongCheckTest,
-} from "../../sequence/public/formats.js";
-import type { Import, LastListed } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/formats.js";
+import type { Import, LastListed } from "../../../sequence/public/requests.js";
 import { DAY_EXPECTED } from "../schema/fields.js";
 import { invalidField } from "../schema/problem.js";
 

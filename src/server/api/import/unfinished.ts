@@ -1,6 +1,6 @@
 import { type Static, Type } from "typebox";
-import { instantText } from "../../lib/time.js";
-import { civilFromDays } from "../../sequence/definition/civil-date.js";
+import { instantText } from "../../../lib/time.js";
+import { civilFromDays } from "../../../sequence/definition/civil-date.js";
 import {
   type Definition,
   dayOfPeriod,
@@ -8,9 +8,9 @@ import {
   periodEndDays,
   periodStartDays,
   scopeValuesOf,
-} from "../../sequence/public/definitions.js";
-import { isPattern } from "../../sequence/public/names.js";
-import { refused, type UnfinishedImport } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/definitions.js";
+import { isPattern } from "../../../sequence/public/names.js";
+import { refused, type UnfinishedImport } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
-import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { snakeCase } from "../../sequence/public/names.js";
-import type { Found } from "../../sequence/public/requests.js";
+import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
+import { snakeCase } from "../../../sequence/public/names.js";
+import type { Found } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { expectResult, queryExisting } from "../endpoint/results.js";

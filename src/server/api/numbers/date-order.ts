@@ -1,7 +1,7 @@
-import { invariant } from "../../lib/assert.js";
-import { daysFromCivil } from "../../sequence/definition/civil-date.js";
-import { dateOf, dayText, periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
-import type { Draw } from "../../sequence/public/requests.js";
+import { invariant } from "../../../lib/assert.js";
+import { daysFromCivil } from "../../../sequence/definition/civil-date.js";
+import { dateOf, dayText, periodOf, scopeKeyOf } from "../../../sequence/public/definitions.js";
+import type { Draw } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { invalidField, Problem } from "../schema/problem.js";
 import { normalized } from "./resolve-number.js";

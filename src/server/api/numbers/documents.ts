@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import { foldedDocument } from "../../sequence/public/names.js";
-import type { Draw } from "../../sequence/public/requests.js";
+import { foldedDocument } from "../../../sequence/public/names.js";
+import type { Draw } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc, type Fields } from "../endpoint/endpoint.js";
 import { expectResult } from "../endpoint/results.js";

@@ -4,9 +4,9 @@ import type {
   StreamedDraw,
   StreamNextRequest,
   StreamNextResponse,
-} from "../../generated/sequentialid/sequential_id.js";
-import { InvariantViolation } from "../../lib/assert.js";
-import { Batcher } from "../../lib/batcher.js";
+} from "../../../generated/sequentialid/sequential_id.js";
+import { InvariantViolation } from "../../../lib/assert.js";
+import { Batcher } from "../../../lib/batcher.js";
 import type { Authorisation } from "../auth/api-keys.js";
 import type { Bearer } from "../auth/jwt.js";
 import { requestReader } from "../endpoint/messages.js";

@@ -1,8 +1,8 @@
 import type { FastifyReply } from "fastify";
 import { type Static, Type } from "typebox";
-import type { GetNextBatchResponse, GetNextResponse } from "../../generated/sequentialid/sequential_id.js";
-import { snakeCase } from "../../sequence/public/names.js";
-import type { Draw } from "../../sequence/public/requests.js";
+import type { GetNextBatchResponse, GetNextResponse } from "../../../generated/sequentialid/sequential_id.js";
+import { snakeCase } from "../../../sequence/public/names.js";
+import type { Draw } from "../../../sequence/public/requests.js";
 import type { DrawBackend } from "../backend.js";
 import type { Fields } from "../endpoint/endpoint.js";
 import { requestReader } from "../endpoint/messages.js";

@@ -1,9 +1,9 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { type Static, Type } from "typebox";
-import { invariant } from "../../lib/assert.js";
-import { instantText } from "../../lib/time.js";
-import { isOneSequence, isPattern, isUuid, tenantOf } from "../../sequence/public/names.js";
-import { documentOf, FOUND_MAX, type Found, type FoundNumber, type Query } from "../../sequence/public/requests.js";
+import { invariant } from "../../../lib/assert.js";
+import { instantText } from "../../../lib/time.js";
+import { isOneSequence, isPattern, isUuid, tenantOf } from "../../../sequence/public/names.js";
+import { documentOf, FOUND_MAX, type Found, type FoundNumber, type Query } from "../../../sequence/public/requests.js";
 import { recordJson, recordSchema } from "../audit/record-schema.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc } from "../endpoint/endpoint.js";

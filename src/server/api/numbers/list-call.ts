@@ -2,7 +2,7 @@
 // nothing of lists, and a list is not a transaction.
 
 import { type TSchema, Type } from "typebox";
-import { OperatingFailure } from "../../lib/errors.js";
+import { OperatingFailure } from "../../../lib/errors.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { Problem, toProblem } from "../schema/problem.js";
 import { withPurpose } from "../schema/purpose.js";

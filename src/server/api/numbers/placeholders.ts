@@ -1,6 +1,6 @@
-import { isMissingId, isMissingName, missingValueProblem } from "../../sequence/public/advice.js";
-import { scopeKeyOf, seriesFields } from "../../sequence/public/definitions.js";
-import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
+import { isMissingId, isMissingName, missingValueProblem } from "../../../sequence/public/advice.js";
+import { scopeKeyOf, seriesFields } from "../../../sequence/public/definitions.js";
+import { ANY, tenantOf, withTenant } from "../../../sequence/public/names.js";
 import type {
   Command,
   Confirm,
@@ -10,7 +10,7 @@ import type {
   QueryKind,
   Refused,
   Reserve,
-} from "../../sequence/public/requests.js";
+} from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 
 // A program that prints a missing value sends the same text, such as "undefined", for every document or tenant. They

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
-import { parseCivilDate } from "../../sequence/definition/civil-date.js";
-import { localName, tenantOf } from "../../sequence/public/names.js";
-import { invalid, refused } from "../../sequence/public/requests.js";
+import { parseCivilDate } from "../../../sequence/definition/civil-date.js";
+import { localName, tenantOf } from "../../../sequence/public/names.js";
+import { invalid, refused } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { requestScope } from "../schema/caller.js";

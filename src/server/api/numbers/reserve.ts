@@ -1,7 +1,7 @@
 import { Type } from "typebox";
-import { instantText } from "../../lib/time.js";
-import { snakeCase } from "../../sequence/public/names.js";
-import type { Reserved } from "../../sequence/public/requests.js";
+import { instantText } from "../../../lib/time.js";
+import { snakeCase } from "../../../sequence/public/names.js";
+import type { Reserved } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { createdField } from "../endpoint/number-formatter.js";

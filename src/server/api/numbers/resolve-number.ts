@@ -1,14 +1,14 @@
-import { civilFromDays } from "../../sequence/definition/civil-date.js";
-import { localDate, periodOf, periodStartDays } from "../../sequence/public/definitions.js";
-import { withPlainBlanks } from "../../sequence/public/names.js";
-import { type AuditRecord, positionOf } from "../../sequence/public/reports.js";
+import { civilFromDays } from "../../../sequence/definition/civil-date.js";
+import { localDate, periodOf, periodStartDays } from "../../../sequence/public/definitions.js";
+import { withPlainBlanks } from "../../../sequence/public/names.js";
+import { type AuditRecord, positionOf } from "../../../sequence/public/reports.js";
 import {
   type FoundNumber,
   type NumberRef,
   type Provenance,
   type Query,
   toNumberRef,
-} from "../../sequence/public/requests.js";
+} from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { queryExisting } from "../endpoint/results.js";
 import { requestScope } from "../schema/caller.js";

@@ -1,4 +1,4 @@
-import type { CommandResult, Draw, Drawn } from "../../sequence/public/requests.js";
+import type { CommandResult, Draw, Drawn } from "../../../sequence/public/requests.js";
 import type { Backend, DrawBackend, ProposeOptions } from "../backend.js";
 import { afterCommit } from "../endpoint/after-commit.js";
 import { proposeWithZoneAdvice } from "../endpoint/zone-advice.js";

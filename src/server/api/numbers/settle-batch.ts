@@ -1,5 +1,5 @@
 import { type Static, Type } from "typebox";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { type AuthoredRequest, requestProvenance } from "../schema/caller.js";

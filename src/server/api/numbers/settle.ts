@@ -1,11 +1,11 @@
 import { type Static, type TProperties, Type } from "typebox";
-import { invariant } from "../../lib/assert.js";
-import { propertiesOf } from "../../lib/properties.js";
-import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { declaresUnused, scopeKeyOf } from "../../sequence/public/definitions.js";
-import { placeReader } from "../../sequence/public/formats.js";
-import { snakeCase } from "../../sequence/public/names.js";
-import type { CommandResult, Provenance } from "../../sequence/public/requests.js";
+import { invariant } from "../../../lib/assert.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
+import { declaresUnused, scopeKeyOf } from "../../../sequence/public/definitions.js";
+import { placeReader } from "../../../sequence/public/formats.js";
+import { snakeCase } from "../../../sequence/public/names.js";
+import type { CommandResult, Provenance } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc } from "../endpoint/endpoint.js";
 import { toMessage } from "../endpoint/messages.js";

@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { instantText } from "../../lib/time.js";
+import { instantText } from "../../../lib/time.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint, defineRpc, type Fields } from "../endpoint/endpoint.js";
 import { toMessage } from "../endpoint/messages.js";

@@ -1,4 +1,4 @@
-import { localName } from "../../sequence/public/names.js";
+import { localName } from "../../../sequence/public/names.js";
 
 /**
  * Limits the number of labels. With AUTO_CREATE, any caller can create a sequence by drawing from it, so only sequences

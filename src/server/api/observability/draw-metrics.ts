@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from "prom-client";
-import { OperatingFailure } from "../../lib/errors.js";
-import type { CommandResult } from "../../sequence/public/requests.js";
+import { OperatingFailure } from "../../../lib/errors.js";
+import type { CommandResult } from "../../../sequence/public/requests.js";
 import { BufferedCounter, BufferedDurations, type Observe, type Series } from "./buffered-metrics.js";
 import { ByPrefix } from "./by-prefix.js";
 

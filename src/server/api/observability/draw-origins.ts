@@ -1,5 +1,5 @@
 import type { Registry } from "prom-client";
-import type { Draw } from "../../sequence/public/requests.js";
+import type { Draw } from "../../../sequence/public/requests.js";
 import { BufferedCounter } from "./buffered-metrics.js";
 
 /** Callers can send any number of names, so only the first ones get their own label. */

@@ -1,6 +1,6 @@
-import type { Consistency } from "../../lib/administration.js";
-import type { Definition } from "../../sequence/public/definitions.js";
-import { tenantOf } from "../../sequence/public/names.js";
+import type { Consistency } from "../../../lib/administration.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { tenantOf } from "../../../sequence/public/names.js";
 import type {
   Command,
   CommandResult,
@@ -10,7 +10,7 @@ import type {
   Query,
   QueryKind,
   Reset,
-} from "../../sequence/public/requests.js";
+} from "../../../sequence/public/requests.js";
 import type { Backend, ClusterView, ProposeOptions, QueryResult } from "../backend.js";
 import { type DrawMetrics, type DrawOutcome, statusOfFailure, statusOfRefusal } from "./draw-metrics.js";
 import { type DrawOrigins, drawOrigin } from "./draw-origins.js";

@@ -7,7 +7,7 @@ import {
   type NumberRange,
   type Reserve,
   sizeOf,
-} from "../../sequence/public/requests.js";
+} from "../../../sequence/public/requests.js";
 import { BufferedCounter, BufferedDurations, type Series } from "./buffered-metrics.js";
 import type { ByPrefix } from "./by-prefix.js";
 import {

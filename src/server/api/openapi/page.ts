@@ -1,6 +1,6 @@
 import type { FastifySwaggerUiOptions } from "@fastify/swagger-ui";
 import type { FastifyRequest } from "fastify";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 
 // How /swagger looks, and how its copy of the OpenAPI document differs from /openapi.json.
 

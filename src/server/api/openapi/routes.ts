@@ -3,7 +3,7 @@ import swagger from "@fastify/swagger";
 import swaggerUi from "@fastify/swagger-ui";
 import type { FastifyPluginAsyncTypebox } from "@fastify/type-provider-typebox";
 import type { FastifyRequest } from "fastify";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { mayActAs, type Role } from "../auth/roles.js";
 import { problemDocument } from "../rest/error-handler.js";
 import type { RestApp, RestOptions } from "../rest/types.js";

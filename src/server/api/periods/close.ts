@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import { dayText } from "../../sequence/public/definitions.js";
-import type { PeriodClosed } from "../../sequence/public/requests.js";
+import { dayText } from "../../../sequence/public/definitions.js";
+import type { PeriodClosed } from "../../../sequence/public/requests.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import type { Backend } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";

@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { dayText } from "../../sequence/public/definitions.js";
+import { dayText } from "../../../sequence/public/definitions.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { queryExisting } from "../endpoint/results.js";
 import { prefixField } from "../schema/fields.js";

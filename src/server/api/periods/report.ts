@@ -1,8 +1,8 @@
 import { setImmediate as turn } from "node:timers/promises";
-import { instantText } from "../../lib/time.js";
-import { daysFromCivil } from "../../sequence/definition/civil-date.js";
-import { dayText, localDate } from "../../sequence/public/definitions.js";
-import { sealParts } from "../../sequence/public/reports.js";
+import { instantText } from "../../../lib/time.js";
+import { daysFromCivil } from "../../../sequence/definition/civil-date.js";
+import { dayText, localDate } from "../../../sequence/public/definitions.js";
+import { sealParts } from "../../../sequence/public/reports.js";
 import { signedCheckpoints } from "../audit/checkpoints.js";
 import { resolvePeriod } from "../audit/resolve-period.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

@@ -18,7 +18,7 @@ const BUNDLES = [
   "zip",
 ];
 
-/** The build output of src/console. */
+/** The build output of src/tools/console. */
 const FILES = [
   { path: "", file: "index.html", type: "text/html; charset=utf-8" },
   ...BUNDLES.map((name) => ({ path: `${name}.js`, file: `${name}.js`, type: "text/javascript; charset=utf-8" })),

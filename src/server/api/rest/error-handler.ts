@@ -1,7 +1,7 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
-import { InvariantViolation } from "../../lib/assert.js";
+import { InvariantViolation } from "../../../lib/assert.js";
 import { Problem, type ProblemCode, toProblem } from "../schema/problem.js";
 import { clientAddress } from "./request-context.js";
 import type { RestApp, RestOptions } from "./types.js";

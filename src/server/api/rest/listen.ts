@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { createServer, Server, type Socket } from "node:net";
-import { type ConnectionLimit, connectionKey } from "../../lib/net/connection-limit.js";
-import { type Lookup, listenAll } from "../../lib/net/listen-all.js";
-import { BEFORE_HANDSHAKE, type CallerSecurity, secureServer } from "../../lib/tls/tls-server.js";
+import { type ConnectionLimit, connectionKey } from "../../../lib/net/connection-limit.js";
+import { type Lookup, listenAll } from "../../../lib/net/listen-all.js";
+import { BEFORE_HANDSHAKE, type CallerSecurity, secureServer } from "../../../lib/tls/tls-server.js";
 import type { RestApp } from "./types.js";
 
 /**

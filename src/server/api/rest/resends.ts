@@ -1,5 +1,5 @@
-import { OperatingFailure } from "../../lib/errors.js";
-import { SINGLE_USE_ID } from "../../lib/single-use-id.js";
+import { OperatingFailure } from "../../../lib/errors.js";
+import { SINGLE_USE_ID } from "../../../lib/single-use-id.js";
 
 /** A browser resends at once, so few other writes of a console come in between. */
 const IDS_MAX = 1000;

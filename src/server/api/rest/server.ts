@@ -1,7 +1,7 @@
 import { maxHeaderSize } from "node:http";
 import type { TypeBoxTypeProvider } from "@fastify/type-provider-typebox";
 import { type FastifyRequest, fastify } from "fastify";
-import { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import { ConnectionLimit } from "../../../lib/net/connection-limit.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import { RequestLog, requestIdGenerator } from "../observability/request-log.js";
 import type { FinishedRequest } from "../observability/request-metrics.js";

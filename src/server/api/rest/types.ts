@@ -9,12 +9,12 @@ import type {
   RawServerDefault,
 } from "fastify";
 import type { Registry } from "prom-client";
-import type { AccessProblem } from "../../lib/access-problem.js";
-import type { Administration } from "../../lib/administration.js";
-import type { InvariantViolation } from "../../lib/assert.js";
-import type { ConnectionBudget } from "../../lib/net/connection-limit.js";
-import type { Lookup } from "../../lib/net/listen-all.js";
-import type { CallerSecurity } from "../../lib/tls/tls-server.js";
+import type { AccessProblem } from "../../../lib/access-problem.js";
+import type { Administration } from "../../../lib/administration.js";
+import type { InvariantViolation } from "../../../lib/assert.js";
+import type { ConnectionBudget } from "../../../lib/net/connection-limit.js";
+import type { Lookup } from "../../../lib/net/listen-all.js";
+import type { CallerSecurity } from "../../../lib/tls/tls-server.js";
 import type { ApiKeys, CallerAccess, KeyLag } from "../auth/api-keys.js";
 import type { EventTickets } from "../auth/event-tickets.js";
 import type { Bearer } from "../auth/jwt.js";

@@ -1,5 +1,5 @@
-import type { ScopeValues } from "../../sequence/public/definitions.js";
-import type { Provenance } from "../../sequence/public/requests.js";
+import type { ScopeValues } from "../../../sequence/public/definitions.js";
+import type { Provenance } from "../../../sequence/public/requests.js";
 import { readAliased } from "./requests.js";
 
 // Builds a command's provenance (who sent it, for the audit trail) and its scope from a request. For every text, absent

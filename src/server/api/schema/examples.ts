@@ -5,7 +5,7 @@ import {
   publicSettingName,
   SETTING_NAMES,
   type SettingName,
-} from "../../sequence/public/definitions.js";
+} from "../../../sequence/public/definitions.js";
 
 // Examples for /openapi.json. Swagger UI's "Try it out" button also sends them as requests.
 

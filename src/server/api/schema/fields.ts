@@ -5,11 +5,11 @@ import {
   RANGES_MAX,
   SETTING_NAMES,
   type SettingName,
-} from "../../sequence/public/definitions.js";
-import { TEMPLATE_LENGTH_MAX } from "../../sequence/public/formats.js";
-import { NAME_SYNTAX, TENANT_SYNTAX } from "../../sequence/public/names.js";
-import { AUDIT_CHOICES, type AuditChoice } from "../../sequence/public/reports.js";
-import { RESERVED_MAX, RESERVED_MS_MAX } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/definitions.js";
+import { TEMPLATE_LENGTH_MAX } from "../../../sequence/public/formats.js";
+import { NAME_SYNTAX, TENANT_SYNTAX } from "../../../sequence/public/names.js";
+import { AUDIT_CHOICES, type AuditChoice } from "../../../sequence/public/reports.js";
+import { RESERVED_MAX, RESERVED_MS_MAX } from "../../../sequence/public/requests.js";
 import { optional, withPurpose } from "./purpose.js";
 
 /**

@@ -1,6 +1,6 @@
-import { DrawsPaused, OperatingFailure, ResponseError } from "../../lib/errors.js";
-import { localName, tenantOf } from "../../sequence/public/names.js";
-import type { Absent, Refused } from "../../sequence/public/requests.js";
+import { DrawsPaused, OperatingFailure, ResponseError } from "../../../lib/errors.js";
+import { localName, tenantOf } from "../../../sequence/public/names.js";
+import type { Absent, Refused } from "../../../sequence/public/requests.js";
 import type { Authorisation } from "../auth/api-keys.js";
 
 /**

@@ -1,4 +1,4 @@
-import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
+import type { ConfigInfo } from "../../../generated/sequentialid/sequential_id.js";
 import {
   type GrantedRanges,
   type PublicSettingName,
@@ -8,8 +8,8 @@ import {
   SETTING_NAMES,
   type SettingChange,
   type SettingName,
-} from "../../sequence/public/definitions.js";
-import { snakeCase } from "../../sequence/public/names.js";
+} from "../../../sequence/public/definitions.js";
+import { snakeCase } from "../../../sequence/public/names.js";
 
 /** Settings that have other names in ConfigInfo, the gRPC message for a definition. */
 const GRPC_ALIASES = { template: "format", start: "initialValue", maximum: "maxValue" } as const;

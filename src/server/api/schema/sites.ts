@@ -1,8 +1,8 @@
-import { instantText } from "../../lib/time.js";
-import { SITES_SEQUENCE } from "../../sequence/public/definitions.js";
+import { instantText } from "../../../lib/time.js";
+import { SITES_SEQUENCE } from "../../../sequence/public/definitions.js";
 import { Problem } from "./problem.js";
 
-// Shared by the multi-site service's routes (src/legacy) and the demonstrations, which draw from its sequence.
+// Shared by the multi-site service's routes (src/server/legacy) and the demonstrations, which draw from its sequence.
 
 /** The error if the sites' sequence isn't defined and AUTO_CREATE is off. Its callers expect `gap_policy: reuse`. */
 export function noSitesSequence(): Problem {

@@ -1,8 +1,8 @@
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
 import { Compile } from "typebox/schema";
-import { propertiesOf } from "../../lib/properties.js";
-import { isOneEditAway } from "../../lib/similar-names.js";
-import { isPattern } from "../../sequence/public/names.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { isOneEditAway } from "../../../lib/similar-names.js";
+import { isPattern } from "../../../sequence/public/names.js";
 import { PREFIX_EXPECTED } from "./fields.js";
 import { type FieldError, invalidFields } from "./problem.js";
 import { noExtraProperties } from "./requests.js";

@@ -1,4 +1,4 @@
-import { localDate, type ZoneTransition } from "../../sequence/public/definitions.js";
+import { localDate, type ZoneTransition } from "../../../sequence/public/definitions.js";
 
 /**
  * The length of a time slot (not a counter's slot). With 15 minutes, midnight in every time zone falls on a boundary.

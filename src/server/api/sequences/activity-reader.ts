@@ -1,5 +1,5 @@
-import type { AuditRecord } from "../../sequence/public/reports.js";
-import type { AuditFilter } from "../../sequence/public/requests.js";
+import type { AuditRecord } from "../../../sequence/public/reports.js";
+import type { AuditFilter } from "../../../sequence/public/requests.js";
 import { ANONYMOUS } from "../auth/api-keys.js";
 import type { Backend } from "../backend.js";
 import { ownEvents, queryExisting } from "../endpoint/results.js";

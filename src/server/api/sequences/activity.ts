@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { instantText } from "../../lib/time.js";
+import { instantText } from "../../../lib/time.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";
 import { activityExample } from "../schema/examples.js";

@@ -1,9 +1,14 @@
 import type { FastifyReply } from "fastify";
 import { type TProperties, Type } from "typebox";
-import { propertiesOf } from "../../lib/properties.js";
-import { adviceOnChange, definitionWarning, hasDefaultZone } from "../../sequence/public/advice.js";
-import { type Definition, EMPTY_SCOPE, SETTING_NAMES, type SettingChange } from "../../sequence/public/definitions.js";
-import { snakeCase } from "../../sequence/public/names.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { adviceOnChange, definitionWarning, hasDefaultZone } from "../../../sequence/public/advice.js";
+import {
+  type Definition,
+  EMPTY_SCOPE,
+  SETTING_NAMES,
+  type SettingChange,
+} from "../../../sequence/public/definitions.js";
+import { snakeCase } from "../../../sequence/public/names.js";
 import {
   type Configure,
   type ConfigureDryRun,
@@ -11,7 +16,7 @@ import {
   type Found,
   MOVING_SETTINGS,
   RESET_COUNTERS_FIELD,
-} from "../../sequence/public/requests.js";
+} from "../../../sequence/public/requests.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";

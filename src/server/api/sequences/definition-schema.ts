@@ -1,7 +1,7 @@
 import { type Static, type TOptional, type TSchema, type TUnsafe, Type } from "typebox";
-import type { ConfigInfo } from "../../generated/sequentialid/sequential_id.js";
-import { instantText } from "../../lib/time.js";
-import { definitionWarning } from "../../sequence/public/advice.js";
+import type { ConfigInfo } from "../../../generated/sequentialid/sequential_id.js";
+import { instantText } from "../../../lib/time.js";
+import { definitionWarning } from "../../../sequence/public/advice.js";
 import {
   DEFINITION_SETTINGS,
   type Definition,
@@ -10,7 +10,7 @@ import {
   SETTING_NAMES,
   type SettingName,
   type SettingValue,
-} from "../../sequence/public/definitions.js";
+} from "../../../sequence/public/definitions.js";
 import { settingFields } from "../schema/fields.js";
 import { optional } from "../schema/purpose.js";
 import { instant } from "../schema/responses.js";

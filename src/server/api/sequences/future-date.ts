@@ -1,9 +1,9 @@
 // In a chronological sequence, one draw with a mistyped year blocks all draws until that date. A date that the
 // series no longer counts does so even after its numbers were released or corrected.
 
-import { OperatingFailure } from "../../lib/errors.js";
-import { folioCommand } from "../../lib/shell-word.js";
-import type { Command, CommandResult, Found, Query } from "../../sequence/public/requests.js";
+import { OperatingFailure } from "../../../lib/errors.js";
+import { folioCommand } from "../../../lib/shell-word.js";
+import type { Command, CommandResult, Found, Query } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 
 type Blocker = Omit<Found<"futureDate">, "kind">;

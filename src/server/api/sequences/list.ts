@@ -1,5 +1,5 @@
 import { Type } from "typebox";
-import { EMPTY_SCOPE } from "../../sequence/public/definitions.js";
+import { EMPTY_SCOPE } from "../../../sequence/public/definitions.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { visibleDefinitions } from "../endpoint/restricted-keys.js";

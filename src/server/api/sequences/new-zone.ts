@@ -1,5 +1,5 @@
-import { isFullZoneName, ZONE_EXPECTED } from "../../sequence/public/advice.js";
-import type { Configure } from "../../sequence/public/requests.js";
+import { isFullZoneName, ZONE_EXPECTED } from "../../../sequence/public/advice.js";
+import type { Configure } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { invalidField, type Problem } from "../schema/problem.js";
 

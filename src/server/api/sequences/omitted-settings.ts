@@ -4,9 +4,9 @@ import {
   reusesAsSample,
   type SettingChange,
   SITES_SEQUENCE,
-} from "../../sequence/public/definitions.js";
-import { localName, tenantOf } from "../../sequence/public/names.js";
-import type { Configure } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/definitions.js";
+import { localName, tenantOf } from "../../../sequence/public/names.js";
+import type { Configure } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { invalidFields, type Problem } from "../schema/problem.js";
 import { omitsTenantRequired, withTenantDefault } from "./tenant-default.js";

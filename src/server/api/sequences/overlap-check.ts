@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import { changeDefinition, type Definition, type SharedNumber } from "../../sequence/public/definitions.js";
-import { type Configure, type Configured, FORMAT_CHANGES_FIELD, isRefused } from "../../sequence/public/requests.js";
+import { changeDefinition, type Definition, type SharedNumber } from "../../../sequence/public/definitions.js";
+import { type Configure, type Configured, FORMAT_CHANGES_FIELD, isRefused } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";

@@ -1,8 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { type Static, Type } from "typebox";
-import type { Consistency } from "../../lib/administration.js";
-import { propertiesOf } from "../../lib/properties.js";
-import { plainId } from "../../sequence/public/advice.js";
+import type { Consistency } from "../../../lib/administration.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { plainId } from "../../../sequence/public/advice.js";
 import {
   type Definition,
   defaultDefinition,
@@ -10,9 +10,9 @@ import {
   publicValue,
   SETTING_NAMES,
   type SettingChange,
-} from "../../sequence/public/definitions.js";
-import { localName, tenantOf } from "../../sequence/public/names.js";
-import type { Configure, ConfigureDryRun } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/definitions.js";
+import { localName, tenantOf } from "../../../sequence/public/names.js";
+import type { Configure, ConfigureDryRun } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { findTenants, newTenantProblem } from "../endpoint/new-tenant.js";

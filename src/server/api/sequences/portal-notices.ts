@@ -1,5 +1,5 @@
-import { portalOf, twinWarning } from "../../sequence/public/advice.js";
-import type { Definition } from "../../sequence/public/definitions.js";
+import { portalOf, twinWarning } from "../../../sequence/public/advice.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
 import type { Backend, ProposeOptions } from "../backend.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import type { Caller } from "../schema/caller.js";

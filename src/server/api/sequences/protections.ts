@@ -2,16 +2,16 @@
 // This file says which of them a change removes, for plans and for real changes.
 
 import { type Static, Type } from "typebox";
-import { droppedRangeWarning } from "../../sequence/public/advice.js";
+import { droppedRangeWarning } from "../../../sequence/public/advice.js";
 import {
   DEFINITION_SETTINGS,
   type Definition,
   EMPTY_SCOPE,
   identityText,
   ungrantedParts,
-} from "../../sequence/public/definitions.js";
-import { lettersOf, readNumber, shownCounter } from "../../sequence/public/formats.js";
-import type { ConfigureDryRun } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/definitions.js";
+import { lettersOf, readNumber, shownCounter } from "../../../sequence/public/formats.js";
+import type { ConfigureDryRun } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { Caller } from "../schema/caller.js";
 import { describeOverlap, sharedNumbers } from "./overlap-check.js";

@@ -1,6 +1,6 @@
 import { Type } from "typebox";
-import { snakeCase } from "../../sequence/public/names.js";
-import type { ResetDone } from "../../sequence/public/requests.js";
+import { snakeCase } from "../../../sequence/public/names.js";
+import type { ResetDone } from "../../../sequence/public/requests.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, defineRpc, type Fields } from "../endpoint/endpoint.js";
 import { checkNewTenant } from "../endpoint/new-tenant.js";

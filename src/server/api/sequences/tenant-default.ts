@@ -1,4 +1,4 @@
-import type { SettingChange } from "../../sequence/public/definitions.js";
+import type { SettingChange } from "../../../sequence/public/definitions.js";
 
 // A definition that becomes per-tenant requires its tenants to be added, so that a mistyped tenant gets no numbers. The
 // default is filled in before a command is proposed, because apply must keep reading an omitted setting as "unchanged".

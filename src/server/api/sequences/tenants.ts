@@ -1,7 +1,7 @@
 import { Type } from "typebox";
-import { tenantFindings } from "../../sequence/public/advice.js";
-import { ANY, withTenant } from "../../sequence/public/names.js";
-import { restartRefusal } from "../../sequence/public/requests.js";
+import { tenantFindings } from "../../../sequence/public/advice.js";
+import { ANY, withTenant } from "../../../sequence/public/names.js";
+import { restartRefusal } from "../../../sequence/public/requests.js";
 import type { Backend } from "../backend.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { defineEndpoint, type Fields } from "../endpoint/endpoint.js";

@@ -1,9 +1,9 @@
 import { Type } from "typebox";
-import { folioCommand, shellWord } from "../../lib/shell-word.js";
-import { instantText } from "../../lib/time.js";
-import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../sequence/public/advice.js";
-import { lastWithDigits, lettersOf, referenceLimit, writeLetters } from "../../sequence/public/formats.js";
-import type { Found } from "../../sequence/public/requests.js";
+import { folioCommand, shellWord } from "../../../lib/shell-word.js";
+import { instantText } from "../../../lib/time.js";
+import type { FutureDateLimit, Limit, RangeLimit, ValidityLimit } from "../../../sequence/public/advice.js";
+import { lastWithDigits, lettersOf, referenceLimit, writeLetters } from "../../../sequence/public/formats.js";
+import type { Found } from "../../../sequence/public/requests.js";
 import { defineEndpoint } from "../endpoint/endpoint.js";
 import { mayRead } from "../endpoint/restricted-keys.js";
 import { nullable } from "../schema/responses.js";

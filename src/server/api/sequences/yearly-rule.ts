@@ -1,4 +1,4 @@
-import { readNumber } from "../../sequence/public/formats.js";
+import { readNumber } from "../../../sequence/public/formats.js";
 import { noticeOr } from "../endpoint/after-commit.js";
 import type { EndpointContext } from "../endpoint/context.js";
 import { requestProvenance } from "../schema/caller.js";

@@ -1,5 +1,5 @@
-import { invariant } from "../../lib/assert.js";
-import type { ZoneTransition } from "../../sequence/public/definitions.js";
+import { invariant } from "../../../lib/assert.js";
+import type { ZoneTransition } from "../../../sequence/public/definitions.js";
 import { invalidField } from "../schema/problem.js";
 
 /**

@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
+import { isFullZoneName, ZONE_EXPECTED, zoneSignWarning } from "../../../sequence/public/advice.js";
 import type { Config } from "../../config/config.js";
 import { ConfigError, quoted } from "../../config/parsers.js";
-import { isFullZoneName, ZONE_EXPECTED, zoneSignWarning } from "../../sequence/public/advice.js";
 import type { InitialSequences } from "./initial-sequences.js";
 
 const IF_DATA_IS_MISSING =

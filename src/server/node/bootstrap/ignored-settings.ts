@@ -1,9 +1,9 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
+import { HOUR_MS, instantText } from "../../../lib/time.js";
+import { RETENTION_MS_MAX, type Settings } from "../../../sequence/public/requests.js";
 import type { Backend, IgnoredSetting } from "../../api/backend.js";
 import type { Config, SeedVariable } from "../../config/config.js";
-import { HOUR_MS, instantText } from "../../lib/time.js";
-import { RETENTION_MS_MAX, type Settings } from "../../sequence/public/requests.js";
 import type { Seeds } from "./seeder.js";
 
 interface ClusterState {

@@ -1,3 +1,9 @@
+import { systemPause } from "../../../lib/system-clock.js";
+import { initialPortalWarnings, typoWarning } from "../../../sequence/public/advice.js";
+import { type Definition, NumbersInUse } from "../../../sequence/public/definitions.js";
+import { dryRun, NO_ROWS } from "../../../sequence/public/host.js";
+import { localName } from "../../../sequence/public/names.js";
+import { type Configure, NEWEST_RULES } from "../../../sequence/public/requests.js";
 import { provenance } from "../../api/schema/caller.js";
 import { Problem, refusalProblem } from "../../api/schema/problem.js";
 import { restName } from "../../api/schema/setting-names.js";
@@ -7,12 +13,6 @@ import { withTenantDefault } from "../../api/sequences/tenant-default.js";
 import { ZoneCache } from "../../api/sequences/zone-transitions.js";
 import type { NodeConfig } from "../../config/config.js";
 import { ConfigError } from "../../config/parsers.js";
-import { systemPause } from "../../lib/system-clock.js";
-import { initialPortalWarnings, typoWarning } from "../../sequence/public/advice.js";
-import { type Definition, NumbersInUse } from "../../sequence/public/definitions.js";
-import { dryRun, NO_ROWS } from "../../sequence/public/host.js";
-import { localName } from "../../sequence/public/names.js";
-import { type Configure, NEWEST_RULES } from "../../sequence/public/requests.js";
 import { SequencesFileError } from "./read-text.js";
 import type { FileSequence } from "./sequences-file.js";
 

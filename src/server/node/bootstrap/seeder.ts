@@ -1,12 +1,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
+import { OperatingFailure } from "../../../lib/errors.js";
+import { HOUR_MS } from "../../../lib/time.js";
+import { type CommandResult, RETENTION_MS_MAX, type SeedSettings } from "../../../sequence/public/requests.js";
 import { Problem } from "../../api/schema/problem.js";
 import { type ExpandedZone, expandZone } from "../../api/sequences/zone-transitions.js";
 import type { NodeConfig } from "../../config/config.js";
 import { ConfigError, quoted } from "../../config/parsers.js";
-import { OperatingFailure } from "../../lib/errors.js";
-import { HOUR_MS } from "../../lib/time.js";
-import { type CommandResult, RETENTION_MS_MAX, type SeedSettings } from "../../sequence/public/requests.js";
 import type { NodeBackend } from "../backend.js";
 import type { InitialSequences } from "./initial-sequences.js";
 

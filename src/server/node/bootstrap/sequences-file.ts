@@ -1,11 +1,7 @@
 import { createHash } from "node:crypto";
 import { Type } from "typebox";
 import { isMap, isScalar, LineCounter, type ParsedNode, parseDocument, type ScalarTag, type YAMLError } from "yaml";
-import { flagField } from "../../api/schema/fields.js";
-import { PUBLIC_NAMES, toSettingChange } from "../../api/schema/setting-names.js";
-import { fieldCheck } from "../../api/schema/validator.js";
-import { settingProperties } from "../../api/sequences/definition-schema.js";
-import { errorText } from "../../lib/thrown.js";
+import { errorText } from "../../../lib/thrown.js";
 import {
   DEFINITION_SETTINGS,
   type Definition,
@@ -13,10 +9,19 @@ import {
   SETTING_NAMES,
   type SettingChange,
   type SettingName,
-} from "../../sequence/public/definitions.js";
-import { COUNTER_SETTINGS, draftDefinition, mapCounters, readCounterSettings } from "../../sequence/public/formats.js";
-import { localName } from "../../sequence/public/names.js";
-import { prefixRefusal } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/definitions.js";
+import {
+  COUNTER_SETTINGS,
+  draftDefinition,
+  mapCounters,
+  readCounterSettings,
+} from "../../../sequence/public/formats.js";
+import { localName } from "../../../sequence/public/names.js";
+import { prefixRefusal } from "../../../sequence/public/requests.js";
+import { flagField } from "../../api/schema/fields.js";
+import { PUBLIC_NAMES, toSettingChange } from "../../api/schema/setting-names.js";
+import { fieldCheck } from "../../api/schema/validator.js";
+import { settingProperties } from "../../api/sequences/definition-schema.js";
 import { readTextFile, SEQUENCES_MAX, SequencesFileError } from "./read-text.js";
 
 /** A parsed YAML document that can locate its values' lines. */

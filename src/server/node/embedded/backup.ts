@@ -1,11 +1,11 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
+import { publishFile } from "../../../lib/atomic-file.js";
 import { noticeOr } from "../../api/endpoint/after-commit.js";
 import { provenance } from "../../api/schema/caller.js";
 import { Problem } from "../../api/schema/problem.js";
 import { findDefinition } from "../../api/sequences/configure.js";
-import { publishFile } from "../../lib/atomic-file.js";
 import { verifyBackup } from "../../recovery/backup-folder.js";
 import type { RunningNode } from "../node.js";
 import { PROGRAM } from "./in-process-rpcs.js";

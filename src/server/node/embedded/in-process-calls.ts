@@ -1,6 +1,6 @@
+import { invalid } from "../../../client/arguments.js";
+import { FolioCalls } from "../../../client/folio-calls.js";
 import { isRole, ROLES, type Role } from "../../api/auth/roles.js";
-import { invalid } from "../../client/arguments.js";
-import { FolioCalls } from "../../client/folio-calls.js";
 
 // The package publishes this class's type declarations, and those of everything that this file imports. It is separate
 // from in-process-transport.ts so that the transport's internal types aren't published too.

@@ -1,3 +1,5 @@
+import type { FolioErrorCode } from "../../../client/error.js";
+import { DrawsPaused } from "../../../lib/errors.js";
 import { isRole, mayActAs, type Role } from "../../api/auth/roles.js";
 import type { Backend, CheckpointSigner } from "../../api/backend.js";
 import { closeOnAbort } from "../../api/endpoint/close-on-abort.js";
@@ -5,8 +7,6 @@ import type { Rpc, StreamingRpc } from "../../api/endpoint/rpc.js";
 import { EventFeed } from "../../api/events/feed.js";
 import { sequenceRpcs } from "../../api/grpc-service.js";
 import { Problem, toProblem } from "../../api/schema/problem.js";
-import type { FolioErrorCode } from "../../client/error.js";
-import { DrawsPaused } from "../../lib/errors.js";
 
 /** The principal that the audit trail records for calls from the host program. */
 export const PROGRAM = "program";

@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { LoadBalancer } from "../../client/balancer.js";
-import { FolioError } from "../../client/error.js";
-import { defaultRetryLimits, withFailover } from "../../client/failover.js";
-import { requireUnicode } from "../../client/fields.js";
-import { Lanes } from "../../client/idempotency-lanes.js";
+import { LoadBalancer } from "../../../client/balancer.js";
+import { FolioError } from "../../../client/error.js";
+import { defaultRetryLimits, withFailover } from "../../../client/failover.js";
+import { requireUnicode } from "../../../client/fields.js";
+import { Lanes } from "../../../client/idempotency-lanes.js";
 import type {
   Call,
   CallOptions,
@@ -12,7 +12,7 @@ import type {
   Responses,
   RpcName,
   Transport,
-} from "../../client/transport.js";
+} from "../../../client/transport.js";
 import type { Attempt, Failure } from "./in-process-rpcs.js";
 
 /** Don't wait for an unreachable node to return: an embedded node that has stopped never restarts. */

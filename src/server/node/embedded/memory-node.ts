@@ -1,9 +1,9 @@
+import { MemoryReplica } from "../../../raft/offline.js";
+import { encodeCommand, SEQUENCE_MACHINE_ID, SequenceQueries } from "../../../sequence/public/host.js";
+import type { Command, CommandResult, Query, QueryKind } from "../../../sequence/public/requests.js";
 import type { Backend, ClusterView, QueryResult } from "../../api/backend.js";
 import { hasPlaceholder, placeholderRefusal } from "../../api/numbers/placeholders.js";
-import { MemoryReplica } from "../../raft/offline.js";
 import { mountMachines } from "../../recovery/state-machines.js";
-import { encodeCommand, SEQUENCE_MACHINE_ID, SequenceQueries } from "../../sequence/public/host.js";
-import type { Command, CommandResult, Query, QueryKind } from "../../sequence/public/requests.js";
 
 const { NODE_ID: ID, STORE_ID } = MemoryReplica;
 

@@ -1,6 +1,8 @@
 import { readFileSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
+import { invariant } from "../../../lib/assert.js";
+import { errorText } from "../../../lib/thrown.js";
 import {
   loadConfig,
   misspeltVariables,
@@ -11,8 +13,6 @@ import {
 import { ConfigError } from "../../config/parsers.js";
 import { requirePeerTls } from "../../config/peer-port.js";
 import { LOCAL_ZONE } from "../../config/time-zone.js";
-import { invariant } from "../../lib/assert.js";
-import { errorText } from "../../lib/thrown.js";
 import { installRaftWording } from "../../recovery/raft-wording.js";
 import { claimNodeIdentity } from "../join/membership.js";
 import { type RunningNode, startNode } from "../node.js";

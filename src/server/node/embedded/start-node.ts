@@ -1,8 +1,8 @@
 import { createRequire } from "node:module";
 import { isAbsolute, resolve } from "node:path";
 import { Worker } from "node:worker_threads";
-import { invalid } from "../../client/arguments.js";
-import { FolioError } from "../../client/error.js";
+import { invalid } from "../../../client/arguments.js";
+import { FolioError } from "../../../client/error.js";
 import { InProcessCalls } from "./in-process-calls.js";
 import type { Attempt } from "./in-process-rpcs.js";
 import { type Channel, callerError, InProcessTransport } from "./in-process-transport.js";

@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
+import { type ClaimedIdentity, claimIdentity, type MemberOptions } from "../../../raft/host.js";
 import type { Config } from "../../config/config.js";
 import { addressAt, portOf } from "../../config/parsers.js";
-import { type ClaimedIdentity, claimIdentity, type MemberOptions } from "../../raft/host.js";
 import { requirePorts } from "./port-check.js";
 import { StartupServer } from "./startup-server.js";
 import { type NodeSecurity, openSecurity } from "./tls.js";

@@ -1,9 +1,9 @@
 import { createServer } from "node:net";
+import { listenFailure } from "../../../lib/errors.js";
+import { listenAll } from "../../../lib/net/listen-all.js";
 import { type Config, pluginPorts } from "../../config/config.js";
 import { addressAt } from "../../config/parsers.js";
 import { peerHost } from "../../config/peer-port.js";
-import { listenFailure } from "../../lib/errors.js";
-import { listenAll } from "../../lib/net/listen-all.js";
 
 /**
  * Checks that this node can listen on all its ports before it joins, so that the cluster doesn't gain an unreachable

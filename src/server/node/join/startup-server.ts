@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type Server, type ServerResponse } from "node:http";
+import { type CallerSecurity, secureServer } from "../../../lib/tls/tls-server.js";
 import { connectionsMax } from "../../config/connection-limits.js";
-import { type CallerSecurity, secureServer } from "../../lib/tls/tls-server.js";
 
 /**
  * Serves the REST port while the node waits to join: it passes liveness probes and says why the node isn't ready. The real

@@ -1,11 +1,11 @@
 import type { Logger } from "pino";
+import { CertificateWatcher, type WatchOptions } from "../../../lib/tls/certificate-watcher.js";
+import { CertificateError } from "../../../lib/tls/certificates.js";
+import type { CallerSecurity } from "../../../lib/tls/tls-server.js";
+import type { MemberOptions } from "../../../raft/host.js";
 import type { Config } from "../../config/config.js";
 import { ConfigError } from "../../config/parsers.js";
 import { isPeerPortOpen } from "../../config/peer-port.js";
-import { CertificateWatcher, type WatchOptions } from "../../lib/tls/certificate-watcher.js";
-import { CertificateError } from "../../lib/tls/certificates.js";
-import type { CallerSecurity } from "../../lib/tls/tls-server.js";
-import type { MemberOptions } from "../../raft/host.js";
 import { AccessProblems } from "../access-problems.js";
 
 /** The node's TLS settings for peers and clients. */

@@ -1,4 +1,5 @@
 import type { Logger } from "pino";
+import { type ConnectionBudget, ConnectionLimit } from "../../../lib/net/connection-limit.js";
 import type { ApiKeys } from "../../api/auth/api-keys.js";
 import { TrustedProxies } from "../../api/auth/trusted-proxies.js";
 import { DenialLog } from "../../api/observability/denial-log.js";
@@ -6,7 +7,6 @@ import { RequestLog } from "../../api/observability/request-log.js";
 import { ClusterCallers } from "../../api/rest/hooks/cluster-auth.js";
 import type { Config } from "../../config/config.js";
 import { connectionsMax } from "../../config/connection-limits.js";
-import { type ConnectionBudget, ConnectionLimit } from "../../lib/net/connection-limit.js";
 import type { NodeSecurity } from "../join/tls.js";
 
 /** A plugin's port gets this share of the REST port's connection limit. */

@@ -1,4 +1,4 @@
-import type { Administration } from "../../lib/administration.js";
+import type { Administration } from "../../../lib/administration.js";
 import type { OpenPlugin } from "./plugin.js";
 
 /**

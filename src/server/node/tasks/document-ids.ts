@@ -1,10 +1,10 @@
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
+import { placeholderIn } from "../../../client/arguments.js";
+import { SUSPICIOUS_IDS, suspiciousId } from "../../../sequence/public/advice.js";
+import { localName } from "../../../sequence/public/names.js";
 import { BufferedCounter } from "../../api/observability/buffered-metrics.js";
 import type { NumberedDocument } from "../../api/observability/measured-backend.js";
-import { placeholderIn } from "../../client/arguments.js";
-import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/public/advice.js";
-import { localName } from "../../sequence/public/names.js";
 
 /** The most label combinations (Prometheus time series) per metric, since callers can create any number of prefixes. */
 const SERIES_MAX = 100;

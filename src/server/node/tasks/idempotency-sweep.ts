@@ -1,5 +1,5 @@
 import type { Logger } from "pino";
-import type { SequenceMachine } from "../../sequence/public/host.js";
+import type { SequenceMachine } from "../../../sequence/public/host.js";
 
 const INTERVAL_MS = 1000;
 const ROWS_PER_RUN = 1000;

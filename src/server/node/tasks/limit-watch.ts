@@ -1,7 +1,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
+import type { Found } from "../../../sequence/public/requests.js";
 import type { Backend } from "../../api/backend.js";
-import type { Found } from "../../sequence/public/requests.js";
 import type { RangeMetrics } from "../telemetry/metrics/ranges.js";
 
 /** The pause after a scan, as a multiple of the scan's duration. `restAfter` may shorten it. */

@@ -1,11 +1,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Registry } from "prom-client";
-import type { Backend } from "../../api/backend.js";
-import { remainingCount } from "../../api/endpoint/number-formatter.js";
-import { definitionsOf } from "../../api/endpoint/results.js";
-import type { DrawListeners } from "../../api/observability/measured-backend.js";
-import { DAY_MS } from "../../lib/time.js";
+import { DAY_MS } from "../../../lib/time.js";
 import {
   expiryWarning,
   PREFIXES_COMPARED_MAX,
@@ -15,10 +11,14 @@ import {
   typoRemedy,
   typosAmong,
   zoneWarning,
-} from "../../sequence/public/advice.js";
-import { type Definition, scopeKeyOf } from "../../sequence/public/definitions.js";
-import { ANY, tenantOf, withTenant } from "../../sequence/public/names.js";
-import type { Drawn, Found, Query, SeriesRef } from "../../sequence/public/requests.js";
+} from "../../../sequence/public/advice.js";
+import { type Definition, scopeKeyOf } from "../../../sequence/public/definitions.js";
+import { ANY, tenantOf, withTenant } from "../../../sequence/public/names.js";
+import type { Drawn, Found, Query, SeriesRef } from "../../../sequence/public/requests.js";
+import type { Backend } from "../../api/backend.js";
+import { remainingCount } from "../../api/endpoint/number-formatter.js";
+import { definitionsOf } from "../../api/endpoint/results.js";
+import type { DrawListeners } from "../../api/observability/measured-backend.js";
 import { watchDocumentIds } from "./document-ids.js";
 
 /**

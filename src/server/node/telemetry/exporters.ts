@@ -5,7 +5,7 @@ import { OTLPTraceExporter as JsonTraces } from "@opentelemetry/exporter-trace-o
 import { OTLPTraceExporter as ProtobufTraces } from "@opentelemetry/exporter-trace-otlp-proto";
 import type { PushMetricExporter } from "@opentelemetry/sdk-metrics";
 import type { SpanExporter } from "@opentelemetry/sdk-trace";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import type { Destination } from "./open-telemetry-settings.js";
 
 /** Each kind of warning is logged at most this often. */

@@ -1,7 +1,7 @@
 import { constants, fstatSync, openSync, type Stats, write, writeSync } from "node:fs";
 import { performance } from "node:perf_hooks";
 import { type DestinationStream, type Logger, pino, stdSerializers, stdTimeFunctions } from "pino";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
 
 export interface LoggerOptions {
   /** A pino level, or "silent". */

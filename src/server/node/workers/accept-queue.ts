@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
 import type { Server } from "node:net";
-import type { ConnectionLimit } from "../../lib/net/connection-limit.js";
+import type { ConnectionLimit } from "../../../lib/net/connection-limit.js";
 
 /** The diagnostics channel on which Node announces every server that has bound its port. */
 const SERVER_BOUND = "tracing:net.server.listen:asyncEnd";

@@ -1,11 +1,11 @@
 import type { Logger } from "pino";
+import { InvariantViolation } from "../../../lib/assert.js";
+import type { Draw } from "../../../sequence/public/requests.js";
 import { ANONYMOUS, type Authorisation, type CallerAccess } from "../../api/auth/api-keys.js";
 import type { DrawBackend } from "../../api/backend.js";
 import { requireAdmitted, requireInScope } from "../../api/grpc/call-context.js";
 import { type Caller, provenance } from "../../api/schema/caller.js";
 import { keyLimitProblem, type Problem, toProblem } from "../../api/schema/problem.js";
-import { InvariantViolation } from "../../lib/assert.js";
-import type { Draw } from "../../sequence/public/requests.js";
 import type { Credentials } from "./credentials.js";
 import type { DrawResponse, ForwardedDraw, SerializedProblem } from "./messages.js";
 

@@ -1,9 +1,9 @@
+import { invariant } from "../../../lib/assert.js";
+import { Batcher } from "../../../lib/batcher.js";
+import type { CommandResult } from "../../../sequence/public/requests.js";
 import type { Backend, DrawBackend, ProposeOptions } from "../../api/backend.js";
 import type { FinishedRequest } from "../../api/observability/request-metrics.js";
 import { Problem } from "../../api/schema/problem.js";
-import { invariant } from "../../lib/assert.js";
-import { Batcher } from "../../lib/batcher.js";
-import type { CommandResult } from "../../sequence/public/requests.js";
 import type { SealedCredentials } from "./credentials.js";
 import type { DrawResponse, ForwardedDraw, ToNode } from "./messages.js";
 

@@ -1,7 +1,7 @@
+import type { CommandResult, Draw } from "../../../sequence/public/requests.js";
 import type { ProposeOptions } from "../../api/backend.js";
 import type { FinishedRequest } from "../../api/observability/request-metrics.js";
 import type { FieldError, ProblemCode } from "../../api/schema/problem.js";
-import type { CommandResult, Draw } from "../../sequence/public/requests.js";
 
 import type { Credentials } from "./credentials.js";
 

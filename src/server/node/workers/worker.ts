@@ -1,10 +1,10 @@
 import { once } from "node:events";
+import { listenFailure } from "../../../lib/errors.js";
+import { errorText } from "../../../lib/thrown.js";
 import { TrustedProxies } from "../../api/auth/trusted-proxies.js";
 import type { Config } from "../../config/config.js";
 import { connectionsMax } from "../../config/connection-limits.js";
 import { addressAt } from "../../config/parsers.js";
-import { listenFailure } from "../../lib/errors.js";
-import { errorText } from "../../lib/thrown.js";
 import { openSecurity } from "../join/tls.js";
 import { PLUGINS } from "../plugins/registry.js";
 import { createLogger } from "../telemetry/logger.js";

@@ -1,4 +1,4 @@
-import type { LogIndex } from "../../raft/offline.js";
+import type { LogIndex } from "../../../raft/offline.js";
 
 const SAMPLES_MAX = 1024;
 

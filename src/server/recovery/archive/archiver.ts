@@ -1,10 +1,10 @@
+import { invariant } from "../../../lib/assert.js";
+import type { Clock, Timer, Timers } from "../../../lib/clock.js";
+import { NO_REASON, type Reason, reasonWith } from "../../../raft/causes.js";
+import type { Closure, LostMajority, Replica } from "../../../raft/host.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { type BlockId, blockIdAt, blockIdUpTo, type LogIndex } from "../../../raft/offline.js";
 import type { ArchiveView } from "../../api/backend.js";
-import { invariant } from "../../lib/assert.js";
-import type { Clock, Timer, Timers } from "../../lib/clock.js";
-import { NO_REASON, type Reason, reasonWith } from "../../raft/causes.js";
-import type { Closure, LostMajority, Replica } from "../../raft/host.js";
-import type { StateStore } from "../../raft/machine.js";
-import { type BlockId, blockIdAt, blockIdUpTo, type LogIndex } from "../../raft/offline.js";
 import { lostMajorityAdvice } from "../lost-majority.js";
 import { AppliedTimes } from "./applied-times.js";
 import { Backoff } from "./backoff.js";

@@ -1,4 +1,4 @@
-import type { Clock } from "../../lib/clock.js";
+import type { Clock } from "../../../lib/clock.js";
 
 /** Spaces out the attempts at one kind of work: the pause doubles with each failure in a row. */
 export class Backoff {

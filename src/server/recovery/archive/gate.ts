@@ -1,7 +1,7 @@
-import { ARCHIVE } from "../../lib/advice.js";
-import { invariant } from "../../lib/assert.js";
-import type { Closure, Replica } from "../../raft/host.js";
-import type { LogIndex } from "../../raft/offline.js";
+import { ARCHIVE } from "../../../lib/advice.js";
+import { invariant } from "../../../lib/assert.js";
+import type { Closure, Replica } from "../../../raft/host.js";
+import type { LogIndex } from "../../../raft/offline.js";
 import { type History, type RestoreRecord, sharesFull } from "./histories.js";
 import { FULL_BACKUP_GONE } from "./inspector.js";
 import { type ArchivedCluster, type Catalog, hasEnd, readCatalog } from "./layout.js";

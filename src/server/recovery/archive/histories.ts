@@ -1,6 +1,6 @@
-import type { StateStore } from "../../raft/machine.js";
-import { type BlockId, blockIdAt, type LogIndex } from "../../raft/offline.js";
-import type { HistoryEnd, Restore } from "../../sequence/public/offline.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { type BlockId, blockIdAt, type LogIndex } from "../../../raft/offline.js";
+import type { HistoryEnd, Restore } from "../../../sequence/public/offline.js";
 import {
   type ArchivedCluster,
   type ArchiveTarget,

@@ -1,6 +1,6 @@
-import type { Replica } from "../../raft/host.js";
-import type { StateStore } from "../../raft/machine.js";
-import { blockIdAt, blockIdUpTo, type LogIndex } from "../../raft/offline.js";
+import type { Replica } from "../../../raft/host.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { blockIdAt, blockIdUpTo, type LogIndex } from "../../../raft/offline.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,

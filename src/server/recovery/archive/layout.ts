@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import { propertiesOf } from "../../lib/properties.js";
-import { indexKey } from "../../raft/machine.js";
-import { type BlockId, decodeEntries, type Entry, encodeEntries, type LogIndex } from "../../raft/offline.js";
-import type { HistoryEnd } from "../../sequence/public/offline.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { indexKey } from "../../../raft/machine.js";
+import { type BlockId, decodeEntries, type Entry, encodeEntries, type LogIndex } from "../../../raft/offline.js";
+import type { HistoryEnd } from "../../../sequence/public/offline.js";
 
 // The names and formats of the archive's objects: README.md in this folder.
 

@@ -11,8 +11,8 @@ import {
   S3Client,
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
+import { propertiesOf } from "../../../lib/properties.js";
 import type { ArchiveLocation } from "../../config/parsers.js";
-import { propertiesOf } from "../../lib/properties.js";
 import { nameOf } from "../placeholders.js";
 import { type Bytes, type Listing, ObjectLocked } from "./layout.js";
 import type { Store } from "./store.js";

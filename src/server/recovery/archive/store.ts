@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { type ArchiveTarget, describeFailure } from "./layout.js";
 
 /** An archive target with the extra operations of the folder and S3 adapters. */

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { type FileHandle, mkdir, open, readdir, rm, rmdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { isUnderCompose } from "../../../lib/advice.js";
+import { publishFile, syncDirectory, syncFile } from "../../../lib/atomic-file.js";
 import type { ArchiveLocation } from "../../config/parsers.js";
-import { isUnderCompose } from "../../lib/advice.js";
-import { publishFile, syncDirectory, syncFile } from "../../lib/atomic-file.js";
 import type { Bytes, Listing } from "./layout.js";
 import type { Store } from "./store.js";
 

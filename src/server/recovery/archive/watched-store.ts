@@ -1,4 +1,4 @@
-import type { Clock } from "../../lib/clock.js";
+import type { Clock } from "../../../lib/clock.js";
 import type { Bytes, Listing } from "./layout.js";
 import type { Store } from "./store.js";
 

@@ -1,5 +1,5 @@
-import { ARCHIVE, archiveCommand, ifManual } from "../../lib/advice.js";
-import type { BlockId } from "../../raft/offline.js";
+import { ARCHIVE, archiveCommand, ifManual } from "../../../lib/advice.js";
+import type { BlockId } from "../../../raft/offline.js";
 import { rollbackOrCopy, runRestore } from "../raft-wording.js";
 import {
   currentClusters,

@@ -1,8 +1,15 @@
-import { invariant } from "../../lib/assert.js";
-import type { Clock } from "../../lib/clock.js";
-import type { Replica } from "../../raft/host.js";
-import type { StateStore } from "../../raft/machine.js";
-import { BackupReader, type BlockId, blockIdAt, blockIdUpTo, type Entry, type LogIndex } from "../../raft/offline.js";
+import { invariant } from "../../../lib/assert.js";
+import type { Clock } from "../../../lib/clock.js";
+import type { Replica } from "../../../raft/host.js";
+import type { StateStore } from "../../../raft/machine.js";
+import {
+  BackupReader,
+  type BlockId,
+  blockIdAt,
+  blockIdUpTo,
+  type Entry,
+  type LogIndex,
+} from "../../../raft/offline.js";
 import { Backoff } from "./backoff.js";
 import { FullBackupLost, Inspector } from "./inspector.js";
 import {

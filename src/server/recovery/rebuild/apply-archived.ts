@@ -1,5 +1,5 @@
-import { journalLink, type StateStore } from "../../raft/machine.js";
-import { commandsOf, type Entry, type Replay } from "../../raft/offline.js";
+import { journalLink, type StateStore } from "../../../raft/machine.js";
+import { commandsOf, type Entry, type Replay } from "../../../raft/offline.js";
 import { type Cut, isPast, type Point } from "./cut.js";
 
 /** Consecutive entries of an archive. */

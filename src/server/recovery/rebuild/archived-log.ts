@@ -1,4 +1,4 @@
-import { type Entry, type LogIndex, readSnapshotFile, SnapshotDamaged } from "../../raft/offline.js";
+import { type Entry, type LogIndex, readSnapshotFile, SnapshotDamaged } from "../../../raft/offline.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,

@@ -1,5 +1,5 @@
-import { commandsOf, type Entry, type LogIndex } from "../../raft/offline.js";
-import { decodeCommand, SEQUENCE_MACHINE_ID } from "../../sequence/public/host.js";
+import { commandsOf, type Entry, type LogIndex } from "../../../raft/offline.js";
+import { decodeCommand, SEQUENCE_MACHINE_ID } from "../../../sequence/public/host.js";
 import {
   ArchiveDamaged,
   type ArchivedCluster,

@@ -1,5 +1,5 @@
-import { RecoveryRefused } from "../../lib/recovery-errors.js";
-import { isLiveLevel, OLDEST_LIVE_LEVEL } from "../../raft/machine.js";
+import { RecoveryRefused } from "../../../lib/recovery-errors.js";
+import { isLiveLevel, OLDEST_LIVE_LEVEL } from "../../../raft/machine.js";
 import {
   blockIdUpTo,
   type Configuration,
@@ -10,9 +10,9 @@ import {
   type Stores,
   type Survey,
   survey,
-} from "../../raft/offline.js";
-import { beyond, EventCursors, readReaches, type SkippedSeries, skipAhead } from "../../sequence/public/offline.js";
-import type { Provenance } from "../../sequence/public/requests.js";
+} from "../../../raft/offline.js";
+import { beyond, EventCursors, readReaches, type SkippedSeries, skipAhead } from "../../../sequence/public/offline.js";
+import type { Provenance } from "../../../sequence/public/requests.js";
 import { endAt } from "../archive/histories.js";
 import { allMachines, planShopRestore, readShopUsage } from "../state-machines.js";
 import type { LaterHistory, ReplacedData, Skipping } from "./issued.js";

@@ -1,12 +1,12 @@
-import type { JournalEntry, StateStore } from "../../raft/machine.js";
-import { blockIdAt, readHeader } from "../../raft/offline.js";
+import type { JournalEntry, StateStore } from "../../../raft/machine.js";
+import { blockIdAt, readHeader } from "../../../raft/offline.js";
 import {
   type HistoryEnd,
   type OwedSkips,
   type Reach,
   readOwedSkips,
   readReaches,
-} from "../../sequence/public/offline.js";
+} from "../../../sequence/public/offline.js";
 import { type History, hasApplied } from "../archive/histories.js";
 import type { ShopUsage } from "../state-machines.js";
 

@@ -1,7 +1,7 @@
-import { InvariantViolation } from "../../lib/assert.js";
-import type { StateStore } from "../../raft/machine.js";
-import { type BlockId, StorageFailure } from "../../raft/offline.js";
-import { type HistoryEnd, mergeReaches, type Reach, recentRate } from "../../sequence/public/offline.js";
+import { InvariantViolation } from "../../../lib/assert.js";
+import type { StateStore } from "../../../raft/machine.js";
+import { type BlockId, StorageFailure } from "../../../raft/offline.js";
+import { type HistoryEnd, mergeReaches, type Reach, recentRate } from "../../../sequence/public/offline.js";
 import {
   type Archive,
   currentClusters,

@@ -1,7 +1,7 @@
-import { type OfflineOptions, OfflineReplica, type Stores } from "../../raft/offline.js";
-import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceMachine } from "../../sequence/public/host.js";
-import type { EncodedCommands } from "../../sequence/public/offline.js";
-import type { Command, CommandResult } from "../../sequence/public/requests.js";
+import { type OfflineOptions, OfflineReplica, type Stores } from "../../../raft/offline.js";
+import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceMachine } from "../../../sequence/public/host.js";
+import type { EncodedCommands } from "../../../sequence/public/offline.js";
+import type { Command, CommandResult } from "../../../sequence/public/requests.js";
 import { mountMachines } from "../state-machines.js";
 
 /** Lets a restore or recovery apply sequence commands directly to a stopped node's data, without a network or peers. */

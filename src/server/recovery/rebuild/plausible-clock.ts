@@ -1,4 +1,4 @@
-import { RecoveryRefused } from "../../lib/recovery-errors.js";
+import { RecoveryRefused } from "../../../lib/recovery-errors.js";
 
 const DAY_MS = 86_400_000;
 /** Over ten years. A clock that is this far off is wrong. */

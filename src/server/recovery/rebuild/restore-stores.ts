@@ -1,6 +1,6 @@
-import { ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
-import { type StateStore, scanRows } from "../../raft/machine.js";
-import { loadBackup, readHeader, type SnapshotHeader, type SnapshotPart, type Stores } from "../../raft/offline.js";
+import { ChoiceNeeded, RecoveryRefused } from "../../../lib/recovery-errors.js";
+import { type StateStore, scanRows } from "../../../raft/machine.js";
+import { loadBackup, readHeader, type SnapshotHeader, type SnapshotPart, type Stores } from "../../../raft/offline.js";
 import {
   findShortfall,
   mergeReaches,
@@ -9,7 +9,7 @@ import {
   readReaches,
   recentRate,
   type Shortfall,
-} from "../../sequence/public/offline.js";
+} from "../../../sequence/public/offline.js";
 import { allMachines, mountMachines } from "../state-machines.js";
 import { type ArchivedEntries, applyArchived } from "./apply-archived.js";
 import { continueAlone, type NewCluster, type RecoveryReport, requireHoldable } from "./force-new-cluster.js";

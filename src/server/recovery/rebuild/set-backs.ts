@@ -1,5 +1,5 @@
-import { readSnapshotFile, SnapshotDamaged } from "../../raft/offline.js";
-import { possibleSetBacks } from "../../sequence/public/offline.js";
+import { readSnapshotFile, SnapshotDamaged } from "../../../raft/offline.js";
+import { possibleSetBacks } from "../../../sequence/public/offline.js";
 import type { ArchivedCluster, ArchiveTarget, FullBackup, Segment } from "../archive/layout.js";
 
 /**

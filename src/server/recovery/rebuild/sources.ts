@@ -1,7 +1,7 @@
-import { archiveCommand } from "../../lib/advice.js";
-import { ChoiceNeeded } from "../../lib/recovery-errors.js";
-import { shellWord } from "../../lib/shell-word.js";
-import { instantText } from "../../lib/time.js";
+import { archiveCommand } from "../../../lib/advice.js";
+import { ChoiceNeeded } from "../../../lib/recovery-errors.js";
+import { shellWord } from "../../../lib/shell-word.js";
+import { instantText } from "../../../lib/time.js";
 import { type Archive, currentClusters, describeCluster, findCluster, firstTime } from "../archive/histories.js";
 import type { ArchivedCluster } from "../archive/layout.js";
 import { DigestMismatch } from "./apply-archived.js";

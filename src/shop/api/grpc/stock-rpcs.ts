@@ -1,13 +1,13 @@
 import { type Static, type TObject, type TSchema, Type } from "typebox";
-import type { CallContext, RpcsOf } from "../../../api/endpoint/rpc.js";
-import type { PluginService } from "../../../api/grpc/service-definitions.js";
-import { guardedService, listIn } from "../../../api/grpc/service-definitions.js";
-import { invalidFields, Problem } from "../../../api/schema/problem.js";
-import { fieldCheck } from "../../../api/schema/validator.js";
 import { fileDescriptor } from "../../../generated/stock/stock.descriptor.js";
 import { StockServiceService, type Product as WireProduct } from "../../../generated/stock/stock.js";
 import { instantText } from "../../../lib/time.js";
 import { snakeCase } from "../../../sequence/public/names.js";
+import type { CallContext, RpcsOf } from "../../../server/api/endpoint/rpc.js";
+import type { PluginService } from "../../../server/api/grpc/service-definitions.js";
+import { guardedService, listIn } from "../../../server/api/grpc/service-definitions.js";
+import { invalidFields, Problem } from "../../../server/api/schema/problem.js";
+import { fieldCheck } from "../../../server/api/schema/validator.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";

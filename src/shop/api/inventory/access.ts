@@ -1,5 +1,5 @@
 import type { FastifyRequest } from "fastify";
-import { ApiKeys, type KeySettings } from "../../../api/auth/api-keys.js";
+import { ApiKeys, type KeySettings } from "../../../server/api/auth/api-keys.js";
 import {
   type CallSource,
   DEMO_KEY,
@@ -7,11 +7,11 @@ import {
   keylessRefusal,
   LOOPBACK_ONLY,
   secretNeeded,
-} from "../../../api/auth/keyless.js";
-import type { Role } from "../../../api/auth/roles.js";
-import type { CheckOptions, ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
-import { callSource } from "../../../api/rest/request-context.js";
-import { Problem } from "../../../api/schema/problem.js";
+} from "../../../server/api/auth/keyless.js";
+import type { Role } from "../../../server/api/auth/roles.js";
+import type { CheckOptions, ClusterCallers } from "../../../server/api/rest/hooks/cluster-auth.js";
+import { callSource } from "../../../server/api/rest/request-context.js";
+import { Problem } from "../../../server/api/schema/problem.js";
 
 const ADMIN_KEY_PREFIX = "admin-";
 

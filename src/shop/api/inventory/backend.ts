@@ -1,5 +1,5 @@
-import type { Caller } from "../../../api/schema/caller.js";
 import { OperatingFailure } from "../../../lib/errors.js";
+import type { Caller } from "../../../server/api/schema/caller.js";
 import type { StockCommand } from "../../domain/inventory/command.js";
 import type { FeedPage, Held, HistoryFilter, HistoryPage } from "../../domain/inventory/history.js";
 import { type Outcome, refused } from "../../domain/inventory/outcome.js";

@@ -1,7 +1,7 @@
 import type { FastifyReply } from "fastify";
-import { RateLimiter } from "../../../api/auth/rate-limit.js";
-import { Problem } from "../../../api/schema/problem.js";
 import { instantText } from "../../../lib/time.js";
+import { RateLimiter } from "../../../server/api/auth/rate-limit.js";
+import { Problem } from "../../../server/api/schema/problem.js";
 
 export interface CallLimitOptions {
   /** Whether calls are counted per address, in total, or both. */

@@ -1,7 +1,7 @@
 import { type Static, type TProperties, type TSchema, Type } from "typebox";
-import { type FieldError, invalidFields } from "../../../api/schema/problem.js";
-import { optional } from "../../../api/schema/purpose.js";
-import { lostChanges, type OlderService, withUnknownFields } from "../../../api/schema/unknown-fields.js";
+import { type FieldError, invalidFields } from "../../../server/api/schema/problem.js";
+import { optional } from "../../../server/api/schema/purpose.js";
+import { lostChanges, type OlderService, withUnknownFields } from "../../../server/api/schema/unknown-fields.js";
 import { INITIAL_VERSION_MAX } from "../../domain/inventory/products.js";
 import type { Product } from "../../domain/inventory/state.js";
 import { searchParameter } from "../products/search.js";

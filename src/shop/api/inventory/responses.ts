@@ -1,10 +1,10 @@
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { type TSchema, Type } from "typebox";
-import type { Dialect } from "../../../api/rest/route.js";
-import { yieldToEventLoop } from "../../../api/rest/scheduler.js";
-import { Problem } from "../../../api/schema/problem.js";
 import { instantText } from "../../../lib/time.js";
+import type { Dialect } from "../../../server/api/rest/route.js";
+import { yieldToEventLoop } from "../../../server/api/rest/scheduler.js";
+import { Problem } from "../../../server/api/schema/problem.js";
 import type { Outcome } from "../../domain/inventory/outcome.js";
 import type { Product, StockEvent } from "../../domain/inventory/state.js";
 import { isUnavailable } from "../wire/errors.js";

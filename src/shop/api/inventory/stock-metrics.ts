@@ -1,9 +1,9 @@
 import { STATUS_CODES } from "node:http";
 import { BlockList, isIP } from "node:net";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import { DURATION_BUCKETS_SECONDS } from "../../../api/observability/buffered-metrics.js";
-import type { FinishedRequest } from "../../../api/observability/request-metrics.js";
 import { isLoopback } from "../../../lib/net/loopback.js";
+import { DURATION_BUCKETS_SECONDS } from "../../../server/api/observability/buffered-metrics.js";
+import type { FinishedRequest } from "../../../server/api/observability/request-metrics.js";
 
 /** A finished request to the inventory port. */
 export interface StockCall extends FinishedRequest<number> {

@@ -1,10 +1,10 @@
 import type { FastifyRequest } from "fastify";
-import { ANONYMOUS, bearerToken } from "../../../api/auth/api-keys.js";
-import { mayRead } from "../../../api/endpoint/restricted-keys.js";
-import type { CheckOptions, ClusterCallers } from "../../../api/rest/hooks/cluster-auth.js";
-import { callSource } from "../../../api/rest/request-context.js";
-import type { RestApp } from "../../../api/rest/types.js";
-import { authProblem, Problem } from "../../../api/schema/problem.js";
+import { ANONYMOUS, bearerToken } from "../../../server/api/auth/api-keys.js";
+import { mayRead } from "../../../server/api/endpoint/restricted-keys.js";
+import type { CheckOptions, ClusterCallers } from "../../../server/api/rest/hooks/cluster-auth.js";
+import { callSource } from "../../../server/api/rest/request-context.js";
+import type { RestApp } from "../../../server/api/rest/types.js";
+import { authProblem, Problem } from "../../../server/api/schema/problem.js";
 import type { LoginTokens } from "../users/token-issuer.js";
 import type { OrdersPort } from "./backend.js";
 

@@ -1,6 +1,6 @@
 import { type TProperties, Type } from "typebox";
-import { optional } from "../../../api/schema/purpose.js";
 import { instantText } from "../../../lib/time.js";
+import { optional } from "../../../server/api/schema/purpose.js";
 import { uncreditedLines } from "../../domain/orders/credits.js";
 import { ORDER_STATUSES, type OrderStatus } from "../../domain/orders/orders.js";
 import type { Order, User } from "../../domain/orders/state.js";

@@ -1,5 +1,5 @@
-import { Problem } from "../../../api/schema/problem.js";
-import { lostChanges } from "../../../api/schema/unknown-fields.js";
+import { Problem } from "../../../server/api/schema/problem.js";
+import { lostChanges } from "../../../server/api/schema/unknown-fields.js";
 import type { ServiceDialect } from "./dialects.js";
 
 // Decides what happens to request fields that the user and order routes can't change: whether they are tolerated, or

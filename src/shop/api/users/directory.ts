@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Logger } from "pino";
-import type { RestApp } from "../../../api/rest/types.js";
 import { OperatingFailure } from "../../../lib/errors.js";
+import type { RestApp } from "../../../server/api/rest/types.js";
 import type { User } from "../../domain/orders/state.js";
 import type { OrdersPort } from "../orders/backend.js";
 

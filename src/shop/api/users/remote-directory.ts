@@ -1,7 +1,7 @@
 import CircuitBreaker from "opossum";
 import type { Logger } from "pino";
 import { type Static, Type } from "typebox";
-import { fieldCheck } from "../../../api/schema/validator.js";
+import { fieldCheck } from "../../../server/api/schema/validator.js";
 import type { UserDirectory, UserLookup } from "./directory.js";
 import type { LoginTokens } from "./token-issuer.js";
 

@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { TokenSigner } from "../../../api/auth/token-issuer.js";
+import { TokenSigner } from "../../../server/api/auth/token-issuer.js";
 
 /** The settings for callers who log in with a client id and secret instead of sending a key. */
 export interface LoginSettings {

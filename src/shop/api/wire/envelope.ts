@@ -1,9 +1,9 @@
 import type { TSchema } from "typebox";
-import type { Dialect } from "../../../api/rest/route.js";
-import type { RestApp } from "../../../api/rest/types.js";
-import { rejectBodyFieldsInQuery, withoutNulls } from "../../../api/rest/validator.js";
-import { type FieldError, Problem } from "../../../api/schema/problem.js";
 import { propertiesOf } from "../../../lib/properties.js";
+import type { Dialect } from "../../../server/api/rest/route.js";
+import type { RestApp } from "../../../server/api/rest/types.js";
+import { rejectBodyFieldsInQuery, withoutNulls } from "../../../server/api/rest/validator.js";
+import { type FieldError, Problem } from "../../../server/api/schema/problem.js";
 import { handleErrors, isUnavailable, type ProblemWriter, type Reporting } from "./errors.js";
 import { kindsOf } from "./field-schemas.js";
 import { ignoredFields, lenientValidator } from "./unknown-fields.js";

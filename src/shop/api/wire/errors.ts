@@ -1,12 +1,12 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Logger } from "pino";
-import type { DenialLog, DeniedChange } from "../../../api/observability/denial-log.js";
-import type { ListenerOptions } from "../../../api/plugin-app.js";
-import { fromFastifyError } from "../../../api/rest/error-handler.js";
-import { clientAddress, onFinished } from "../../../api/rest/request-context.js";
-import type { RestApp } from "../../../api/rest/types.js";
-import { Problem, type ProblemCode, toProblem } from "../../../api/schema/problem.js";
 import { InvariantViolation } from "../../../lib/assert.js";
+import type { DenialLog, DeniedChange } from "../../../server/api/observability/denial-log.js";
+import type { ListenerOptions } from "../../../server/api/plugin-app.js";
+import { fromFastifyError } from "../../../server/api/rest/error-handler.js";
+import { clientAddress, onFinished } from "../../../server/api/rest/request-context.js";
+import type { RestApp } from "../../../server/api/rest/types.js";
+import { Problem, type ProblemCode, toProblem } from "../../../server/api/schema/problem.js";
 
 export interface Reporting {
   readonly logger: Pick<Logger, "error" | "info">;

@@ -1,10 +1,10 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { FastifyRequest } from "fastify";
 import { type Static, type TObject, type TProperties, type TSchema, Type } from "typebox";
-import { parseCondition, resolveExpectedVersion } from "../../../api/rest/etag.js";
-import { KEY_HEADER, readIdempotencyKey } from "../../../api/rest/request-context.js";
-import { Problem } from "../../../api/schema/problem.js";
-import { optional, withPurpose } from "../../../api/schema/purpose.js";
+import { parseCondition, resolveExpectedVersion } from "../../../server/api/rest/etag.js";
+import { KEY_HEADER, readIdempotencyKey } from "../../../server/api/rest/request-context.js";
+import { Problem } from "../../../server/api/schema/problem.js";
+import { optional, withPurpose } from "../../../server/api/schema/purpose.js";
 
 /** Adds a description to a schema. It completes the error message "expected …". */
 export function described<Schema extends TSchema>(schema: Schema, description: string): Schema {

@@ -1,6 +1,6 @@
 import { type TProperties, Type } from "typebox";
-import { Problem } from "../../../api/schema/problem.js";
-import { optional } from "../../../api/schema/purpose.js";
+import { Problem } from "../../../server/api/schema/problem.js";
+import { optional } from "../../../server/api/schema/purpose.js";
 import type { Page, Window } from "../../domain/orders/pages.js";
 import { Paged } from "./envelope.js";
 import { described, integerParameter } from "./field-schemas.js";

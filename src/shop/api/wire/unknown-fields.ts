@@ -1,10 +1,10 @@
 import type { FastifyReply, FastifyRequest, FastifySchemaCompiler } from "fastify";
 import type { TSchema } from "typebox";
-import type { RestApp } from "../../../api/rest/types.js";
-import { tolerantValidator } from "../../../api/rest/validator.js";
-import { invalidFields } from "../../../api/schema/problem.js";
-import { ignoredFieldLog, type OlderService, withUnknownFields } from "../../../api/schema/unknown-fields.js";
-import { displayName } from "../../../api/schema/validator.js";
+import type { RestApp } from "../../../server/api/rest/types.js";
+import { tolerantValidator } from "../../../server/api/rest/validator.js";
+import { invalidFields } from "../../../server/api/schema/problem.js";
+import { ignoredFieldLog, type OlderService, withUnknownFields } from "../../../server/api/schema/unknown-fields.js";
+import { displayName } from "../../../server/api/schema/validator.js";
 
 // Clients of the older services send extra fields, so their request shapes, whose schemas have `older` rules, ignore
 // unknown fields and report them. The shapes that Folio added reject every unknown field.

@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
-import { Opener } from "../../../console/components/dialog-button.js";
-import { Empty, Failure } from "../../../console/components/feedback.js";
-import { count } from "../../../console/format.js";
-import { useDebounced, useShared } from "../../../console/state.js";
-import { useWrite } from "../../../console/writes/use-write.js";
+import { Opener } from "../../../tools/console/components/dialog-button.js";
+import { Empty, Failure } from "../../../tools/console/components/feedback.js";
+import { count } from "../../../tools/console/format.js";
+import { useDebounced, useShared } from "../../../tools/console/state.js";
+import { useWrite } from "../../../tools/console/writes/use-write.js";
 import { type Line, withCurrentProducts, withPiece } from "../cart.js";
 import { CartCard } from "../parts/cart-card.js";
 import { NoProducts } from "../parts/no-products.js";

@@ -1,9 +1,9 @@
-import { Empty, Failure } from "../../../console/components/feedback.js";
-import { ChoiceField, Field } from "../../../console/components/field.js";
-import { type Column, Table } from "../../../console/components/table.js";
-import { count, instant } from "../../../console/format.js";
-import { linkTo, showResults } from "../../../console/router.js";
-import { useLoaded, useShared } from "../../../console/state.js";
+import { Empty, Failure } from "../../../tools/console/components/feedback.js";
+import { ChoiceField, Field } from "../../../tools/console/components/field.js";
+import { type Column, Table } from "../../../tools/console/components/table.js";
+import { count, instant } from "../../../tools/console/format.js";
+import { linkTo, showResults } from "../../../tools/console/router.js";
+import { useLoaded, useShared } from "../../../tools/console/state.js";
 import { Items, useCustomerNames } from "../parts/order-names.js";
 import { Pager } from "../parts/pager.js";
 import { Status } from "../parts/status.js";

@@ -1,10 +1,10 @@
 import { useState } from "preact/hooks";
-import { DialogButton, Opener } from "../../../console/components/dialog-button.js";
-import { Empty, Failure } from "../../../console/components/feedback.js";
-import { type Column, Table } from "../../../console/components/table.js";
-import { instant } from "../../../console/format.js";
-import { linkTo } from "../../../console/router.js";
-import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
+import { DialogButton, Opener } from "../../../tools/console/components/dialog-button.js";
+import { Empty, Failure } from "../../../tools/console/components/feedback.js";
+import { type Column, Table } from "../../../tools/console/components/table.js";
+import { instant } from "../../../tools/console/format.js";
+import { linkTo } from "../../../tools/console/router.js";
+import { useDebounced, useLoaded, useShared } from "../../../tools/console/state.js";
 import { Pager } from "../parts/pager.js";
 import { UserForm } from "../parts/user-form.js";
 import type { List, User } from "../shop.js";

@@ -1,11 +1,11 @@
 import { useRef, useState } from "preact/hooks";
-import { Field } from "../../../console/components/field.js";
-import { count } from "../../../console/format.js";
-import { ignoreEnterInFields } from "../../../console/gestures.js";
-import { linkTo } from "../../../console/router.js";
-import { useShared } from "../../../console/state.js";
-import { submitLabel, WriteFailure } from "../../../console/writes/use-write.js";
-import type { Write } from "../../../console/writes/write-state.js";
+import { Field } from "../../../tools/console/components/field.js";
+import { count } from "../../../tools/console/format.js";
+import { ignoreEnterInFields } from "../../../tools/console/gestures.js";
+import { linkTo } from "../../../tools/console/router.js";
+import { useShared } from "../../../tools/console/state.js";
+import { submitLabel, WriteFailure } from "../../../tools/console/writes/use-write.js";
+import type { Write } from "../../../tools/console/writes/write-state.js";
 import { cartTotals, type Line, rateOf, type Terms } from "../cart.js";
 import { describeTax, type One, type Order, priceText } from "../shop.js";
 import { CORRECT_QUANTITY, isInvalid, QUANTITY_RULE, QuantityInput } from "./quantity.js";

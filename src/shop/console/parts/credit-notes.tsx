@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
-import { DialogButton } from "../../../console/components/dialog-button.js";
-import { ChoiceField, Field } from "../../../console/components/field.js";
-import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
-import { count } from "../../../console/format.js";
-import { useShared } from "../../../console/state.js";
+import { DialogButton } from "../../../tools/console/components/dialog-button.js";
+import { ChoiceField, Field } from "../../../tools/console/components/field.js";
+import { FormDialog, type FormDialogProps } from "../../../tools/console/components/form-dialog.js";
+import { count } from "../../../tools/console/format.js";
+import { useShared } from "../../../tools/console/state.js";
 import { creditableLines, refundTotal } from "../refund.js";
 import { type Invoice, type One, type Order, priceText } from "../shop.js";
 import { Items } from "./order-names.js";

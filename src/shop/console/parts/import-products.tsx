@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
-import { LoadState } from "../../../console/components/feedback.js";
-import { ChoiceField, Field } from "../../../console/components/field.js";
-import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
-import { type Column, Table } from "../../../console/components/table.js";
-import { ListFile } from "../../../console/import/list-reader.js";
-import { loadBundle } from "../../../console/load-bundle.js";
-import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
+import { LoadState } from "../../../tools/console/components/feedback.js";
+import { ChoiceField, Field } from "../../../tools/console/components/field.js";
+import { FormDialog, type FormDialogProps } from "../../../tools/console/components/form-dialog.js";
+import { type Column, Table } from "../../../tools/console/components/table.js";
+import { ListFile } from "../../../tools/console/import/list-reader.js";
+import { loadBundle } from "../../../tools/console/load-bundle.js";
+import { useDebounced, useLoaded, useShared } from "../../../tools/console/state.js";
 import { priceText } from "../shop.js";
 import type { ImportChoices, PreparedProducts } from "./product-lists.js";
 

@@ -1,5 +1,5 @@
-import { type Column, Table } from "../../../console/components/table.js";
-import { count } from "../../../console/format.js";
+import { type Column, Table } from "../../../tools/console/components/table.js";
+import { count } from "../../../tools/console/format.js";
 import { describeTax, type InvoiceLine, priceText } from "../shop.js";
 import { CreditNoteItem, type InvoiceProps } from "./credit-notes.js";
 import { SaveDocument } from "./save-document.js";

@@ -1,6 +1,6 @@
-import { Empty } from "../../../console/components/feedback.js";
-import { useShared } from "../../../console/state.js";
-import { submitLabel, useWrite, WriteFailure } from "../../../console/writes/use-write.js";
+import { Empty } from "../../../tools/console/components/feedback.js";
+import { useShared } from "../../../tools/console/state.js";
+import { submitLabel, useWrite, WriteFailure } from "../../../tools/console/writes/use-write.js";
 
 /** Samples for trying things out. */
 const SAMPLES = [

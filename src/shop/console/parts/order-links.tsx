@@ -1,6 +1,6 @@
-import { Failure } from "../../../console/components/feedback.js";
-import { linkTo } from "../../../console/router.js";
-import { useLoaded, useShared } from "../../../console/state.js";
+import { Failure } from "../../../tools/console/components/feedback.js";
+import { linkTo } from "../../../tools/console/router.js";
+import { useLoaded, useShared } from "../../../tools/console/state.js";
 import type { List, Order } from "../shop.js";
 
 /** Links to the order whose invoice or credit note has this number. A reused number can have several. */

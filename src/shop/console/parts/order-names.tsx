@@ -1,7 +1,7 @@
 import { useRef } from "preact/hooks";
-import { CallFailure, type Connection } from "../../../console/api/connection.js";
-import { count } from "../../../console/format.js";
-import { useLoaded, useShared } from "../../../console/state.js";
+import { CallFailure, type Connection } from "../../../tools/console/api/connection.js";
+import { count } from "../../../tools/console/format.js";
+import { useLoaded, useShared } from "../../../tools/console/state.js";
 import { type Invoice, type One, type Order, readProduct, type User } from "../shop.js";
 
 /** Lists an order's pieces, such as "2 × Lamp, 1 × Mug". */

@@ -1,5 +1,5 @@
-import { count } from "../../../console/format.js";
-import { linkTo } from "../../../console/router.js";
+import { count } from "../../../tools/console/format.js";
+import { linkTo } from "../../../tools/console/router.js";
 import type { List } from "../shop.js";
 
 interface PagerProps {

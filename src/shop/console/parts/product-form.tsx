@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import { Field } from "../../../console/components/field.js";
-import { FormDialog } from "../../../console/components/form-dialog.js";
-import { readAgain } from "../../../console/read-again.js";
-import { useShared } from "../../../console/state.js";
+import { Field } from "../../../tools/console/components/field.js";
+import { FormDialog } from "../../../tools/console/components/form-dialog.js";
+import { readAgain } from "../../../tools/console/read-again.js";
+import { useShared } from "../../../tools/console/state.js";
 import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
 import { decimalOf } from "../../domain/orders/money.js";
 import { type One, type Product, readProduct } from "../shop.js";

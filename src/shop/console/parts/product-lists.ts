@@ -1,5 +1,5 @@
-import type { Connection } from "../../../console/api/connection.js";
-import { capitalised } from "../../../console/format.js";
+import type { Connection } from "../../../tools/console/api/connection.js";
+import { capitalised } from "../../../tools/console/format.js";
 import { PRODUCT_FIELDS } from "../../domain/inventory/product-fields.js";
 import { badRowsError, countBadRows, groupFaults, repeatedIdAdvice } from "../../lists/bad-rows.js";
 import type { DecimalMark } from "../../lists/decimal-mark.js";

@@ -1,5 +1,5 @@
-import { saveAs } from "../../../console/page.js";
-import { useAttempt, useShared } from "../../../console/state.js";
+import { saveAs } from "../../../tools/console/page.js";
+import { useAttempt, useShared } from "../../../tools/console/state.js";
 
 interface SaveDocumentProps {
   /** The document's path after `orders/`. */

@@ -1,6 +1,6 @@
-import type { Column } from "../../../console/components/table.js";
-import { count } from "../../../console/format.js";
-import { useLoaded, useShared } from "../../../console/state.js";
+import type { Column } from "../../../tools/console/components/table.js";
+import { count } from "../../../tools/console/format.js";
+import { useLoaded, useShared } from "../../../tools/console/state.js";
 import type { Allotment, One, Product } from "../shop.js";
 
 /** The column that shows each store's share of these products, or no column if none has a share. */

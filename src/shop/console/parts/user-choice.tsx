@@ -1,8 +1,8 @@
 import { useState } from "preact/hooks";
-import { Opener } from "../../../console/components/dialog-button.js";
-import { Failure } from "../../../console/components/feedback.js";
-import { readAgain } from "../../../console/read-again.js";
-import { useDebounced, useLoaded, useShared } from "../../../console/state.js";
+import { Opener } from "../../../tools/console/components/dialog-button.js";
+import { Failure } from "../../../tools/console/components/feedback.js";
+import { readAgain } from "../../../tools/console/read-again.js";
+import { useDebounced, useLoaded, useShared } from "../../../tools/console/state.js";
 import type { List, User } from "../shop.js";
 import { UserForm } from "./user-form.js";
 

@@ -1,6 +1,6 @@
-import { ChoiceField, Field } from "../../../console/components/field.js";
-import { FormDialog, type FormDialogProps } from "../../../console/components/form-dialog.js";
-import { useShared } from "../../../console/state.js";
+import { ChoiceField, Field } from "../../../tools/console/components/field.js";
+import { FormDialog, type FormDialogProps } from "../../../tools/console/components/form-dialog.js";
+import { useShared } from "../../../tools/console/state.js";
 import type { One, User } from "../shop.js";
 
 interface UserFormProps extends Pick<FormDialogProps, "showState"> {

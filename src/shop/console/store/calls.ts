@@ -1,8 +1,8 @@
 import { RestError, sendJson } from "../../../client/rest/core.js";
-import { isAboutAddress, isSendableKey, pageFetch } from "../../../console/api/connection.js";
-import { sentence } from "../../../console/format.js";
-import { tabList } from "../../../console/writes/tab-storage.js";
 import { propertiesOf } from "../../../lib/properties.js";
+import { isAboutAddress, isSendableKey, pageFetch } from "../../../tools/console/api/connection.js";
+import { sentence } from "../../../tools/console/format.js";
+import { tabList } from "../../../tools/console/writes/tab-storage.js";
 
 /** The responses of src/shop/api/store/routes.ts. */
 

@@ -1,5 +1,5 @@
 import { useEffect, useRef } from "preact/hooks";
-import { count, pluralize, sentence } from "../../../console/format.js";
+import { count, pluralize, sentence } from "../../../tools/console/format.js";
 import { CORRECT_QUANTITY, isInvalid, QUANTITY_RULE, QuantityInput } from "../parts/quantity.js";
 import type { Product } from "./calls.js";
 import { type Sale, totalOf } from "./sale.js";

@@ -1,4 +1,4 @@
-import { isOutcomeUnknown } from "../../../console/writes/write-state.js";
+import { isOutcomeUnknown } from "../../../tools/console/writes/write-state.js";
 import type { Quantity } from "../parts/quantity.js";
 import { KeyNeeded, type Product, type SaleResponse, type StoreCalls } from "./calls.js";
 import { money } from "./money.js";

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { readAgain } from "../../../console/read-again.js";
+import { readAgain } from "../../../tools/console/read-again.js";
 import { KeyNeeded, type Product, type StoreCalls } from "./calls.js";
 import { SkipToSell } from "./cart-panel.js";
 import { type Burst, listenForScans } from "./scanner.js";

@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
-import { count, pluralize } from "../../../console/format.js";
-import { readAgain, useReadAgain } from "../../../console/read-again.js";
-import { useDebounced } from "../../../console/state.js";
+import { count, pluralize } from "../../../tools/console/format.js";
+import { readAgain, useReadAgain } from "../../../tools/console/read-again.js";
+import { useDebounced } from "../../../tools/console/state.js";
 import { KeyNeeded, type Product, type ProductList, type StoreCalls, type SyncStatus } from "./calls.js";
 import { CartPanel } from "./cart-panel.js";
 import { money } from "./money.js";

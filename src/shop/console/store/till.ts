@@ -1,6 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import { randomHex } from "../../../client/idempotency-lanes.js";
-import { tabList } from "../../../console/writes/tab-storage.js";
+import { tabList } from "../../../tools/console/writes/tab-storage.js";
 import { isInvalid, oneMore, type Quantity } from "../parts/quantity.js";
 import type { Product, StoreCalls } from "./calls.js";
 import { type Sale, sell } from "./sale.js";

@@ -1,12 +1,12 @@
-import { AUDIT_COLUMNS } from "../../api/audit/export-columns.js";
+import { isPattern } from "../../../sequence/public/names.js";
+import { isOfCluster, kindsChosen } from "../../../sequence/public/reports.js";
+import { AUDIT_COLUMNS } from "../../../server/api/audit/export-columns.js";
 import { trailOf } from "../../api-calls/audit-reader.js";
 import { withCounterLabels } from "../../api-calls/counter-labels.js";
 import { property } from "../../api-calls/json.js";
 import { pages } from "../../api-calls/pages.js";
 import type { AuditEntry, Request } from "../../api-calls/responses.js";
 import { readToday } from "../../api-calls/today.js";
-import { isPattern } from "../../sequence/public/names.js";
-import { isOfCluster, kindsChosen } from "../../sequence/public/reports.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { type Dated, dayOrTime, isRelative, noteZone, resolveDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

@@ -1,6 +1,8 @@
 import { createReadStream, existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { isPattern } from "../../../sequence/public/names.js";
+import { LISTED_MAX } from "../../../sequence/public/reports.js";
 import { orShared } from "../../api-calls/audit-reader.js";
 import { RECONCILE_FIRST } from "../../api-calls/closings.js";
 import { CommandFailure } from "../../api-calls/errors.js";
@@ -18,8 +20,6 @@ import {
 import type { Request } from "../../api-calls/responses.js";
 import { unconfirmedWarning } from "../../api-calls/unconfirmed.js";
 import { checkUnfinished } from "../../lists/unfinished.js";
-import { isPattern } from "../../sequence/public/names.js";
-import { LISTED_MAX } from "../../sequence/public/reports.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { period as periodValue, withDates } from "../base/dates.js";

@@ -1,11 +1,11 @@
 import { type Command, Option } from "@commander-js/extra-typings";
+import { isPattern } from "../../../sequence/public/names.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { property } from "../../api-calls/json.js";
 import { first, PAGE, pages } from "../../api-calls/pages.js";
 import { seriesName } from "../../api-calls/period-report.js";
 import { readToday } from "../../api-calls/today.js";
 import { settlingAdvice } from "../../api-calls/unconfirmed.js";
-import { isPattern } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { period as calendarPeriod, dayOrTime, isRelative, noteZone, resolveDates, withDates } from "../base/dates.js";
 import { defineCommand, optionGroup } from "../base/define-command.js";

@@ -1,5 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
-import { AUDIT_CHOICES } from "../../sequence/public/reports.js";
+import { AUDIT_CHOICES } from "../../../sequence/public/reports.js";
 
 /** The filter that `audit` and `events` share. */
 export function kindOption() {

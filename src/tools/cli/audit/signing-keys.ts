@@ -1,9 +1,9 @@
+import { FolioError } from "../../../client/error.js";
+import { FolioRestClient } from "../../../client/rest/client.js";
+import { originOf } from "../../../client/rest/core.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
 import { exitCodeOf } from "../../api-calls/exit-code.js";
 import type { Member } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
-import { FolioRestClient } from "../../client/rest/client.js";
-import { originOf } from "../../client/rest/core.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { byName, type ConnectionOptions, connect, credentialsOf, resolveServers } from "../base/connection.js";
 import { probeNodes } from "../doctor/probe-nodes.js";
 import { type Listing, writeLine, writeListing } from "../output/output.js";

@@ -1,12 +1,12 @@
 import { createInterface } from "node:readline";
-import { expandZone } from "../../api/sequences/zone-transitions.js";
+import { folioCommand } from "../../../lib/shell-word.js";
+import { readSnapshotFile, SNAPSHOT_TITLE } from "../../../raft/offline.js";
+import { CLUSTER } from "../../../sequence/public/names.js";
+import { expandZone } from "../../../server/api/sequences/zone-transitions.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { countCells, fingerprint, type PeriodReport, periodName } from "../../api-calls/period-report.js";
-import { folioCommand } from "../../lib/shell-word.js";
 import { abridge } from "../../lists/spreadsheet/rows.js";
-import { readSnapshotFile, SNAPSHOT_TITLE } from "../../raft/offline.js";
-import { CLUSTER } from "../../sequence/public/names.js";
 import { verifyAuditorFile } from "../../verify/auditor-file.js";
 import { BackupCheck } from "../../verify/backup.js";
 import {

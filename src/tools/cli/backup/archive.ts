@@ -1,8 +1,13 @@
 import { Option } from "@commander-js/extra-typings";
+import {
+  type Abandonment,
+  describeArchive,
+  type HistoryFacts,
+  startAfresh,
+} from "../../../server/recovery/archives.js";
+import { localPorts } from "../../../server/recovery/local-ports.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { type Abandonment, describeArchive, type HistoryFacts, startAfresh } from "../../recovery/archives.js";
-import { localPorts } from "../../recovery/local-ports.js";
 import { defineCommand } from "../base/define-command.js";
 import { isInteractive, requireYes } from "../base/prompt.js";
 import { LISTING, LOCAL_WRITE } from "../effects.js";

@@ -1,6 +1,6 @@
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
 import type { Api } from "../../api-calls/calls.js";
 import type { Body } from "../../api-calls/responses.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand } from "../base/define-command.js";
 import { requireConsent } from "../base/prompt.js";

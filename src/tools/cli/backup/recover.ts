@@ -1,8 +1,8 @@
 import { CommanderError, Option } from "@commander-js/extra-typings";
+import { localPorts } from "../../../server/recovery/local-ports.js";
+import { type Outlook, type Recovered, recover } from "../../../server/recovery/recover.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { localPorts } from "../../recovery/local-ports.js";
-import { type Outlook, type Recovered, recover } from "../../recovery/recover.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { nodeId, safetyDistance } from "../base/option-values.js";
 import { ask } from "../base/prompt.js";

@@ -1,6 +1,12 @@
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { localPorts } from "../../recovery/local-ports.js";
-import { DistanceNeeded, type Preview, previewRestore, type Restored, restore } from "../../recovery/restore.js";
+import { localPorts } from "../../../server/recovery/local-ports.js";
+import {
+  DistanceNeeded,
+  type Preview,
+  previewRestore,
+  type Restored,
+  restore,
+} from "../../../server/recovery/restore.js";
 import { dayOrTime, localZone, resolveDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { version as entryIndex, nodeId, safetyDistance } from "../base/option-values.js";

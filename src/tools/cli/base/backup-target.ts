@@ -2,9 +2,9 @@ import { randomBytes } from "node:crypto";
 import { rmSync, type Stats } from "node:fs";
 import { type FileHandle, lstat, open, rm, stat } from "node:fs/promises";
 import { dirname, sep } from "node:path";
+import { publishFile, syncFile } from "../../../lib/atomic-file.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { publishFile, syncFile } from "../../lib/atomic-file.js";
 import { exitWithSignal, stopSignals } from "./signals.js";
 
 /**

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "@commander-js/extra-typings";
+import { DAY_MS } from "../../../lib/time.js";
+import { type CivilDate, formatCivilDate, isCivilDate } from "../../../sequence/definition/civil-date.js";
 import { localDayReader } from "../../api-calls/local-day.js";
 import { readToday, type Today } from "../../api-calls/today.js";
-import { DAY_MS } from "../../lib/time.js";
-import { type CivilDate, formatCivilDate, isCivilDate } from "../../sequence/definition/civil-date.js";
 import { type ConnectionOptions, connect } from "./connection.js";
 
 /**

@@ -1,11 +1,11 @@
 import { mkdir } from "node:fs/promises";
+import { FolderFailure } from "../../../lib/atomic-file.js";
+import { OperatingFailure } from "../../../lib/errors.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../../lib/recovery-errors.js";
+import { SnapshotDamaged, StorageFailure } from "../../../raft/offline.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
-import { FolderFailure } from "../../lib/atomic-file.js";
-import { OperatingFailure } from "../../lib/errors.js";
-import { propertiesOf } from "../../lib/properties.js";
-import { ArchiveFailure, ChoiceNeeded, RecoveryRefused } from "../../lib/recovery-errors.js";
-import { SnapshotDamaged, StorageFailure } from "../../raft/offline.js";
 
 /** Turns an error from reading a user's file into a failure that names the file. */
 export function explainFileError(path: string, error: unknown): unknown {

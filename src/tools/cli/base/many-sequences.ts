@@ -1,10 +1,10 @@
 import type { Command } from "@commander-js/extra-typings";
+import { FolioError } from "../../../client/error.js";
+import { fileStem } from "../../../sequence/public/names.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { type ExitCode, exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { collect, items } from "../../api-calls/pages.js";
 import type { Definition } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
-import { fileStem } from "../../sequence/public/names.js";
 import { type Listing, writeListing } from "../output/output.js";
 import { formatCell } from "../output/tables.js";
 import { type ConnectionOptions, connect } from "./connection.js";

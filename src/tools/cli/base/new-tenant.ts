@@ -1,8 +1,8 @@
+import { tenantOf } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { readConfig } from "../../api-calls/format-history.js";
 import { checkNewSequence } from "../../lists/target.js";
-import { tenantOf } from "../../sequence/public/names.js";
 
 /** Errors that a check before a change ignores, because the change itself reports them more exactly. */
 export const LEFT_TO_THE_CHANGE = ["NOT_FOUND", "VALIDATION_ERROR", ...FORBIDDEN];

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@commander-js/extra-typings";
-import { KEYS_MAX } from "../../sequence/public/requests.js";
+import { KEYS_MAX } from "../../../sequence/public/requests.js";
 
 /** Parsers for option and argument values. They reject input that the server might misinterpret. */
 

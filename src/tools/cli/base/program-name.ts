@@ -1,4 +1,4 @@
-import { shellWord } from "../../lib/shell-word.js";
+import { shellWord } from "../../../lib/shell-word.js";
 
 /** The command name to use in suggestions. Outside a project, `npx folio` would fetch an unrelated package. */
 export const PROGRAM_NAME = "npx folio-numbers";

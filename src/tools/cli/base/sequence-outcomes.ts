@@ -1,6 +1,6 @@
+import { tenantOf } from "../../../sequence/public/names.js";
 import { type ExitCode, exitCode } from "../../api-calls/exit-code.js";
 import { abridge } from "../../lists/spreadsheet/rows.js";
-import { tenantOf } from "../../sequence/public/names.js";
 
 /** One sequence's outcome in a command that runs under a pattern. */
 export interface Row {

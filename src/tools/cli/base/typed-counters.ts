@@ -1,10 +1,10 @@
+import { FolioError } from "../../../client/error.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import { mapCounters, plainCounter, typedCounters } from "../../../sequence/public/formats.js";
 import { unless } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { readConfig } from "../../api-calls/format-history.js";
 import { type Resolved, resolveSettings, type Settings } from "../../api-calls/typed-counters.js";
-import { FolioError } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { mapCounters, plainCounter, typedCounters } from "../../sequence/public/formats.js";
 import { connect } from "./connection.js";
 import type { ManyOptions } from "./many-sequences.js";
 import { counter } from "./option-values.js";

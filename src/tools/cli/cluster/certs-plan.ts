@@ -2,9 +2,9 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
-import { CertificateError } from "../../lib/tls/certificates.js";
-import type { NodeToCertify } from "../../lib/tls/issue-certificates.js";
-import { JOINER_NAME, nodeName } from "../../lib/tls/node-names.js";
+import { CertificateError } from "../../../lib/tls/certificates.js";
+import type { NodeToCertify } from "../../../lib/tls/issue-certificates.js";
+import { JOINER_NAME, nodeName } from "../../../lib/tls/node-names.js";
 
 // Decides which nodes and names `folio certs` certifies. Omitted options are read back from the folder's certificates,
 // which every release writes in the same order: the node's identity, its host in --peers, OWN_HOSTS, then --hosts.

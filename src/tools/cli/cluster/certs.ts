@@ -1,8 +1,8 @@
+import { CertificateError } from "../../../lib/tls/certificates.js";
+import { issueCertificates } from "../../../lib/tls/issue-certificates.js";
+import { ConfigError, hostOf, parsePeers, plainList } from "../../../server/config/parsers.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { ConfigError, hostOf, parsePeers, plainList } from "../../config/parsers.js";
-import { CertificateError } from "../../lib/tls/certificates.js";
-import { issueCertificates } from "../../lib/tls/issue-certificates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { days } from "../base/option-values.js";

@@ -1,9 +1,9 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { ROLE_MEANINGS, ROLES } from "../../api/auth/roles.js";
+import { ANY, isPrefix, tenantOf, withTenant } from "../../../sequence/public/names.js";
+import { ROLE_MEANINGS, ROLES } from "../../../server/api/auth/roles.js";
+import { plainList } from "../../../server/config/parsers.js";
 import { first, items } from "../../api-calls/pages.js";
 import type { Body } from "../../api-calls/responses.js";
-import { plainList } from "../../config/parsers.js";
-import { ANY, isPrefix, tenantOf, withTenant } from "../../sequence/public/names.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";
 import { counter, overlapHours } from "../base/option-values.js";

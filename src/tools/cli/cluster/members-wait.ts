@@ -1,10 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { describePairs } from "../../../lib/topology.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import type { Cluster, Member } from "../../api-calls/responses.js";
 import { LinkSurvey } from "../../doctor/links.js";
 import type { NodeReport } from "../../doctor/node-report.js";
-import { describePairs } from "../../lib/topology.js";
 import type { ConnectionOptions } from "../base/connection.js";
 import { probeNodes } from "../doctor/probe-nodes.js";
 

@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
+import { FolioError } from "../../../client/error.js";
 import { CommandFailure, errorCause } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import type { Body, Cluster, Member } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
 import { checkScaleDown } from "../../doctor/scale-down.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { defineCommand } from "../base/define-command.js";

@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from "@commander-js/extra-typings";
+import { ANY, isPrefix, selects, sortKey } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -11,7 +12,6 @@ import { PART_ROWS, type Review, reviewSequence } from "../../lists/restoring/re
 import { shareReads } from "../../lists/restoring/shared-reads.js";
 import { Spool } from "../../lists/restoring/spool.js";
 import { encodingHint } from "../../lists/spreadsheet/encoding.js";
-import { ANY, isPrefix, selects, sortKey } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrTime, noteZone, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

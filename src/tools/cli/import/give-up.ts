@@ -1,4 +1,4 @@
-import { escapeInvisible } from "../../lib/escape-invisible.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand } from "../base/define-command.js";
 import { checkFirst } from "../effects.js";

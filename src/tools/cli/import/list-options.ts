@@ -1,9 +1,9 @@
 import { type Command, Option } from "@commander-js/extra-typings";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { waitingForRateLimit } from "../../api-calls/rate-limit.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { COLUMN_ROLES, type ColumnRole } from "../../lists/number-lists/column-names.js";
 import { DATE_ORDERS } from "../../lists/number-lists/parse-date.js";
 import {

@@ -1,12 +1,12 @@
 // `folio confirm`, `release` and `void` with --file.
 
 import type { Command } from "@commander-js/extra-typings";
+import { FolioError } from "../../../client/error.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { type ExitCode, exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { readFormats } from "../../api-calls/format-history.js";
 import { list as listIn, property } from "../../api-calls/json.js";
-import { FolioError } from "../../client/error.js";
 import { sourceLines } from "../../lists/importing/preview.js";
 import { readDashTwins } from "../../lists/other-formats.js";
 import { documentColumns, fileNames, type JoinedList, type ListedSequence } from "../../lists/read-files.js";

@@ -1,3 +1,4 @@
+import { ANY, isPattern, isTenant, localName, tenantOf, withTenant } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
@@ -12,7 +13,6 @@ import { fileNames, type JoinedList, type ListedSequence, type ReadOptions } fro
 import { abridge, type Line } from "../../lists/spreadsheet/rows.js";
 import { Tally } from "../../lists/tally.js";
 import { findMisspeltTenants } from "../../lists/target.js";
-import { ANY, isPattern, isTenant, localName, tenantOf, withTenant } from "../../sequence/public/names.js";
 import { readList } from "./list-options.js";
 
 /**

@@ -1,7 +1,7 @@
-import { secretsOf } from "../../api/auth/caller-name.js";
-import { DEMO_ADMIN_KEY } from "../../api/auth/keyless.js";
-import { readKeyList } from "../../config/key-lists.js";
-import { ConfigError } from "../../config/parsers.js";
+import { secretsOf } from "../../../server/api/auth/caller-name.js";
+import { DEMO_ADMIN_KEY } from "../../../server/api/auth/keyless.js";
+import { readKeyList } from "../../../server/config/key-lists.js";
+import { ConfigError } from "../../../server/config/parsers.js";
 
 export interface AdminKeys {
   /** For the nodes' environment. */

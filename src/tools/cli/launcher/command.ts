@@ -7,15 +7,15 @@ import {
   InvalidArgumentError,
   Option,
 } from "@commander-js/extra-typings";
-import { DEMO_ADMIN_KEY } from "../../api/auth/keyless.js";
+import { FolioError } from "../../../client/error.js";
+import { FolioRestClient } from "../../../client/rest/client.js";
+import { FolderFailure } from "../../../lib/atomic-file.js";
+import { DEMO_ADMIN_KEY } from "../../../server/api/auth/keyless.js";
+import { nodeEnvironment, variableNames, variableNotices } from "../../../server/config/config.js";
+import { ConfigError } from "../../../server/config/parsers.js";
+import { LOCAL_ZONE } from "../../../server/config/time-zone.js";
+import { LineOutput, lineDescriptor } from "../../../server/node/telemetry/logger.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { FolioError } from "../../client/error.js";
-import { FolioRestClient } from "../../client/rest/client.js";
-import { nodeEnvironment, variableNames, variableNotices } from "../../config/config.js";
-import { ConfigError } from "../../config/parsers.js";
-import { LOCAL_ZONE } from "../../config/time-zone.js";
-import { FolderFailure } from "../../lib/atomic-file.js";
-import { LineOutput, lineDescriptor } from "../../node/telemetry/logger.js";
 import { byName } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { nodeId } from "../base/option-values.js";
@@ -243,7 +243,7 @@ const STORE_NODES = 50;
 
 /** With --tls, nodes 1 to 20 get a certificate at the start, so that nodes added later have one. */
 const NODES_CERTIFIED = 20;
-/** The sample sequences. The package's root is three folders above both dist/src/cli and dist/bin/folio. */
+/** The sample sequences. The package's root is three folders above dist/bin/folio. */
 const samples = fileURLToPath(new URL("../../../cluster/sequences.yaml", import.meta.resolve("#folio")));
 /** Variables that the launcher sets for each node. All others are passed on from this command's environment. */
 // biome-ignore format: several to a line
@@ -324,7 +324,7 @@ async function createCertificates(dataDir: string): Promise<Certificates> {
     id: index + 1,
     hosts: ["localhost", "127.0.0.1", "::1"],
   }));
-  const { issueCertificates } = await import("../../lib/tls/issue-certificates.js");
+  const { issueCertificates } = await import("../../../lib/tls/issue-certificates.js");
   await issueCertificates(folder, { nodes, days: 365, now: Date.now() });
   return { folder, ca: await readFile(join(folder, "ca.crt"), "utf8") };
 }

@@ -1,12 +1,12 @@
 import { existsSync, renameSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { secretsOf } from "../../api/auth/caller-name.js";
-import { readKeyList } from "../../config/key-lists.js";
-import { ownProcessors, workerCountFor } from "../../config/worker-count.js";
-import { makeUnsyncedDirectory } from "../../lib/atomic-file.js";
-import { fileStamp } from "../../lib/time.js";
-import { majority } from "../../raft/host.js";
+import { makeUnsyncedDirectory } from "../../../lib/atomic-file.js";
+import { fileStamp } from "../../../lib/time.js";
+import { majority } from "../../../raft/host.js";
+import { secretsOf } from "../../../server/api/auth/caller-name.js";
+import { readKeyList } from "../../../server/config/key-lists.js";
+import { ownProcessors, workerCountFor } from "../../../server/config/worker-count.js";
 import { initialMemberIds, type Members } from "./control.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import {

@@ -1,5 +1,5 @@
 import { createServer, type Server } from "node:net";
-import { isBlockedPort } from "../../lib/net/blocked-ports.js";
+import { isBlockedPort } from "../../../lib/net/blocked-ports.js";
 import { LaunchError, PortTaken } from "./errors.js";
 
 /** Where one node listens. */

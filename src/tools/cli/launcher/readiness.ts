@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { trustedFetch } from "../../client/rest/fetch.js";
-import { askCluster, majority } from "../../raft/host.js";
+import { trustedFetch } from "../../../client/rest/fetch.js";
+import { askCluster, majority } from "../../../raft/host.js";
 import { LaunchError } from "./errors.js";
 import { describeExit, type NodeRun } from "./node-process.js";
 

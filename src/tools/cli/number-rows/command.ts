@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
+import { defaultRetryLimits } from "../../../client/failover.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { defaultRetryLimits } from "../../client/failover.js";
 import { Database, WHOLE_TABLE_STATEMENT_MS } from "../../number-rows/database.js";
 import { readDatabaseSettings, setupFailure } from "../../number-rows/database-settings.js";
 import { dryRun, isReady } from "../../number-rows/dry-run.js";

@@ -1,7 +1,7 @@
 // Prints a dry run's findings, with advice.
 
+import { tenantOf } from "../../../sequence/public/names.js";
 import type { DryRun, Sequence } from "../../number-rows/dry-run.js";
-import { tenantOf } from "../../sequence/public/names.js";
 import { type OutputFormat, writeCsv, writeJson, writeLine } from "../output/output.js";
 import { type Column, formatCell, writeRows } from "../output/tables.js";
 

@@ -1,8 +1,8 @@
 // The options that describe the user's table.
 
 import { type Command, InvalidArgumentError } from "@commander-js/extra-typings";
+import { isPrefix } from "../../../sequence/public/names.js";
 import { type ColumnNames, type Layout, REQUIRED_ROLES, ROLES } from "../../number-rows/layout.js";
-import { isPrefix } from "../../sequence/public/names.js";
 import { optionGroup } from "../base/define-command.js";
 
 export const addTableOptions = optionGroup((command: Command) =>

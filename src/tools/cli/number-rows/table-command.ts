@@ -2,14 +2,14 @@
 
 import { once } from "node:events";
 import { Command, InvalidArgumentError } from "@commander-js/extra-typings";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { HOUR_MS } from "../../lib/time.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import { HOUR_MS } from "../../../lib/time.js";
+import { ANY, isPrefix } from "../../../sequence/public/names.js";
 import { LIST_COLUMNS } from "../../lists/number-lists/table-list.js";
 import { Database, type Query, WHOLE_TABLE_STATEMENT_MS } from "../../number-rows/database.js";
 import { readDatabaseSettings } from "../../number-rows/database-settings.js";
 import { listTable, periodFormat } from "../../number-rows/list.js";
 import { planGuard } from "../../number-rows/plan-guard.js";
-import { ANY, isPrefix } from "../../sequence/public/names.js";
 import { period } from "../base/dates.js";
 import { defineCommand } from "../base/define-command.js";
 import { LISTING } from "../effects.js";

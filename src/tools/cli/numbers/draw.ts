@@ -1,6 +1,6 @@
 import { type Command, Option } from "@commander-js/extra-typings";
+import { FolioError } from "../../../client/error.js";
 import type { Body, Replayable } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";

@@ -1,12 +1,12 @@
 import { Option } from "@commander-js/extra-typings";
+import { FolioError } from "../../../client/error.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import { plainCounter } from "../../../sequence/public/formats.js";
+import { isUuid } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { drawText, latestDraw } from "../../api-calls/draws.js";
 import { errorCode, unless } from "../../api-calls/errors.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { plainCounter } from "../../sequence/public/formats.js";
-import { isUuid } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { day, withDates } from "../base/dates.js";
 import { defineCommand } from "../base/define-command.js";

@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { Option } from "@commander-js/extra-typings";
+import { FolioError } from "../../../client/error.js";
 import { rejectsKey } from "../../api-calls/errors.js";
 import type { Request } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { day, period, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

@@ -1,9 +1,9 @@
+import { plainCounter, readTypedCounter } from "../../../sequence/public/formats.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { parseDefinition, readConfig, readFormats } from "../../api-calls/format-history.js";
 import { type Resolved, requireCounter } from "../../api-calls/typed-counters.js";
-import { plainCounter, readTypedCounter } from "../../sequence/public/formats.js";
 
 export interface WhichNumber {
   readonly counter?: number;

@@ -1,10 +1,10 @@
 import { type Command, Option } from "@commander-js/extra-typings";
+import { BYTE_ORDER_MARK, csvLine } from "../../../lib/csv-writer.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { list, property } from "../../api-calls/json.js";
 import { PAGE, type Page } from "../../api-calls/pages.js";
 import type { Request } from "../../api-calls/responses.js";
-import { BYTE_ORDER_MARK, csvLine } from "../../lib/csv-writer.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { propertiesOf } from "../../lib/properties.js";
 import { optionGroup } from "../base/define-command.js";
 import { type Column, writeProperties, writeRows } from "./tables.js";
 

@@ -1,7 +1,7 @@
 import { styleText } from "node:util";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { property } from "../../api-calls/json.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { propertiesOf } from "../../lib/properties.js";
 import { type TableParts, tableLines, widthOf, wrapped } from "./box-table.js";
 
 /** One column: its heading, the property it shows, and how. */

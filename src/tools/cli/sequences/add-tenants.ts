@@ -1,12 +1,12 @@
 import { Option } from "@commander-js/extra-typings";
+import { FolioError } from "../../../client/error.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import { describeMisspelling, isTenant } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import type { Body } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { restartWarnings } from "../../lists/deleted.js";
 import { findMisspeltTenants } from "../../lists/target.js";
-import { describeMisspelling, isTenant } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { requireConsent } from "../base/prompt.js";

@@ -1,8 +1,8 @@
+import { localName, tenantOf } from "../../../sequence/public/names.js";
+import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../../server/node/bootstrap/read-text.js";
 import type { Api } from "../../api-calls/calls.js";
 import { property } from "../../api-calls/json.js";
 import type { Planned } from "../../api-calls/responses.js";
-import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../node/bootstrap/read-text.js";
-import { localName, tenantOf } from "../../sequence/public/names.js";
 import { type Change, planFor } from "./changes.js";
 
 // A cluster checks each definition against those before it, but the order of a file must not matter.

@@ -1,13 +1,13 @@
 import { Option } from "@commander-js/extra-typings";
+import { FolioError, type FolioErrorCode } from "../../../client/error.js";
+import { localName } from "../../../sequence/public/names.js";
+import { readTextFile, SequencesFileError } from "../../../server/node/bootstrap/read-text.js";
+import { type FileEntry, parseEntries } from "../../../server/node/bootstrap/sequences-file.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { localDayReader } from "../../api-calls/local-day.js";
 import type { Planned } from "../../api-calls/responses.js";
-import { FolioError, type FolioErrorCode } from "../../client/error.js";
 import { abridge } from "../../lists/spreadsheet/rows.js";
-import { readTextFile, SequencesFileError } from "../../node/bootstrap/read-text.js";
-import { type FileEntry, parseEntries } from "../../node/bootstrap/sequences-file.js";
-import { localName } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { canAsk, requireYes } from "../base/prompt.js";

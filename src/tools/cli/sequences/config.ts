@@ -1,5 +1,16 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
+import { FolioError, type FolioErrorCode } from "../../../client/error.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import {
+  DEFINITION_SETTINGS,
+  PROFILE_NAMES,
+  publicSettingName,
+  SETTING_NAMES,
+  type SettingName,
+} from "../../../sequence/public/definitions.js";
+import { COUNTER_SETTINGS, typedCounters } from "../../../sequence/public/formats.js";
+import { ANY, isPattern, localName, tenantOf } from "../../../sequence/public/names.js";
+import { PUBLIC_NAMES } from "../../../server/api/schema/setting-names.js";
 import { letterText } from "../../api-calls/counter-labels.js";
 import { CommandFailure, unless } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
@@ -7,17 +18,6 @@ import { property } from "../../api-calls/json.js";
 import { items, pages } from "../../api-calls/pages.js";
 import type { Definition, Planned } from "../../api-calls/responses.js";
 import { resolveSettings, type Settings } from "../../api-calls/typed-counters.js";
-import { FolioError, type FolioErrorCode } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
-import {
-  DEFINITION_SETTINGS,
-  PROFILE_NAMES,
-  publicSettingName,
-  SETTING_NAMES,
-  type SettingName,
-} from "../../sequence/public/definitions.js";
-import { COUNTER_SETTINGS, typedCounters } from "../../sequence/public/formats.js";
-import { ANY, isPattern, localName, tenantOf } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { dayOrNone, isRelative, withDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf, optionGroup } from "../base/define-command.js";

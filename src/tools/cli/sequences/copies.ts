@@ -1,12 +1,12 @@
+import { FolioError } from "../../../client/error.js";
+import { escapeInvisible } from "../../../lib/escape-invisible.js";
+import { isSameValue } from "../../../sequence/public/definitions.js";
+import { ANY, withTenant } from "../../../sequence/public/names.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCodeOf } from "../../api-calls/exit-code.js";
 import { property } from "../../api-calls/json.js";
 import type { Definition, Planned } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
-import { escapeInvisible } from "../../lib/escape-invisible.js";
 import { abridge } from "../../lists/spreadsheet/rows.js";
-import { isSameValue } from "../../sequence/public/definitions.js";
-import { ANY, withTenant } from "../../sequence/public/names.js";
 import { listSequences } from "../base/many-sequences.js";
 import { type ChangeOptions, makeChange } from "./changes.js";
 

@@ -1,7 +1,7 @@
+import { formatCivilDate } from "../../../sequence/definition/civil-date.js";
+import { dayOfPeriod } from "../../../sequence/public/definitions.js";
 import type { Api } from "../../api-calls/calls.js";
 import { parseDefinition, readConfig } from "../../api-calls/format-history.js";
-import { formatCivilDate } from "../../sequence/definition/civil-date.js";
-import { dayOfPeriod } from "../../sequence/public/definitions.js";
 import { type ScopeOptions, scopeFields } from "../base/scope-options.js";
 
 /** A period's name as numbers show it: 2027 for 2027-FY04. */

@@ -1,8 +1,5 @@
 // What `folio config export --portable` leaves out, because it belongs to one installation.
 
-import { PUBLIC_NAMES } from "../../api/schema/setting-names.js";
-import { parseDefinition } from "../../api-calls/format-history.js";
-import type { Definition } from "../../api-calls/responses.js";
 import {
   defaultDefinition,
   isSameValue,
@@ -10,7 +7,10 @@ import {
   SETTING_NAMES,
   type SettingName,
   SPAN_SETTINGS,
-} from "../../sequence/public/definitions.js";
+} from "../../../sequence/public/definitions.js";
+import { PUBLIC_NAMES } from "../../../server/api/schema/setting-names.js";
+import { parseDefinition } from "../../api-calls/format-history.js";
+import type { Definition } from "../../api-calls/responses.js";
 
 const LOCAL_SETTINGS: readonly SettingName[] = [...SPAN_SETTINGS, "ranges", "seriesCode", "isActive"];
 

@@ -1,8 +1,8 @@
+import { ANY, localName, sortKey, tenantOf, withTenant } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { unless } from "../../api-calls/errors.js";
 import { PAGE } from "../../api-calls/pages.js";
 import type { Definition } from "../../api-calls/responses.js";
-import { ANY, localName, sortKey, tenantOf, withTenant } from "../../sequence/public/names.js";
 
 /** A key that is limited to some sequences may be unable to read a shared definition, or its copies. */
 export const UNREADABLE = ["NOT_FOUND", "FORBIDDEN"];

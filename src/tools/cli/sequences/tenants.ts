@@ -1,6 +1,6 @@
 import { Command } from "@commander-js/extra-typings";
+import { ANY, withTenant } from "../../../sequence/public/names.js";
 import { items, pages } from "../../api-calls/pages.js";
-import { ANY, withTenant } from "../../sequence/public/names.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand } from "../base/define-command.js";
 import { pageLimit } from "../base/option-values.js";

@@ -1,9 +1,9 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { secretsOf } from "../../api/auth/caller-name.js";
-import { nodeEnvironment, variableNames } from "../../config/config.js";
-import { type KeyVariable, readKeyList } from "../../config/key-lists.js";
-import { ConfigError, plainList } from "../../config/parsers.js";
+import { secretsOf } from "../../../server/api/auth/caller-name.js";
+import { nodeEnvironment, variableNames } from "../../../server/config/config.js";
+import { type KeyVariable, readKeyList } from "../../../server/config/key-lists.js";
+import { ConfigError, plainList } from "../../../server/config/parsers.js";
 
 const PREFIX = "FOLIO_";
 /** The Compose file sets these for each container, and one .env for all of them must not override that. */

@@ -4,27 +4,27 @@ import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import closeWithGrace from "close-with-grace";
 import type { Logger } from "pino";
-import type { ClusterView } from "../../api/backend.js";
+import { FolderFailure } from "../../../lib/atomic-file.js";
+import { ListenFailure } from "../../../lib/errors.js";
+import { isBlockedPort } from "../../../lib/net/blocked-ports.js";
+import { asError, errorText } from "../../../lib/thrown.js";
+import { Interrupted } from "../../../raft/host.js";
+import { StorageFailure } from "../../../raft/offline.js";
+import type { ClusterView } from "../../../server/api/backend.js";
+import { type Config, loadConfig, nodeEnvironment, variableNotices } from "../../../server/config/config.js";
+import { ConfigError, quoted } from "../../../server/config/parsers.js";
+import { requirePeerTls } from "../../../server/config/peer-port.js";
+import { withSecretFiles } from "../../../server/config/secret-files.js";
+import { addVariables, readSettingsFile, requireKeysKept } from "../../../server/config/settings-file.js";
+import { founderWarnings } from "../../../server/config/single-node-check.js";
+import { workerCount } from "../../../server/config/worker-count.js";
+import { claimNodeIdentity } from "../../../server/node/join/membership.js";
+import { type RunningNode, startNode } from "../../../server/node/node.js";
+import type { NodeOptions } from "../../../server/node/options.js";
+import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../../server/node/telemetry/logger.js";
+import { WORKER_MARKER } from "../../../server/node/workers/messages.js";
+import { isFolderHanging } from "../../../server/recovery/archive/target.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { type Config, loadConfig, nodeEnvironment, variableNotices } from "../../config/config.js";
-import { ConfigError, quoted } from "../../config/parsers.js";
-import { requirePeerTls } from "../../config/peer-port.js";
-import { withSecretFiles } from "../../config/secret-files.js";
-import { addVariables, readSettingsFile, requireKeysKept } from "../../config/settings-file.js";
-import { founderWarnings } from "../../config/single-node-check.js";
-import { workerCount } from "../../config/worker-count.js";
-import { FolderFailure } from "../../lib/atomic-file.js";
-import { ListenFailure } from "../../lib/errors.js";
-import { isBlockedPort } from "../../lib/net/blocked-ports.js";
-import { asError, errorText } from "../../lib/thrown.js";
-import { claimNodeIdentity } from "../../node/join/membership.js";
-import { type RunningNode, startNode } from "../../node/node.js";
-import type { NodeOptions } from "../../node/options.js";
-import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../node/telemetry/logger.js";
-import { WORKER_MARKER } from "../../node/workers/messages.js";
-import { Interrupted } from "../../raft/host.js";
-import { StorageFailure } from "../../raft/offline.js";
-import { isFolderHanging } from "../../recovery/archive/target.js";
 import { defineCommand } from "../base/define-command.js";
 import { stopSignals } from "../base/signals.js";
 import { LOCAL_WRITE } from "../effects.js";
@@ -227,7 +227,7 @@ async function runNode(
 }
 
 async function runWorker(config: Config): Promise<void> {
-  const worker = await import("../../node/workers/worker.js");
+  const worker = await import("../../../server/node/workers/worker.js");
   collectLessOften();
   return worker.runWorker(config);
 }
@@ -236,7 +236,7 @@ async function runWorker(config: Config): Promise<void> {
 async function loadWorkerPool(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
   const count = workerCount(config);
   if (count === 0) return undefined;
-  const { workerPoolFactory } = await import("../../node/workers/pool.js");
+  const { workerPoolFactory } = await import("../../../server/node/workers/pool.js");
   return workerPoolFactory({ count, logger, writeLine: (line) => output.write(line) });
 }
 

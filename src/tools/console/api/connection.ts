@@ -1,7 +1,5 @@
-import { type Api, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
-import type { Cluster } from "../../api-calls/responses.js";
-import { FolioError } from "../../client/error.js";
-import { randomHex } from "../../client/idempotency-lanes.js";
+import { FolioError } from "../../../client/error.js";
+import { randomHex } from "../../../client/idempotency-lanes.js";
 import {
   type Fetch,
   type HttpResponse,
@@ -11,11 +9,13 @@ import {
   sendForFile,
   sendJson,
   withReplayed,
-} from "../../client/rest/core.js";
-import { whileWorking } from "../../client/rest/long-read.js";
-import { isLoopback, isSameServer } from "../../lib/net/loopback.js";
-import { propertiesOf } from "../../lib/properties.js";
-import { SINGLE_USE_ID } from "../../lib/single-use-id.js";
+} from "../../../client/rest/core.js";
+import { whileWorking } from "../../../client/rest/long-read.js";
+import { isLoopback, isSameServer } from "../../../lib/net/loopback.js";
+import { propertiesOf } from "../../../lib/properties.js";
+import { SINGLE_USE_ID } from "../../../lib/single-use-id.js";
+import { type Api, type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
+import type { Cluster } from "../../api-calls/responses.js";
 import { markSilentNodes } from "../cluster/silent-nodes.js";
 import { OpenWrites, writeId } from "../writes/open-writes.js";
 

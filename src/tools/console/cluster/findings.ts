@@ -1,4 +1,5 @@
-import runbook from "../../../docs/operations/alerts.md";
+import runbook from "../../../../docs/operations/alerts.md";
+import { errorText } from "../../../lib/thrown.js";
 import { accessNotes } from "../../doctor/access.js";
 import { diagnose, slowdowns } from "../../doctor/diagnose.js";
 import type { NodeReport } from "../../doctor/node-report.js";
@@ -8,7 +9,6 @@ import { securityReport } from "../../doctor/security-report.js";
 import { readStops } from "../../doctor/stops.js";
 import { readOverlaps, readTypos } from "../../doctor/typos.js";
 import { readOpenEnds } from "../../doctor/unfinished-imports.js";
-import { errorText } from "../../lib/thrown.js";
 import type { Connection } from "../api/connection.js";
 import { markSilentNodes } from "./silent-nodes.js";
 

@@ -1,4 +1,4 @@
-import { selects } from "../../sequence/public/names.js";
+import { selects } from "../../../sequence/public/names.js";
 import { NodeCard } from "../cluster/node-card.js";
 import { Empty, Failure } from "../components/feedback.js";
 import { Patterns, usePattern } from "../numbers/patterns.js";

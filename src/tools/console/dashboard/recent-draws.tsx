@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
+import { asError } from "../../../lib/thrown.js";
 import type { AuditEntry } from "../../api-calls/responses.js";
-import { asError } from "../../lib/thrown.js";
 import { describeNumbers } from "../api/audit-record.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty } from "../components/feedback.js";

@@ -1,3 +1,6 @@
+import { type CivilDate, parseCivilDate } from "../../../sequence/definition/civil-date.js";
+import { periodOf, scopeKeyOf } from "../../../sequence/public/definitions.js";
+import { type CounterReading, numberRenderer, readTypedCounter } from "../../../sequence/public/formats.js";
 import { counterLabel, withCounterLabels } from "../../api-calls/counter-labels.js";
 import { parseDefinition } from "../../api-calls/format-history.js";
 import { waitingForRateLimit } from "../../api-calls/rate-limit.js";
@@ -35,9 +38,6 @@ import { abridge } from "../../lists/spreadsheet/rows.js";
 import { withLeftOut } from "../../lists/tally.js";
 import { checkNewSequence, readComparedSequence, readSingleTarget } from "../../lists/target.js";
 import { unfinishedLines } from "../../lists/unfinished.js";
-import { type CivilDate, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import { periodOf, scopeKeyOf } from "../../sequence/public/definitions.js";
-import { type CounterReading, numberRenderer, readTypedCounter } from "../../sequence/public/formats.js";
 import type { Connection } from "../api/connection.js";
 
 // Folio's rules for formatting numbers and reading lists. This is a separate bundle, loaded when a dialog needs it.

@@ -1,4 +1,4 @@
-import { selects, withTenant } from "../../sequence/public/names.js";
+import { selects, withTenant } from "../../../sequence/public/names.js";
 import type { Access } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { pluralize } from "../format.js";

@@ -1,10 +1,10 @@
 import { useLayoutEffect, useState } from "preact/hooks";
+import { ANY, isAttemptId, withTenant } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { closingOf } from "../../api-calls/closings.js";
 import { unless } from "../../api-calls/errors.js";
 import { first, pages } from "../../api-calls/pages.js";
 import type { FoundNumbers } from "../../api-calls/responses.js";
-import { ANY, isAttemptId, withTenant } from "../../sequence/public/names.js";
 import { coversNumber, coversScope, inTenant } from "../access.js";
 import { CallFailure, type Connection } from "../api/connection.js";
 import { Empty, LoadState } from "../components/feedback.js";

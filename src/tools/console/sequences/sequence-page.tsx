@@ -1,9 +1,9 @@
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
+import { fileStem, localName } from "../../../sequence/public/names.js";
 import { orShared } from "../../api-calls/audit-reader.js";
 import { collect, items } from "../../api-calls/pages.js";
 import type { Body, Definition, Status } from "../../api-calls/responses.js";
-import { fileStem, localName } from "../../sequence/public/names.js";
 import { DialogButton, Opener } from "../components/dialog-button.js";
 import { Empty, Failure, LoadState } from "../components/feedback.js";
 import { ChoiceField, Field } from "../components/field.js";

@@ -1,8 +1,8 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { ANY, withTenant } from "../../../sequence/public/names.js";
 import { collect, items } from "../../api-calls/pages.js";
 import type { Body, Request } from "../../api-calls/responses.js";
-import { ANY, withTenant } from "../../sequence/public/names.js";
 import { inTenant } from "../access.js";
 import { Opener } from "../components/dialog-button.js";
 import { Empty, LoadState } from "../components/feedback.js";

@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import { propertiesOf } from "../../lib/properties.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import { instant } from "../format.js";
 import { useShared } from "../state.js";
 import type { OpenWrite } from "./open-writes.js";

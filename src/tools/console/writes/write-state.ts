@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { randomHex } from "../../client/idempotency-lanes.js";
-import { propertiesOf } from "../../lib/properties.js";
+import { randomHex } from "../../../client/idempotency-lanes.js";
+import { propertiesOf } from "../../../lib/properties.js";
 
 // The rules for retrying a write. Nothing here needs the console's context.
 

@@ -1,6 +1,6 @@
+import { daysOfPeriod } from "../../../sequence/public/definitions.js";
 import type { Api } from "../../api-calls/calls.js";
 import { errorCode, FORBIDDEN } from "../../api-calls/errors.js";
-import { daysOfPeriod } from "../../sequence/public/definitions.js";
 import type { PlacedNumber } from "../match-numbers.js";
 import type { ListRows } from "../number-lists/number-list.js";
 import type { ListedSequence } from "../read-files.js";

@@ -1,6 +1,6 @@
-import { type GrantedRanges, grantedParts, NO_RANGES, ungrantedParts } from "../../sequence/public/definitions.js";
-import { foldedDocument } from "../../sequence/public/names.js";
-import type { NumberRange } from "../../sequence/public/requests.js";
+import { type GrantedRanges, grantedParts, NO_RANGES, ungrantedParts } from "../../../sequence/public/definitions.js";
+import { foldedDocument } from "../../../sequence/public/names.js";
+import type { NumberRange } from "../../../sequence/public/requests.js";
 import type { PlacedNumber } from "../match-numbers.js";
 import { isEnding } from "../number-lists/folio-export.js";
 import type { Line } from "../spreadsheet/rows.js";

@@ -1,9 +1,9 @@
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { items } from "../../api-calls/pages.js";
 import type { AuditEntry } from "../../api-calls/responses.js";
-import type { Definition } from "../../sequence/public/definitions.js";
-import { withoutNull } from "../../sequence/public/names.js";
 import { rendererAt } from "../match-numbers.js";
 import { isRoundingOf } from "../spreadsheet/long-digits.js";
 import type { ImportPlan } from "./plan.js";

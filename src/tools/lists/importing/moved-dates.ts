@@ -1,5 +1,5 @@
-import { folioCommand } from "../../lib/shell-word.js";
-import { localName } from "../../sequence/public/names.js";
+import { folioCommand } from "../../../lib/shell-word.js";
+import { localName } from "../../../sequence/public/names.js";
 import { abridge } from "../spreadsheet/rows.js";
 import type { Target } from "../target.js";
 import type { ImportPlan } from "./plan.js";

@@ -1,7 +1,7 @@
+import { daysFromCivil, parseCivilDate } from "../../../sequence/definition/civil-date.js";
+import { type Definition, dayText, isValidOn, rangeHolding } from "../../../sequence/public/definitions.js";
+import { dateFits } from "../../../sequence/public/formats.js";
 import { type Closing, closingOf } from "../../api-calls/closings.js";
-import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
-import { type Definition, dayText, isValidOn, rangeHolding } from "../../sequence/public/definitions.js";
-import { dateFits } from "../../sequence/public/formats.js";
 import type { PlacedNumber } from "../match-numbers.js";
 
 /** What limits the dates that an import may choose. */

@@ -1,6 +1,6 @@
-import { type Definition, isSameScope } from "../../sequence/public/definitions.js";
-import { shownCounter } from "../../sequence/public/formats.js";
-import { foldedDocument } from "../../sequence/public/names.js";
+import { type Definition, isSameScope } from "../../../sequence/public/definitions.js";
+import { shownCounter } from "../../../sequence/public/formats.js";
+import { foldedDocument } from "../../../sequence/public/names.js";
 import { type Misfit, type PlacedNumber, type Placing, placeNumbers } from "../match-numbers.js";
 import type { NearMisses } from "../near-misses.js";
 import { plainName } from "../number-lists/column-names.js";

@@ -1,5 +1,5 @@
-import { SUSPICIOUS_IDS, suspiciousId } from "../../sequence/public/advice.js";
-import { countUngranted, type Definition } from "../../sequence/public/definitions.js";
+import { SUSPICIOUS_IDS, suspiciousId } from "../../../sequence/public/advice.js";
+import { countUngranted, type Definition } from "../../../sequence/public/definitions.js";
 import { isUnusualUuid } from "../id-spellings.js";
 import type { PlacedNumber } from "../match-numbers.js";
 import { type NearMisses, nearMissProblem, nearMissReason } from "../near-misses.js";

@@ -1,8 +1,8 @@
+import { errorText } from "../../../lib/thrown.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure, errorCode, FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import type { Body, Request } from "../../api-calls/responses.js";
-import { errorText } from "../../lib/thrown.js";
 import type { PlacedNumber } from "../match-numbers.js";
 import type { ListRows } from "../number-lists/number-list.js";
 import type { Finding } from "../reconciling/findings.js";

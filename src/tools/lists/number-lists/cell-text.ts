@@ -1,6 +1,6 @@
-import type { Definition } from "../../sequence/public/definitions.js";
-import { lettersOf, numberHead, numberReader } from "../../sequence/public/formats.js";
-import { withoutNull } from "../../sequence/public/names.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { lettersOf, numberHead, numberReader } from "../../../sequence/public/formats.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 
 /** Whether a cell could be a number, unlike a total's label or a remark. */
 export type NumberTest = (text: string | undefined) => boolean;

@@ -1,5 +1,5 @@
+import { type CivilDate, daysFromCivil, formatCivilDate } from "../../../sequence/definition/civil-date.js";
 import { localDayReader } from "../../api-calls/local-day.js";
-import { type CivilDate, daysFromCivil, formatCivilDate } from "../../sequence/definition/civil-date.js";
 import { ListError } from "../spreadsheet/errors.js";
 import type { Line } from "../spreadsheet/rows.js";
 import { DATE_ORDERS, type DateOrder, readWrittenDate, readWrittenTime, type WrittenDate } from "./parse-date.js";

@@ -1,5 +1,5 @@
-import type { ScopeField } from "../../sequence/public/definitions.js";
-import { withoutNull } from "../../sequence/public/names.js";
+import type { ScopeField } from "../../../sequence/public/definitions.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 import {
   type ColumnRole,
   hintsAtDocument,

@@ -1,7 +1,7 @@
 // Recognises a sequence's numbers after a person or a word processor has spelt them differently.
 
-import type { Definition } from "../../sequence/public/definitions.js";
-import { templateOf } from "../../sequence/public/formats.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { templateOf } from "../../../sequence/public/formats.js";
 
 export const DASHES = /[\p{Dash}\u2043]/gu;
 

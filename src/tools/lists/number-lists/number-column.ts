@@ -1,5 +1,5 @@
-import { lettersOf } from "../../sequence/public/formats.js";
-import { withoutNull } from "../../sequence/public/names.js";
+import { lettersOf } from "../../../sequence/public/formats.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 import { type NumberTest, numberTest } from "./cell-text.js";
 import {
   findRange,

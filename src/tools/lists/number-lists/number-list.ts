@@ -1,6 +1,6 @@
-import { unescapeFormulas } from "../../lib/csv-writer.js";
-import type { Definition } from "../../sequence/public/definitions.js";
-import { withoutNull } from "../../sequence/public/names.js";
+import { unescapeFormulas } from "../../../lib/csv-writer.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 import { isUnreadable } from "../spreadsheet/cell-check.js";
 import { encodingHint } from "../spreadsheet/encoding.js";
 import { ListError, lineInSheet } from "../spreadsheet/errors.js";

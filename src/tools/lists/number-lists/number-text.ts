@@ -1,4 +1,4 @@
-import { lettersOf, lookAlikeReader, type NumberFormat } from "../../sequence/public/formats.js";
+import { lettersOf, lookAlikeReader, type NumberFormat } from "../../../sequence/public/formats.js";
 import { isNumberLabel } from "./column-names.js";
 import { dashRepairer, type Spelling } from "./look-alikes.js";
 import { readWrittenDate } from "./parse-date.js";

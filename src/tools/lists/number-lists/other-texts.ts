@@ -1,7 +1,7 @@
 // Some texts look like misspelt numbers, but are something else: the footer "Page 1" under {SITE}-{SEQ:4}, or the
 // heading "2027–2028" under {YYYY}-{SEQ:4}. The file's other cells tell them apart.
 
-import type { Definition, ScopeValues } from "../../sequence/public/definitions.js";
+import type { Definition, ScopeValues } from "../../../sequence/public/definitions.js";
 import {
   lookAlikeReader,
   type MeantNumber,
@@ -10,7 +10,7 @@ import {
   placeReader,
   templateOf,
   writeCounter,
-} from "../../sequence/public/formats.js";
+} from "../../../sequence/public/formats.js";
 import { textsOf } from "../spreadsheet/json-fields.js";
 import type { Sheet } from "../spreadsheet/rows.js";
 import { DASHES } from "./look-alikes.js";

@@ -1,4 +1,4 @@
-import { type CivilDate, isCivilDate } from "../../sequence/definition/civil-date.js";
+import { type CivilDate, isCivilDate } from "../../../sequence/definition/civil-date.js";
 
 /** The possible orders of day, month and year in a date such as 01-02-03. */
 export const DATE_ORDERS = ["dmy", "mdy", "ymd"] as const;

@@ -1,4 +1,4 @@
-import { shellWord } from "../../lib/shell-word.js";
+import { shellWord } from "../../../lib/shell-word.js";
 import { ListError } from "../spreadsheet/errors.js";
 import type { Line } from "../spreadsheet/rows.js";
 import type { DateOrder } from "./parse-date.js";

@@ -1,4 +1,4 @@
-import { withoutNull } from "../../sequence/public/names.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { abridge } from "../spreadsheet/rows.js";
 import { isFolioExport } from "./folio-export.js";

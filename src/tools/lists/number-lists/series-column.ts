@@ -1,7 +1,7 @@
 // Detects a list that mixes several number series of the old system, such as invoices and credit notes that both count
 // from 1, and finds the column that tells them apart. Only one of them belongs to the sequence.
 
-import { withoutNull } from "../../sequence/public/names.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 import { abridge } from "../spreadsheet/rows.js";
 import { namesOtherSubject, plainName, roleOfName } from "./column-names.js";
 import { isFolioExport } from "./folio-export.js";

@@ -1,4 +1,4 @@
-import { lettersOf, placeReader, writeLetters } from "../../sequence/public/formats.js";
+import { lettersOf, placeReader, writeLetters } from "../../../sequence/public/formats.js";
 import type { NumberTable } from "./number-column.js";
 import { answerFlags, ListQuestion } from "./question.js";
 import type { RowFilter } from "./row-filter.js";

@@ -1,7 +1,7 @@
 // The list that `folio table list` writes. A query on another database can write the same columns.
 
-import { unescapeFormulas } from "../../lib/csv-writer.js";
-import { withoutNull } from "../../sequence/public/names.js";
+import { unescapeFormulas } from "../../../lib/csv-writer.js";
+import { withoutNull } from "../../../sequence/public/names.js";
 import type { Sheet, VisitRow } from "../spreadsheet/rows.js";
 
 export const LIST_COLUMNS = ["full_number", "document_date", "document_ref", "status", "sequence", "tenant"] as const;

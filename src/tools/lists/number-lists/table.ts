@@ -1,5 +1,5 @@
-import type { Definition } from "../../sequence/public/definitions.js";
-import { lookAlikeReader } from "../../sequence/public/formats.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { lookAlikeReader } from "../../../sequence/public/formats.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { isDecoration, statedRowCount } from "../spreadsheet/printed-table.js";
 import { COLUMNS_MAX, type Row, type Sheet, type VisitRow } from "../spreadsheet/rows.js";

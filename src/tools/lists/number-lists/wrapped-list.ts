@@ -1,6 +1,6 @@
 // Finds the list in a JSON object such as {"invoices": […]}, and accounts for the rest of the object.
 
-import { lookAlikeReader, numberReader } from "../../sequence/public/formats.js";
+import { lookAlikeReader, numberReader } from "../../../sequence/public/formats.js";
 import { ListError } from "../spreadsheet/errors.js";
 import { arrayRows } from "../spreadsheet/json.js";
 import { flatten, isObject, type JsonField, textsOf } from "../spreadsheet/json-fields.js";

@@ -1,7 +1,7 @@
+import { type Days, type Definition, daysOfPeriod } from "../../../sequence/public/definitions.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { type Days, type Definition, daysOfPeriod } from "../../sequence/public/definitions.js";
 import { findLostRange } from "../after-restore.js";
 import type { Respelling } from "../id-spellings.js";
 import { documentNotes, nearMissLines, secondNumberAdvice } from "../importing/preview.js";

@@ -1,10 +1,10 @@
 // Looks up what happened to single counters, for a comparison that doesn't read the whole audit trail.
 
+import { invariant } from "../../../lib/assert.js";
+import { propertiesOf } from "../../../lib/properties.js";
 import type { Api } from "../../api-calls/calls.js";
 import { errorCode } from "../../api-calls/errors.js";
 import type { AuditEntry, FoundNumbers } from "../../api-calls/responses.js";
-import { invariant } from "../../lib/assert.js";
-import { propertiesOf } from "../../lib/properties.js";
 import type { Issue } from "./findings.js";
 
 const LOOKUPS_AT_ONCE = 16;

@@ -1,5 +1,5 @@
-import { type Days, dayText } from "../../sequence/public/definitions.js";
-import type { NumberPlace } from "../../sequence/public/formats.js";
+import { type Days, dayText } from "../../../sequence/public/definitions.js";
+import type { NumberPlace } from "../../../sequence/public/formats.js";
 import { seriesName } from "../importing/plan.js";
 import { abridge } from "../spreadsheet/rows.js";
 

@@ -1,10 +1,5 @@
-import type { Api } from "../../api-calls/calls.js";
-import { type Closing, closingOf } from "../../api-calls/closings.js";
-import { FORBIDDEN, unless } from "../../api-calls/errors.js";
-import type { Body } from "../../api-calls/responses.js";
-import { readToday } from "../../api-calls/today.js";
-import { shellWord } from "../../lib/shell-word.js";
-import { daysFromCivil, parseCivilDate } from "../../sequence/definition/civil-date.js";
+import { shellWord } from "../../../lib/shell-word.js";
+import { daysFromCivil, parseCivilDate } from "../../../sequence/definition/civil-date.js";
 import {
   type Definition,
   EMPTY_SCOPE,
@@ -13,7 +8,12 @@ import {
   scopeKeyOf,
   staysInPeriod,
   validityRefusal,
-} from "../../sequence/public/definitions.js";
+} from "../../../sequence/public/definitions.js";
+import type { Api } from "../../api-calls/calls.js";
+import { type Closing, closingOf } from "../../api-calls/closings.js";
+import { FORBIDDEN, unless } from "../../api-calls/errors.js";
+import type { Body } from "../../api-calls/responses.js";
+import { readToday } from "../../api-calls/today.js";
 import { isStoredId } from "../id-spellings.js";
 import type { ListedSequence } from "../read-files.js";
 import { abridge } from "../spreadsheet/rows.js";

@@ -1,4 +1,4 @@
-import type { ScopeValues } from "../../sequence/public/definitions.js";
+import type { ScopeValues } from "../../../sequence/public/definitions.js";
 import type { Respelling } from "../id-spellings.js";
 import type { Line } from "../spreadsheet/rows.js";
 

@@ -1,5 +1,5 @@
-import type { Definition } from "../../sequence/public/definitions.js";
-import { type NumberPlace, placeReader } from "../../sequence/public/formats.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
+import { type NumberPlace, placeReader } from "../../../sequence/public/formats.js";
 import { rendererAt } from "../match-numbers.js";
 import type { Issue } from "./findings.js";
 

@@ -1,10 +1,10 @@
+import { compareMessageIds } from "../../../sequence/public/reports.js";
 import { readGaps, trailOf } from "../../api-calls/audit-reader.js";
 import type { Api } from "../../api-calls/calls.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { localDayReader } from "../../api-calls/local-day.js";
 import { first, items, pages } from "../../api-calls/pages.js";
 import type { AuditEntry, Gap } from "../../api-calls/responses.js";
-import { compareMessageIds } from "../../sequence/public/reports.js";
 import { isStoredId } from "../id-spellings.js";
 import type { DocumentUse, ListedSequence } from "../read-files.js";
 import { readUnfinished } from "../unfinished.js";

@@ -1,4 +1,4 @@
-import { compareMessageIds } from "../../sequence/public/reports.js";
+import { compareMessageIds } from "../../../sequence/public/reports.js";
 import type { Ended, Issue } from "./findings.js";
 
 /** A draw of released counters. */

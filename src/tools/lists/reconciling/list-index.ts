@@ -1,4 +1,4 @@
-import type { Definition } from "../../sequence/public/definitions.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
 import { createPlacer, hasNumber, isMismatch, type Mismatch } from "../match-numbers.js";
 import { type NearMisses, nearMissReason } from "../near-misses.js";
 import { numberTest } from "../number-lists/cell-text.js";

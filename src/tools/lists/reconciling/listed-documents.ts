@@ -1,6 +1,6 @@
 // Compares the document ids in a list with those in Folio.
 
-import { foldedDocument } from "../../sequence/public/names.js";
+import { foldedDocument } from "../../../sequence/public/names.js";
 import { type Respelling, respelling } from "../id-spellings.js";
 import { normalizeText } from "../match-numbers.js";
 import type { ListedNumber } from "../number-lists/number-list.js";

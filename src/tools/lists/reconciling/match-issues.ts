@@ -1,5 +1,5 @@
-import { unescapeFormulas } from "../../lib/csv-writer.js";
-import { isAttemptId } from "../../sequence/public/names.js";
+import { unescapeFormulas } from "../../../lib/csv-writer.js";
+import { isAttemptId } from "../../../sequence/public/names.js";
 import { AbsentNumbers } from "./collect-findings.js";
 import type { Issue } from "./findings.js";
 import { deriveStep, IssueReader } from "./issue-reader.js";

@@ -1,6 +1,6 @@
+import { type Days, type Definition, dayText } from "../../../sequence/public/definitions.js";
 import type { Api } from "../../api-calls/calls.js";
 import { readToday } from "../../api-calls/today.js";
-import { type Days, type Definition, dayText } from "../../sequence/public/definitions.js";
 import type { Reconciliation } from "./reconcile.js";
 
 // No number is missing from an empty period, so a list passes if its --period is mistyped. A quiet month is empty too,

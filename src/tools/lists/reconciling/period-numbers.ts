@@ -4,12 +4,12 @@
 // others are looked up one by one, because their history may continue in any month. For example, a number from March
 // that was released may have been drawn again in June. So are the listed numbers that the period lacks.
 
+import { DAY_MS } from "../../../lib/time.js";
+import { type Days, dayText } from "../../../sequence/public/definitions.js";
+import { compareMessageIds, isDraw, monthText, RESERVATION_EXPIRED } from "../../../sequence/public/reports.js";
 import type { Api } from "../../api-calls/calls.js";
 import { items } from "../../api-calls/pages.js";
 import type { AuditEntry } from "../../api-calls/responses.js";
-import { DAY_MS } from "../../lib/time.js";
-import { type Days, dayText } from "../../sequence/public/definitions.js";
-import { compareMessageIds, isDraw, monthText, RESERVATION_EXPIRED } from "../../sequence/public/reports.js";
 import type { ListedSequence } from "../read-files.js";
 import { type CounterUse, findSlots, readHistories, type Slot } from "./counter-histories.js";
 import type { Ended, Issue } from "./findings.js";

@@ -1,4 +1,4 @@
-import type { Definition } from "../../sequence/public/definitions.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
 import type { NumberList } from "../number-lists/number-list.js";
 import { Coverage, type Extent } from "./coverage.js";
 import { type IndexOptions, ListIndex } from "./list-index.js";

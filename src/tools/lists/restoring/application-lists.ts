@@ -1,7 +1,7 @@
 // Reads the applications' lists, which have the columns of `folio table list` and may mix any sequences.
 
-import { unescapeFormulas } from "../../lib/csv-writer.js";
-import { isPrefix, withoutNull, withTenant } from "../../sequence/public/names.js";
+import { unescapeFormulas } from "../../../lib/csv-writer.js";
+import { isPrefix, withoutNull, withTenant } from "../../../sequence/public/names.js";
 import { normalizeText } from "../match-numbers.js";
 import { plainName } from "../number-lists/column-names.js";
 import { DateColumn, type DateReading, meansNoDate } from "../number-lists/date-column.js";

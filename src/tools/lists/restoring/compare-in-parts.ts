@@ -2,7 +2,7 @@
 // numbers are split in the same way. A number's text alone decides its part. Its rows and its records therefore always
 // meet, whatever dates they have.
 
-import type { Definition } from "../../sequence/public/definitions.js";
+import type { Definition } from "../../../sequence/public/definitions.js";
 import type { ListRows } from "../number-lists/number-list.js";
 import { toFinding } from "../reconciling/collect-findings.js";
 import type { Finding, Issue } from "../reconciling/findings.js";

@@ -1,9 +1,9 @@
 // Chooses which rows and which of Folio's records are compared for one sequence.
 
+import { comparableDocument } from "../../../sequence/public/names.js";
 import type { Api } from "../../api-calls/calls.js";
 import { readFormats } from "../../api-calls/format-history.js";
 import { first } from "../../api-calls/pages.js";
-import { comparableDocument } from "../../sequence/public/names.js";
 import { findSlots } from "../reconciling/counter-histories.js";
 import type { Extent } from "../reconciling/coverage.js";
 import type { Finding } from "../reconciling/findings.js";

@@ -1,7 +1,7 @@
 // The sequences that `folio finish-restore --except` leaves unchecked.
 
+import { ANY, intersect, selects, withTenant } from "../../../sequence/public/names.js";
 import type { Body } from "../../api-calls/responses.js";
-import { ANY, intersect, selects, withTenant } from "../../sequence/public/names.js";
 
 export type ListedDefinition = Body<"listSequences">["sequences"][number];
 

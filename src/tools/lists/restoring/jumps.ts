@@ -1,9 +1,9 @@
 // An import can't be taken back, and a counter never returns by itself. So one mistyped row, such as 4000 for 4, would
 // make every later number wrong.
 
+import { countUngranted, type Definition, grantedParts } from "../../../sequence/public/definitions.js";
+import type { PlacedCounter } from "../../../sequence/public/formats.js";
 import type { Api } from "../../api-calls/calls.js";
-import { countUngranted, type Definition, grantedParts } from "../../sequence/public/definitions.js";
-import type { PlacedCounter } from "../../sequence/public/formats.js";
 import { rendererAt } from "../match-numbers.js";
 import type { ListRow } from "./application-lists.js";
 import { countPassed, type NewSeries, type Repaired } from "./repairs.js";

@@ -1,11 +1,11 @@
 // A period that was closed for good before the restore can't have lost anything. So a long history is only read from
 // the first record of its open months, and the time to recover doesn't grow with the books' age.
 
+import { compareMessageIds } from "../../../sequence/public/reports.js";
 import type { Api } from "../../api-calls/calls.js";
 import type { Closing } from "../../api-calls/closings.js";
 import { FORBIDDEN, unless } from "../../api-calls/errors.js";
 import { collect, first, items } from "../../api-calls/pages.js";
-import { compareMessageIds } from "../../sequence/public/reports.js";
 import type { MonthExport } from "../reconciling/period-numbers.js";
 
 /** Months for which the lists have no rows are searched this far back and ahead. */

@@ -1,10 +1,10 @@
 // The changes that bring back what a restore lost: imports, voids and corrected dates.
 
+import type { PlacedCounter } from "../../../sequence/public/formats.js";
 import type { Api } from "../../api-calls/calls.js";
 import type { Closing } from "../../api-calls/closings.js";
 import { CommandFailure, errorCode } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import type { PlacedCounter } from "../../sequence/public/formats.js";
 import { findProblem, planImport } from "../importing/plan.js";
 import { drawnMeanwhileLines, idWarnings, lostIdLines } from "../importing/preview.js";
 import { dryRunImport, type Sender, sendCorrections, sendVoids } from "../importing/send.js";

@@ -1,10 +1,10 @@
 // Compares one sequence with the applications' lists, and sorts what differs into repairs and other differences.
 
+import { dateFits } from "../../../sequence/public/formats.js";
 import type { Api } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { PAGE } from "../../api-calls/pages.js";
-import { dateFits } from "../../sequence/public/formats.js";
 import { continuationAdvice } from "../deleted.js";
 import { createPlacer, isMismatch } from "../match-numbers.js";
 import type { Finding } from "../reconciling/findings.js";

@@ -1,7 +1,7 @@
 // With thousands of tenants, a review's time goes to its calls. So what all sequences need is read only once.
 
+import { propertiesOf } from "../../../lib/properties.js";
 import type { Api } from "../../api-calls/calls.js";
-import { propertiesOf } from "../../lib/properties.js";
 import type { ListedDefinition } from "./exceptions.js";
 
 /**

@@ -2,10 +2,10 @@ import { randomUUID } from "node:crypto";
 import { appendFileSync, closeSync, openSync, readSync, unlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { invariant } from "../../../lib/assert.js";
+import { errorText } from "../../../lib/thrown.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
-import { invariant } from "../../lib/assert.js";
-import { errorText } from "../../lib/thrown.js";
 
 const HELD_CHARACTERS_MAX = 8_000_000;
 

@@ -1,12 +1,12 @@
 // Plans confirming, releasing or voiding the numbers of a list: what each of them is now, and whether it may change.
 
+import { propertiesOf } from "../../../lib/properties.js";
+import { declaresUnused } from "../../../sequence/public/definitions.js";
+import { isAttemptId } from "../../../sequence/public/names.js";
+import { mayBecome, type SlotState } from "../../../sequence/public/requests.js";
 import type { Api } from "../../api-calls/calls.js";
 import { errorCode } from "../../api-calls/errors.js";
 import type { Body } from "../../api-calls/responses.js";
-import { propertiesOf } from "../../lib/properties.js";
-import { declaresUnused } from "../../sequence/public/definitions.js";
-import { isAttemptId } from "../../sequence/public/names.js";
-import { mayBecome, type SlotState } from "../../sequence/public/requests.js";
 import { createPlacer, hasNumber, isMismatch, type Misfit, type Mismatch } from "../match-numbers.js";
 import { isEnding } from "../number-lists/folio-export.js";
 import type { ListedNumber } from "../number-lists/number-list.js";

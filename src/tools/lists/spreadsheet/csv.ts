@@ -1,6 +1,6 @@
 import { CsvError } from "csv-parse";
 import { parse } from "csv-parse/sync";
-import { formulaText } from "../../lib/spreadsheet-formula.js";
+import { formulaText } from "../../../lib/spreadsheet-formula.js";
 import { ListError } from "./errors.js";
 import { checkLimits } from "./row-limits.js";
 import { ROWS_MAX, type Rows, type VisitRow } from "./rows.js";

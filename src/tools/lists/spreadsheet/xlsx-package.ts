@@ -1,7 +1,7 @@
 import { type UnzipFileInfo, unzipSync } from "fflate";
 import { Parser } from "saxen";
-import { DAY_MS } from "../../lib/time.js";
-import { civilFromDays, formatCivilDate } from "../../sequence/definition/civil-date.js";
+import { DAY_MS } from "../../../lib/time.js";
+import { civilFromDays, formatCivilDate } from "../../../sequence/definition/civil-date.js";
 import { ListError } from "./errors.js";
 
 /** The limit for one unzipped file. Workbooks compress about tenfold, but a zip bomb can claim terabytes. */

@@ -1,5 +1,5 @@
-import { formulaText } from "../../lib/spreadsheet-formula.js";
-import { errorText } from "../../lib/thrown.js";
+import { formulaText } from "../../../lib/spreadsheet-formula.js";
+import { errorText } from "../../../lib/thrown.js";
 import { ListError } from "./errors.js";
 import { EXACT_DIGITS, isLongInteger, numberText, withZerosAfterExactDigits } from "./long-digits.js";
 import { COLUMNS_MAX, type Flaw, ROWS_MAX, type Sheet, type VisitRow } from "./rows.js";

@@ -1,16 +1,16 @@
 import fc from "fast-check";
 import t from "tap";
 import { type Book, BOOK as prefix, writeBook } from "../../../../bench/endurance/book-builder.js";
-import { readFormats } from "../../../../src/api-calls/format-history.js";
-import { collect, items } from "../../../../src/api-calls/pages.js";
-import { readUnsettled, SHOWN } from "../../../../src/api-calls/unconfirmed.js";
-import { readListFiles } from "../../../../src/lists/read-files.js";
-import { compareList } from "../../../../src/lists/reconciling/compare.js";
-import { issuedNumbers } from "../../../../src/lists/reconciling/issued-numbers.js";
-import { prepareList } from "../../../../src/lists/reconciling/prepare-list.js";
-import { reconcile } from "../../../../src/lists/reconciling/reconcile.js";
-import { openTrail } from "../../../../src/lists/reconciling/trail.js";
 import { sealText } from "../../../../src/sequence/checkpoint-text.js";
+import { readFormats } from "../../../../src/tools/api-calls/format-history.js";
+import { collect, items } from "../../../../src/tools/api-calls/pages.js";
+import { readUnsettled, SHOWN } from "../../../../src/tools/api-calls/unconfirmed.js";
+import { readListFiles } from "../../../../src/tools/lists/read-files.js";
+import { compareList } from "../../../../src/tools/lists/reconciling/compare.js";
+import { issuedNumbers } from "../../../../src/tools/lists/reconciling/issued-numbers.js";
+import { prepareList } from "../../../../src/tools/lists/reconciling/prepare-list.js";
+import { reconcile } from "../../../../src/tools/lists/reconciling/reconcile.js";
+import { openTrail } from "../../../../src/tools/lists/reconciling/trail.js";
 import { RestDriver } from "../../../sequence/model/rest.js";
 import { batch, confirm, DAY_MS, draw, NOWHERE, NumberingWorld, release, voided } from "../../../sequence/world.js";
 

@@ -1,7 +1,7 @@
 import type { InjectOptions } from "fastify";
 import t from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
-import { RateLimiter } from "../../../../src/api/auth/rate-limit.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { RateLimiter } from "../../../../src/server/api/auth/rate-limit.js";
 import { call, definition, startTestServer } from "../../../api/harness/rest.js";
 
 const CLIENT_CALLS: readonly InjectOptions[] = [

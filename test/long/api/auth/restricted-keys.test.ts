@@ -1,8 +1,8 @@
 import type { InjectOptions } from "fastify";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
-import type { MemberView } from "../../../../src/api/backend.js";
 import { localName, tenantOf } from "../../../../src/sequence/tenants.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { MemberView } from "../../../../src/server/api/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { type Answer, call } from "../../../api/harness/rest.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";

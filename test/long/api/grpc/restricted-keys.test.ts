@@ -1,8 +1,8 @@
 import { Metadata, type MethodDefinition, type ServiceError } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { EventFeed } from "../../../../src/api/events/feed.js";
-import { services } from "../../../../src/node/grpc-server.js";
 import { localName } from "../../../../src/sequence/tenants.js";
+import { EventFeed } from "../../../../src/server/api/events/feed.js";
+import { services } from "../../../../src/server/node/grpc-server.js";
 import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
 import { startTestServer } from "../../../api/harness/grpc.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";

@@ -1,9 +1,9 @@
 import { setImmediate as turn } from "node:timers/promises";
 import t from "tap";
-import type { Backend } from "../../../../src/api/backend.js";
 import { FolioClient } from "../../../../src/client/folio-client.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";

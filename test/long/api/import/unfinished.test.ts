@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { STATUS_SERIES_MAX } from "../../../../src/api/import/unfinished.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Command } from "../../../../src/sequence/command.js";
+import { STATUS_SERIES_MAX } from "../../../../src/server/api/import/unfinished.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { reset } from "../../../sequence/world.js";
 import { stopClock } from "../../../support/clock.js";

@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
-import type { Backend } from "../../../../src/api/backend.js";
 import type { FolioError } from "../../../../src/client/error.js";
 import { FolioClient } from "../../../../src/client/folio-client.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { startTestServer as startGrpcServer } from "../../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import type { Backend } from "../../../../src/api/backend.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";

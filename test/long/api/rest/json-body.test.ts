@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { findDuplicateKey } from "../../../../src/api/rest/json-body.js";
+import { findDuplicateKey } from "../../../../src/server/api/rest/json-body.js";
 import { ADMIN, call, postText, startTestServer } from "../../../api/harness/rest.js";
 
 const NEXT = "/api/v1/next";

@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import t from "tap";
-import type { Backend } from "../../../../src/api/backend.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { ADMIN, startTestServer } from "../../../api/harness/rest.js";
 import { NumberingWorld } from "../../../sequence/world.js";

@@ -1,7 +1,7 @@
 import { createConfig, lintFromString } from "@redocly/openapi-core";
 import type { HTTPMethods } from "fastify";
 import t, { type Test } from "tap";
-import { responseSerializer } from "../../../../src/api/rest/serializer.js";
+import { responseSerializer } from "../../../../src/server/api/rest/serializer.js";
 import { inlinedOpenApi } from "../../../api/harness/openapi.js";
 import { call, startTestServer } from "../../../api/harness/rest.js";
 

@@ -1,9 +1,9 @@
 import { Metadata } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import type { Backend } from "../../../../src/api/backend.js";
 import { ResetCounterRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import { ExportCheck } from "../../../../src/verify/export.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
+import { ExportCheck } from "../../../../src/tools/verify/export.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { readInitialSequences } from "../../../../src/node/bootstrap/initial-sequences.js";
 import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
+import { readInitialSequences } from "../../../../src/server/node/bootstrap/initial-sequences.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { soloNode } from "../../../cli/harness/single-node.js";
 import { person } from "../../../cli/harness/terminal-user.js";

@@ -4,7 +4,7 @@ import {
   UpdateConfigRequest,
   type UpdateConfigResponse,
 } from "../../../../src/generated/sequentialid/sequential_id.js";
-import { parseSequences } from "../../../../src/node/bootstrap/sequences-file.js";
+import { parseSequences } from "../../../../src/server/node/bootstrap/sequences-file.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";

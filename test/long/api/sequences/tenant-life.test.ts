@@ -1,12 +1,12 @@
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
-import { budgetKey } from "../../../../src/api/auth/rate-limit-key.js";
-import { DrawMetrics } from "../../../../src/api/observability/draw-metrics.js";
-import { MeasuredBackend } from "../../../../src/api/observability/measured-backend.js";
-import { watchTenants } from "../../../../src/node/tasks/warnings.js";
 import { tenantFindings } from "../../../../src/sequence/tenant-typos.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { budgetKey } from "../../../../src/server/api/auth/rate-limit-key.js";
+import { DrawMetrics } from "../../../../src/server/api/observability/draw-metrics.js";
+import { MeasuredBackend } from "../../../../src/server/api/observability/measured-backend.js";
+import { watchTenants } from "../../../../src/server/node/tasks/warnings.js";
 import { startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
 import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { until } from "../../../cluster/harness/wait.js";

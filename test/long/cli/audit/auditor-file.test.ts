@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { verifyAuditorFile } from "../../../../src/verify/auditor-file.js";
-import { parseCheckpoints } from "../../../../src/verify/checkpoint.js";
-import { ReportCheck } from "../../../../src/verify/report.js";
+import { verifyAuditorFile } from "../../../../src/tools/verify/auditor-file.js";
+import { parseCheckpoints } from "../../../../src/tools/verify/checkpoint.js";
+import { ReportCheck } from "../../../../src/tools/verify/report.js";
 import { ownSigner } from "../../../api/harness/signer.js";
 import { folioProcess } from "../../../cli/harness/subprocess.js";
 import { person } from "../../../cli/harness/terminal-user.js";

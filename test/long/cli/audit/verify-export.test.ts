@@ -4,8 +4,8 @@ import t from "tap";
 import { nextLink, withLinks, withoutLinks } from "../../../../src/sequence/machine/audit/hash-link.js";
 import type { QueryAnswer } from "../../../../src/sequence/query.js";
 import type { ChainHead } from "../../../../src/sequence/query-types/audit.js";
-import type { SignedCheckpoint } from "../../../../src/verify/checkpoint.js";
-import { ExportCheck, type ExportReport } from "../../../../src/verify/export.js";
+import type { SignedCheckpoint } from "../../../../src/tools/verify/checkpoint.js";
+import { ExportCheck, type ExportReport } from "../../../../src/tools/verify/export.js";
 import { type ArbitraryEntry, arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
 import { NumberingWorld } from "../../../sequence/world.js";
 

@@ -5,7 +5,7 @@ import { buffer } from "node:stream/consumers";
 import fc from "fast-check";
 import { zipSync } from "fflate";
 import t, { type Test } from "tap";
-import { asUtf8 } from "../../../../src/cli/audit/verify-sources.js";
+import { asUtf8 } from "../../../../src/tools/cli/audit/verify-sources.js";
 import { ownSigner } from "../../../api/harness/signer.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { person } from "../../../cli/harness/terminal-user.js";

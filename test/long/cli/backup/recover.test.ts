@@ -4,7 +4,7 @@ import t from "tap";
 import { closeStores, openStores } from "../../../../src/raft/data-dir/open-stores.js";
 import { writeLog } from "../../../../src/raft/offline/stores.js";
 import { survey } from "../../../../src/raft/offline/survey.js";
-import { allMachines } from "../../../../src/recovery/state-machines.js";
+import { allMachines } from "../../../../src/server/recovery/state-machines.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { createDataDir, draw, endSkipping, soloNode } from "../../../cli/harness/single-node.js";
 import { folioProcess } from "../../../cli/harness/subprocess.js";

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { byName } from "../../../../src/cli/base/connection.js";
 import { FolioRestClient } from "../../../../src/client/rest/client.js";
-import { readOpenEnds } from "../../../../src/doctor/unfinished-imports.js";
+import { byName } from "../../../../src/tools/cli/base/connection.js";
+import { readOpenEnds } from "../../../../src/tools/doctor/unfinished-imports.js";
 import { WRITE } from "../../../cli/harness/import-fixture.js";
 import { CUT_OFF } from "../../../cli/harness/interrupted-import.js";
 import { tenantOffice } from "../../../cli/harness/tenant-office.js";

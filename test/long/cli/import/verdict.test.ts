@@ -2,8 +2,8 @@ import { equal, match, ok } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import t, { type Test } from "tap";
-import { readNumberList } from "../../../../src/lists/number-lists/number-list.js";
-import { Tally } from "../../../../src/lists/tally.js";
+import { readNumberList } from "../../../../src/tools/lists/number-lists/number-list.js";
+import { Tally } from "../../../../src/tools/lists/tally.js";
 import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 import { workbook } from "../../../lists/number-lists/workbook.js";
 

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../../../cluster/free-ports.js";
-import { parseSamples } from "../../../../src/doctor/diagnose.js";
-import { serveMetrics } from "../../../../src/number-rows/metrics.js";
+import { parseSamples } from "../../../../src/tools/doctor/diagnose.js";
+import { serveMetrics } from "../../../../src/tools/number-rows/metrics.js";
 import { gateway, signOnPage } from "../../../cli/harness/gateway.js";
 import { commitMany, SteppedCopy, startCopy, tableTests } from "../../../cli/number-rows/harness.js";
 import { fetch, until } from "../../../cluster/harness/wait.js";

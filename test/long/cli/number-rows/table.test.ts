@@ -1,11 +1,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Database, type Query } from "../../../../src/number-rows/database.js";
-import { readDatabaseSettings } from "../../../../src/number-rows/database-settings.js";
-import { readPage } from "../../../../src/number-rows/read.js";
-import { savePage } from "../../../../src/number-rows/save.js";
-import { findTable } from "../../../../src/number-rows/table.js";
-import { Waits } from "../../../../src/number-rows/waits.js";
+import { Database, type Query } from "../../../../src/tools/number-rows/database.js";
+import { readDatabaseSettings } from "../../../../src/tools/number-rows/database-settings.js";
+import { readPage } from "../../../../src/tools/number-rows/read.js";
+import { savePage } from "../../../../src/tools/number-rows/save.js";
+import { findTable } from "../../../../src/tools/number-rows/table.js";
+import { Waits } from "../../../../src/tools/number-rows/waits.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { commitMany, SteppedCopy, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
 import { WAIT_MS } from "../../../cluster/harness/wait.js";

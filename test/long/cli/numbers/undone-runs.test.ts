@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import type { Backend } from "../../../../src/api/backend.js";
-import { FutureDateAdvice } from "../../../../src/api/sequences/future-date.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
+import { FutureDateAdvice } from "../../../../src/server/api/sequences/future-date.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { folio } from "../../../cli/harness/command-line.js";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { parseSequences } from "../../../../src/node/bootstrap/sequences-file.js";
+import { parseSequences } from "../../../../src/server/node/bootstrap/sequences-file.js";
 import { fileKeeper } from "../../../cli/harness/sequences-file.js";
 
 const RANGES = "ranges: [{ start: 1, maximum: 9 }, { start: 50, maximum: 60 }]";

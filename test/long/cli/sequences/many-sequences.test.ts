@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { groupNotes } from "../../../../src/cli/base/sequence-outcomes.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { groupNotes } from "../../../../src/tools/cli/base/sequence-outcomes.js";
 import { WRITE } from "../../../cli/harness/import-fixture.js";
 import { BY_COMPANY, tenantOffice } from "../../../cli/harness/tenant-office.js";
 

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import t from "tap";
-import type { Finding } from "../../../../src/doctor/diagnose.js";
+import type { Finding } from "../../../../src/tools/doctor/diagnose.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { until } from "../../../cluster/harness/wait.js";

@@ -10,7 +10,7 @@ import { temporaryFolder } from "../../../support/temporary-folder.js";
 // To start faster, `folio` saves V8's compiled code in a folder beside its bundle. These tests use a tiny bundle of two
 // files, whose result shows which version of the code ran.
 
-const CODE_CACHE = new URL("../../../../src/cli/serve/code-cache.js", import.meta.url);
+const CODE_CACHE = new URL("../../../../src/tools/cli/serve/code-cache.js", import.meta.url);
 /** The user id of the Unix user "nobody". */
 const NOBODY = 65_534;
 /**

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
 import { freePorts } from "../../../../cluster/free-ports.js";
-import { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
 import { host, next } from "../../../cluster/harness/folio-cluster.js";
 import { until, WAIT_MS } from "../../../cluster/harness/wait.js";
 import { addStrayFiles } from "../../../support/stray-files.js";

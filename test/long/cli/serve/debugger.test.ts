@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
-import { foreignEnvironment, NodeProcess, nodeCommand } from "../../../../src/cli/launcher/node-process.js";
+import { foreignEnvironment, NodeProcess, nodeCommand } from "../../../../src/tools/cli/launcher/node-process.js";
 import { cliEntry, host } from "../../../cluster/harness/folio-cluster.js";
 import { exitOf, fetch, once, serves, until } from "../../../cluster/harness/wait.js";
 import { root } from "../../../docs/page.js";
@@ -114,7 +114,11 @@ for (const flags of [[], ["--enable-source-maps"]]) {
     await inspector.call("Debugger.enable");
     const scripts = inspector.events<Debugger.ScriptParsedEventDataType>("Debugger.scriptParsed");
     const inMain = (path: string) => placeOf(path, "async function runNode(");
-    t.same(generatedFrom(inMain(join(root, "src/cli/main.ts")), scripts), inMain(cliEntry), "the entry is mapped too");
+    t.same(
+      generatedFrom(inMain(join(root, "src/tools/cli/main.ts")), scripts),
+      inMain(cliEntry),
+      "the entry is mapped too",
+    );
 
     const source = placeOf(join(root, "src/sequence/commands/draw.ts"), "const refusal = drawRefusal(draw);");
     await inspector.call("Debugger.setBreakpointByUrl", generatedFrom(source, scripts));

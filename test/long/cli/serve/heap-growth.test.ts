@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import t from "tap";
 
-const HEAP_GROWTH = new URL("../../../../src/cli/serve/heap-growth.js", import.meta.url);
+const HEAP_GROWTH = new URL("../../../../src/tools/cli/serve/heap-growth.js", import.meta.url);
 
 /**
  * A program that allocates memory, and prints the old generation's peak size before each full collection. It runs in

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
-import type { NodeProcess } from "../../../../src/cli/launcher/node-process.js";
+import type { NodeProcess } from "../../../../src/tools/cli/launcher/node-process.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { folioProcess } from "../../../cli/harness/subprocess.js";
 import { loneProcess } from "../../../cluster/harness/lone-process.js";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { parseArchive } from "../../../../src/config/parsers.js";
-import { openTarget } from "../../../../src/recovery/archive/target.js";
+import { parseArchive } from "../../../../src/server/config/parsers.js";
+import { openTarget } from "../../../../src/server/recovery/archive/target.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { checkTarget } from "../../../recovery/archive/target-contract.js";
 import { BUCKET, seaweed, withoutSeaweed } from "../../../support/seaweedfs.js";

@@ -1,10 +1,10 @@
 import { deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { planImport } from "../../../../src/lists/importing/plan.js";
-import { type Answer, ListQuestion, withAnswer } from "../../../../src/lists/number-lists/question.js";
-import { type ReadOptions, readListFiles } from "../../../../src/lists/read-files.js";
 import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { planImport } from "../../../../src/tools/lists/importing/plan.js";
+import { type Answer, ListQuestion, withAnswer } from "../../../../src/tools/lists/number-lists/question.js";
+import { type ReadOptions, readListFiles } from "../../../../src/tools/lists/read-files.js";
 
 interface Column {
   readonly name: string;

@@ -1,14 +1,14 @@
 import t from "tap";
-import { createPlacer } from "../../../../src/lists/match-numbers.js";
-import { readNumberList } from "../../../../src/lists/number-lists/number-list.js";
-import type { Issue } from "../../../../src/lists/reconciling/findings.js";
-import { LaterEvents } from "../../../../src/lists/reconciling/later-events.js";
-import { prepareList } from "../../../../src/lists/reconciling/prepare-list.js";
-import { type Reconciliation, reconcile } from "../../../../src/lists/reconciling/reconcile.js";
 import { civilFromDays } from "../../../../src/sequence/definition/civil-date.js";
 import { type Definition, defaultDefinition } from "../../../../src/sequence/definition/definition.js";
 import { placeReader } from "../../../../src/sequence/draws/locate-number.js";
 import { numberRenderer } from "../../../../src/sequence/format/render.js";
+import { createPlacer } from "../../../../src/tools/lists/match-numbers.js";
+import { readNumberList } from "../../../../src/tools/lists/number-lists/number-list.js";
+import type { Issue } from "../../../../src/tools/lists/reconciling/findings.js";
+import { LaterEvents } from "../../../../src/tools/lists/reconciling/later-events.js";
+import { prepareList } from "../../../../src/tools/lists/reconciling/prepare-list.js";
+import { type Reconciliation, reconcile } from "../../../../src/tools/lists/reconciling/reconcile.js";
 
 // `reconcile` compares a list from the user's books with the numbers that Folio issued. Its findings are "absent"
 // (issued, but not listed), "unknown" (listed, but never issued) and "twice" (listed for several documents).

@@ -1,8 +1,8 @@
 import { deepStrictEqual as deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { ListQuestion } from "../../../../src/lists/number-lists/question.js";
 import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { ListQuestion } from "../../../../src/tools/lists/number-lists/question.js";
 import { errorMessage, placed, summary } from "../../../lists/number-lists/placed.js";
 
 const N = { ...defaultDefinition("N", 0), template: "N-{SEQ:4}" };

@@ -1,12 +1,12 @@
 import t, { type Test } from "tap";
-import type { Api } from "../../../../src/api-calls/calls.js";
-import { connect } from "../../../../src/cli/base/connection.js";
-import { monthExport } from "../../../../src/cli/import/list-options.js";
-import { ApplicationLists } from "../../../../src/lists/restoring/application-lists.js";
-import { findRestore } from "../../../../src/lists/restoring/open-months.js";
-import { type Repair, repair } from "../../../../src/lists/restoring/repairs.js";
-import { PART_ROWS, reviewSequence } from "../../../../src/lists/restoring/review.js";
-import { Spool } from "../../../../src/lists/restoring/spool.js";
+import type { Api } from "../../../../src/tools/api-calls/calls.js";
+import { connect } from "../../../../src/tools/cli/base/connection.js";
+import { monthExport } from "../../../../src/tools/cli/import/list-options.js";
+import { ApplicationLists } from "../../../../src/tools/lists/restoring/application-lists.js";
+import { findRestore } from "../../../../src/tools/lists/restoring/open-months.js";
+import { type Repair, repair } from "../../../../src/tools/lists/restoring/repairs.js";
+import { PART_ROWS, reviewSequence } from "../../../../src/tools/lists/restoring/review.js";
+import { Spool } from "../../../../src/tools/lists/restoring/spool.js";
 import { invoice, invoices, restoredOffice } from "../../../cli/harness/restored-office.js";
 
 // A sequence of more than 100 000 rows is compared in parts. These tests lower that limit.

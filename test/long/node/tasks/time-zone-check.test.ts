@@ -1,8 +1,8 @@
 import { pino } from "pino";
 import t, { type Test } from "tap";
-import type { Backend } from "../../../../src/api/backend.js";
-import { expandZone, expandZoneInSteps } from "../../../../src/api/sequences/zone-transitions.js";
-import { compareZones } from "../../../../src/node/tasks/time-zone-check.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
+import { expandZone, expandZoneInSteps } from "../../../../src/server/api/sequences/zone-transitions.js";
+import { compareZones } from "../../../../src/server/node/tasks/time-zone-check.js";
 import { domainBackend } from "../../../api/harness/domain-backend.js";
 import { startTestServer } from "../../../api/harness/rest.js";
 import { folio } from "../../../cli/harness/command-line.js";

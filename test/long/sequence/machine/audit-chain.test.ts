@@ -2,7 +2,6 @@ import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import t from "tap";
-import { PUBLIC_NAMES } from "../../../../src/api/schema/setting-names.js";
 import { instantText } from "../../../../src/lib/time.js";
 import { readJournal } from "../../../../src/raft/state-machine/journal.js";
 import { canonicalAuditLine } from "../../../../src/sequence/audit-line.js";
@@ -10,6 +9,7 @@ import { SETTING_NAMES } from "../../../../src/sequence/definition/definition.js
 import { auditEntryOf } from "../../../../src/sequence/machine/audit/record.js";
 import { decodeCommand } from "../../../../src/sequence/machine/codec/commands.js";
 import { decodeResult } from "../../../../src/sequence/machine/codec/results.js";
+import { PUBLIC_NAMES } from "../../../../src/server/api/schema/setting-names.js";
 import { arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
 import { batch, configure, draw, NOBODY, NumberingWorld, reset } from "../../../sequence/world.js";
 

@@ -1,4 +1,4 @@
-import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
 import { getJson } from "../../../cluster/harness/real-cluster.js";
 import { post } from "../requests.js";
 

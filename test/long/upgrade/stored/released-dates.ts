@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
 import { post, send } from "../requests.js";
 import type { Stored } from "./stored.js";
 

@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
 import { folio } from "../../../cli/harness/command-line.js";
 import { fetch } from "../../../cluster/harness/wait.js";
 import { asAdministrator, getAsAdministrator, LOAD_PREFIX, post, send } from "../requests.js";

@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
 import { getJson } from "../../../cluster/harness/real-cluster.js";
 import { SAFETY_DISTANCE } from "../../../cluster/harness/restore.js";
 import { getAsAdministrator, post, send } from "../requests.js";

@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import type { LocalCluster } from "../../../../src/cli/launcher/launcher.js";
+import type { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
 
 /**
  * A kind of state that a release creates, and that an upgrade must keep.

@@ -1,7 +1,8 @@
 /** The interface through which the reference's checks query Folio, and helpers for paging. */
-import type { Finding } from "../../../../src/lists/reconciling/findings.js";
+
 import type { Found, Query, QueryAnswer, QueryKind } from "../../../../src/sequence/query.js";
 import type { Gap, GapCursor } from "../../../../src/sequence/query-types/gaps.js";
+import type { Finding } from "../../../../src/tools/lists/reconciling/findings.js";
 import { type Books, type Call, insist } from "./books.js";
 
 export interface SummaryLine {

@@ -1,7 +1,6 @@
 import { once } from "node:events";
 import { credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import {
   type ItemsResponse,
   StockServiceClient,
@@ -9,6 +8,7 @@ import {
 } from "../../../../src/generated/stock/stock.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
 import { detailsOf, errorOf, responseOf, startTestServer } from "../../../api/harness/grpc.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import type { ShopDependencies } from "../../../../src/shop/api/rest-scope.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { call, startTestServer } from "../../../api/harness/rest.js";

@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
 import { pino } from "pino";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
-import { isRole } from "../../../../src/api/auth/roles.js";
-import { DenialLog } from "../../../../src/api/observability/denial-log.js";
-import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
-import { ReplicatedKeys } from "../../../../src/node/cluster-keys.js";
 import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { isRole } from "../../../../src/server/api/auth/roles.js";
+import { DenialLog } from "../../../../src/server/api/observability/denial-log.js";
+import { ClusterCallers } from "../../../../src/server/api/rest/hooks/cluster-auth.js";
+import { ReplicatedKeys } from "../../../../src/server/node/cluster-keys.js";
 import { CallLimit } from "../../../../src/shop/api/inventory/rate-limit.js";
 import { until } from "../../../cluster/harness/wait.js";
 import { startStockServer } from "./stock-edge.js";

@@ -1,13 +1,13 @@
 import type { Test } from "tap";
-import type { RestApp } from "../../../../src/api/rest/types.js";
-import type { AdmitDraw } from "../../../../src/node/replica-calls.js";
 import { MemoryReplica } from "../../../../src/raft/offline/memory-replica.js";
 import type { Replica } from "../../../../src/raft/replica/replica.js";
 import type { ProposedCommand, Waiter } from "../../../../src/raft/replica/requests/proposals.js";
 import { NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
-import { mountMachines } from "../../../../src/recovery/state-machines.js";
 import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
+import type { AdmitDraw } from "../../../../src/server/node/replica-calls.js";
+import { mountMachines } from "../../../../src/server/recovery/state-machines.js";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
 import { buildStockApp, type StockServerOptions } from "../../../../src/shop/api/inventory/app.js";
 import { StockBackend } from "../../../../src/shop/backend/stock-backend.js";

@@ -1,7 +1,7 @@
 import t from "tap";
-import { ApiKeys, type KeyLag } from "../../../../src/api/auth/api-keys.js";
-import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
 import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
+import { ApiKeys, type KeyLag } from "../../../../src/server/api/auth/api-keys.js";
+import { ClusterCallers } from "../../../../src/server/api/rest/hooks/cluster-auth.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
 import { startTestServer } from "../../../api/harness/rest.js";
 import { stockOf } from "../inventory/stock-edge.js";

@@ -1,9 +1,9 @@
 import type { Test } from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
-import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
-import type { RestApp } from "../../../../src/api/rest/types.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { SequenceQueries } from "../../../../src/sequence/machine/queries/queries.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { ClusterCallers } from "../../../../src/server/api/rest/hooks/cluster-auth.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
 import { buildServiceApp, type ServiceName, type ServiceOptions } from "../../../../src/shop/api/orders/app.js";
 import { SHOP_DOCUMENTS } from "../../../../src/shop/backend/order-parts.js";
 import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../../src/api/auth/api-keys.js";
-import { isRole } from "../../../../src/api/auth/roles.js";
-import { ClusterCallers } from "../../../../src/api/rest/hooks/cluster-auth.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { isRole } from "../../../../src/server/api/auth/roles.js";
+import { ClusterCallers } from "../../../../src/server/api/rest/hooks/cluster-auth.js";
 import { type LoginSettings, LoginTokens } from "../../../../src/shop/api/users/token-issuer.js";
 import { type Call, startServices } from "./services.js";
 

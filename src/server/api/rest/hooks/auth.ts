@@ -1,6 +1,6 @@
 import rateLimit, { type FastifyRateLimitStoreCtor } from "@fastify/rate-limit";
 import type { FastifyContextConfig, FastifyRequest, onRequestHookHandler } from "fastify";
-import { propertiesOf } from "../../../lib/properties.js";
+import { propertiesOf } from "../../../../lib/properties.js";
 import { ANONYMOUS, type Authorisation, bearerToken, type CallerAccess } from "../../auth/api-keys.js";
 import type { RateLimiter } from "../../auth/rate-limit.js";
 import { budgetKey } from "../../auth/rate-limit-key.js";

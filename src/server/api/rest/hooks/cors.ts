@@ -1,6 +1,6 @@
 import cors from "@fastify/cors";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { isSameServer } from "../../../lib/net/loopback.js";
+import { isSameServer } from "../../../../lib/net/loopback.js";
 import type { ClusterView } from "../../backend.js";
 import { Problem } from "../../schema/problem.js";
 import type { RestApp, RestOptions } from "../types.js";

@@ -1,5 +1,5 @@
 import { Gauge, type Registry } from "prom-client";
-import { localName } from "../../../sequence/public/names.js";
+import { localName } from "../../../../sequence/public/names.js";
 
 /** What the metrics need of a limit (sequence/draws/stops.ts). */
 type Limit = { readonly definition: { readonly prefix: string } } & (

@@ -1,10 +1,10 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 import { Counter, collectDefaultMetrics, Gauge, Registry } from "prom-client";
+import type { ReplicaEvents } from "../../../../raft/host.js";
 import { DrawMetrics } from "../../../api/observability/draw-metrics.js";
 import { DrawOrigins } from "../../../api/observability/draw-origins.js";
 import { NumberMetrics } from "../../../api/observability/number-metrics.js";
 import { RequestMetrics } from "../../../api/observability/request-metrics.js";
-import type { ReplicaEvents } from "../../../raft/host.js";
 import { RangeMetrics } from "./ranges.js";
 import { replicaMetrics } from "./replica.js";
 

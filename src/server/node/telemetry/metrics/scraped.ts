@@ -1,8 +1,8 @@
 // Metrics that are read from their source at each scrape, which keeps them off the hot path.
 
 import { Counter, Gauge, type Registry } from "prom-client";
+import type { TransportStats } from "../../../../raft/host.js";
 import type { SecurityWarning } from "../../../api/backend.js";
-import type { TransportStats } from "../../../raft/host.js";
 
 /** The warnings that mean unprotected access over the network. */
 const WATCHED: readonly SecurityWarning["about"][] = ["draws", "peers"];

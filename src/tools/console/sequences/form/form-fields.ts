@@ -1,6 +1,6 @@
+import { reusesAsSample } from "../../../../sequence/public/definitions.js";
+import { localName, withTenant } from "../../../../sequence/public/names.js";
 import type { Definition } from "../../../api-calls/responses.js";
-import { reusesAsSample } from "../../../sequence/public/definitions.js";
-import { localName, withTenant } from "../../../sequence/public/names.js";
 import type { Connection } from "../../api/connection.js";
 import { loadLists } from "../../import/load-lists.js";
 

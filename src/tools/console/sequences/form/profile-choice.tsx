@@ -4,8 +4,8 @@ import {
   type DemandedSettings,
   PROFILES,
   type ProfileName,
-} from "../../../sequence/public/definitions.js";
-import { snakeCase } from "../../../sequence/public/names.js";
+} from "../../../../sequence/public/definitions.js";
+import { snakeCase } from "../../../../sequence/public/names.js";
 import { ChoiceField } from "../../components/field.js";
 import { labelIn, settingIn } from "../../components/form-labels.js";
 import { type Fields, RULE_DEFAULTS, toSettings, USUAL_FORMAT } from "./form-fields.js";

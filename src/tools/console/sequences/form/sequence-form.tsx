@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
+import { localName } from "../../../../sequence/public/names.js";
 import { unless } from "../../../api-calls/errors.js";
 import type { Definition, Status } from "../../../api-calls/responses.js";
-import { localName } from "../../../sequence/public/names.js";
 import { CallFailure, type Connection } from "../../api/connection.js";
 import { ChoiceField, Field } from "../../components/field.js";
 import { FormDialog } from "../../components/form-dialog.js";

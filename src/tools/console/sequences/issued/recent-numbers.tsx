@@ -1,7 +1,7 @@
+import { isDraw } from "../../../../sequence/public/reports.js";
 import type { Api } from "../../../api-calls/calls.js";
 import { documentCell } from "../../../api-calls/draws.js";
 import type { AuditEntry, FoundNumbers } from "../../../api-calls/responses.js";
-import { isDraw } from "../../../sequence/public/reports.js";
 import { CallFailure } from "../../api/connection.js";
 import { LoadState } from "../../components/feedback.js";
 import { NumberLink } from "../../components/number-link.js";

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { createConfig, lintFromString } from "@redocly/openapi-core";
 import t, { type Test } from "tap";
-import { ApiKeys, type ClusterKeys } from "../../../../../src/api/auth/api-keys.js";
 import { KeyRing } from "../../../../../src/sequence/state/api-keys.js";
+import { ApiKeys, type ClusterKeys } from "../../../../../src/server/api/auth/api-keys.js";
 import type { ShopDependencies } from "../../../../../src/shop/api/rest-scope.js";
 import { shopRoutes } from "../../../../../src/shop/api/rest-scope.js";
 import { FolioOrders } from "../../../../../src/shop/client/folio-orders.js";

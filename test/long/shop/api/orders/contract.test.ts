@@ -1,7 +1,7 @@
 import t from "tap";
-import { ApiKeys } from "../../../../../src/api/auth/api-keys.js";
 import { encodeCommand } from "../../../../../src/sequence/machine/codec/commands.js";
 import { SEQUENCE_MACHINE_ID } from "../../../../../src/sequence/machine/sequence-machine.js";
+import { ApiKeys } from "../../../../../src/server/api/auth/api-keys.js";
 import { serviceLimiter } from "../../../../../src/shop/api/orders/app.js";
 import { reset } from "../../../../sequence/world.js";
 import { type Services, startServices, stockUp } from "../../../../shop/api/orders/services.js";
