@@ -46,6 +46,12 @@ const sequenceRules =
 const sequenceProofs = "^src/sequence/public/proofs\\.ts$";
 const sequenceMachine = "^src/sequence/public/(host|offline)\\.ts$";
 
+/** The tools' entry points to the server (src/server/README.md). Only the first also loads in a browser. */
+const serverApi = "^src/server/public/api\\.ts$";
+const serverEntries = "^src/server/public/(api|basics|settings|sequences-file|backups|recovery|node)\\.ts$";
+/** The programs that call a node, with the shop's parts of them. */
+const tools = "^src/(tools|shop/(cli|console|lists))/";
+
 const productFields = "^src/shop/domain/inventory/product-fields\\.ts$";
 const consoleBorrows =
   "^src/(tools/console/(cluster/findings|import/lists|sequences/reports/report(-text)?)|shop/console/parts/product-lists)\\.ts$";
@@ -121,6 +127,13 @@ module.exports = {
       severity: "error",
       from: { path: "^(src|cluster)/", pathNot: "^src/sequence/" },
       to: { path: "^src/sequence/", pathNot: [sequenceRules, sequenceProofs, sequenceMachine] },
+    },
+    {
+      name: "tools-use-entry-files",
+      comment: "The tools reach the server and the rules only through their entry points (src/tools/README.md).",
+      severity: "error",
+      from: { path: tools },
+      to: { path: "^src/(server|sequence)/", pathNot: [serverEntries, sequenceRules, sequenceProofs] },
     },
     never(
       "only-recovery-works-offline",
@@ -248,11 +261,8 @@ module.exports = {
       severity: "error",
       from: { path: "^src/tools/cli/backup/" },
       to: {
-        path: "^src/(raft|server/(config|recovery|node))/",
-        pathNot: [
-          "^src/server/recovery/(restore|recover|archives|repair|backup-folder|new-cluster|local-ports)\\.ts$",
-          "^src/server/config/parsers\\.ts$",
-        ],
+        path: "^src/(raft|server)/",
+        pathNot: "^src/server/public/(basics|backups|recovery)\\.ts$",
       },
     },
     {
@@ -351,7 +361,8 @@ module.exports = {
         "^src/(tools|shop)/console/",
         productFields,
         "^src/shop/domain/orders/(money|refunds)\\.ts$",
-        "^src/(lib/(escape-invisible|net/loopback|single-use-id)|server/api/auth/roles)\\.ts$",
+        "^src/lib/(escape-invisible|net/loopback|single-use-id)\\.ts$",
+        serverApi,
         "^src/tools/api-calls/(audit-reader|calls|closings|draws|errors|local-day|pages|ranges|responses|snippets|today)\\.ts$",
         "^src/client/(error|idempotency-lanes|rest/(core|long-read))\\.ts$",
         "^src/sequence/public/(definitions|names|reports)\\.ts$",
@@ -391,11 +402,11 @@ module.exports = {
       from: {
         path: "^src/",
         pathNot: [
-          "^src/(server/(config|recovery|node)|tools/cli)/",
+          "^src/(server/(config|recovery|node|public)|tools/cli)/",
           "^src/shop/(plugin\\.ts|(node|cli|settings|backend)/)",
         ],
       },
-      to: { path: "^src/(server/(config|recovery|node)|tools/cli)/" },
+      to: { path: "^src/(server/(config|recovery|node|public)|tools/cli)/", pathNot: serverApi },
     },
     {
       name: "shop-is-a-plugin",
@@ -416,8 +427,9 @@ module.exports = {
       severity: "error",
       from: { path: shop },
       to: {
-        path: "^src/server/(config|recovery|node)/",
-        pathNot: "^src/server/(node/(plugins/plugin|replica-calls)|config/(parsers|variable-schemas))\\.ts$",
+        path: "^src/server/(config|recovery|node|public)/",
+        pathNot:
+          "^src/server/(node/(plugins/plugin|replica-calls)|config/(parsers|variable-schemas)|public/basics)\\.ts$",
       },
     },
     only(

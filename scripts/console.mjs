@@ -14,7 +14,7 @@ const outdir = join(root, "dist/bin/console");
  */
 const SERVER_CODE = /^src\/(server|tools\/cli|raft)\/|node_modules\/(typebox|fastify|@grpc)\//;
 /** Exceptions to SERVER_CODE: these files only list names, and import no server code. */
-const SHARED = /^src\/server\/api\/(auth\/roles|schema\/setting-names)\.ts$/;
+const SHARED = /^src\/server\/(public\/api|api\/(audit\/export-columns|auth\/roles|schema\/setting-names))\.ts$/;
 
 const noServerCode = {
   name: "no server code",
@@ -45,15 +45,17 @@ const onDemand = {
 };
 
 /**
- * Marks the modules in src/sequence and src/client as free of side effects. esbuild can't prove that itself, and would
- * keep their lookup tables in the bundle even if no page uses them.
+ * Marks the modules in these folders as free of side effects. esbuild can't prove that itself, and would keep their
+ * lookup tables in the bundle even if no page uses them.
  */
 const pureRules = {
   name: "pure rules",
   setup(bundler) {
     bundler.onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) => {
       const file = join(resolveDir, path).replace(/\.js$/, ".ts");
-      const isPure = ["src/sequence", "src/client"].some((folder) => file.startsWith(join(root, folder, sep)));
+      const isPure = ["src/sequence", "src/server", "src/client"].some((folder) =>
+        file.startsWith(join(root, folder, sep)),
+      );
       return isPure ? { path: file, sideEffects: false } : undefined;
     });
   },

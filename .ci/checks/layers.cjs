@@ -10,6 +10,7 @@ const layers = [
   "server/config",
   "server/recovery",
   "server/node",
+  "server/public",
   "tools/api-calls",
   "tools/lists",
   "tools/verify",

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
 import { syncDirectory } from "../../src/lib/atomic-file.js";
+import { lineDescriptor } from "../../src/lib/line-output.js";
 import { openExclusively } from "../../src/raft/storage/leveldb/lock.js";
-import { lineDescriptor } from "../../src/server/node/telemetry/logger.js";
 import { shellPath, shellQuote } from "../../src/tools/cli/base/program-name.js";
 import { exitWithSignal } from "../../src/tools/cli/base/signals.js";
 import { send } from "../../src/tools/cli/launcher/node-process.js";

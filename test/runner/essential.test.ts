@@ -22,7 +22,7 @@ const ESSENTIAL = [
 t.test("npm test runs the essential files, and some tests of every part of the source", async (t) => {
   const parts = ["src", "src/server", "src/tools"]
     .flatMap((folder) => readdirSync(join(ROOT, folder), { withFileTypes: true }))
-    .filter((entry) => entry.isDirectory() && !["generated", "server", "tools"].includes(entry.name))
+    .filter((entry) => entry.isDirectory() && !["generated", "server", "public", "tools"].includes(entry.name))
     .map(({ name }) => `test/${name}`);
   const untested = [...ESSENTIAL, ...parts].filter((path) => testsAt(path).length === 0);
   t.same(untested, []);

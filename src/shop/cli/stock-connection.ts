@@ -2,7 +2,7 @@ import { type Command, Option } from "@commander-js/extra-typings";
 import { FolioError } from "../../client/error.js";
 import type { FolioRestClient, RestCall } from "../../client/rest/client.js";
 import { originOf, RestError, sendJson } from "../../client/rest/core.js";
-import { DEMO_KEY } from "../../server/api/auth/keyless.js";
+import { DEMO_KEY } from "../../server/public/basics.js";
 import { CommandFailure } from "../../tools/api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../tools/api-calls/exit-code.js";
 import { readToday } from "../../tools/api-calls/today.js";

@@ -9,7 +9,7 @@ import {
 import { readNotation, readTemplate } from "../../sequence/public/formats.js";
 import { tenantOf } from "../../sequence/public/names.js";
 import { isRefused } from "../../sequence/public/requests.js";
-import { toSettingChange } from "../../server/api/schema/setting-names.js";
+import { toSettingChange } from "../../server/public/api.js";
 import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";

@@ -1,5 +1,5 @@
 import { fileStem } from "../../sequence/public/names.js";
-import type { PeriodReport } from "../../server/api/periods/report-schema.js";
+import type { PeriodReport } from "../../server/public/api.js";
 
 /** Lays out a period's report for a bookkeeper, and assembles the auditor's file. The command line and the console share it. */
 

@@ -1,8 +1,8 @@
 import type { SnakeCase } from "../../sequence/public/definitions.js";
 import type { AUDIT_FIELDS, AuditValues } from "../../sequence/public/reports.js";
-import type { Requests, Responses } from "../../server/api/endpoints.js";
+import type { Requests, Responses } from "../../server/public/api.js";
 
-// The command line and the console get the API's types here, and import nothing else of the server.
+// The command line and the console get the API's types here.
 
 export interface CounterRange {
   readonly first_counter: number;

@@ -10,7 +10,7 @@ import {
   type TypedCounter,
   typedCounters,
 } from "../../sequence/public/formats.js";
-import { toSettingChange } from "../../server/api/schema/setting-names.js";
+import { toSettingChange } from "../../server/public/api.js";
 import type { Api } from "./calls.js";
 import { CommandFailure } from "./errors.js";
 import { exitCode } from "./exit-code.js";

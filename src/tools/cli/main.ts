@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { readFileSync } from "node:fs";
-import { WORKER_MARKER } from "../../server/node/workers/messages.js";
+import { WORKER_MARKER } from "../../lib/worker-marker.js";
 import { exitCode } from "../api-calls/exit-code.js";
 import { ignoreHangup, ignoreStopSignals } from "./base/signals.js";
 import { guardOutput } from "./output/output-guard.js";

@@ -1,7 +1,7 @@
 import { Command, CommanderError, type CommandUnknownOpts } from "@commander-js/extra-typings";
 import { FolioError } from "../../client/error.js";
 import { escapeInvisible } from "../../lib/escape-invisible.js";
-import { installRaftWording } from "../../server/recovery/raft-wording.js";
+import { installRaftWording } from "../../server/public/basics.js";
 import { CommandFailure, errorCause } from "../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../api-calls/exit-code.js";
 import { outcomesOf } from "./base/define-command.js";

@@ -1,5 +1,5 @@
 import { ANY, intersect, tenantOf, withTenant } from "../../sequence/public/names.js";
-import { mayActAs, type Role } from "../../server/api/auth/roles.js";
+import { mayActAs, type Role } from "../../server/public/api.js";
 import type { Cluster } from "../api-calls/responses.js";
 
 /** What the pages show and offer, given the user's key and the chosen tenant. */

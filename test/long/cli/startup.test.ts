@@ -32,11 +32,11 @@ async function sourcesLoadedBy(scratch: string, args: readonly string[]): Promis
 
 t.test("folio --version loads no command and no library", async (t) => {
   t.strictSame(await sourcesLoadedBy(t.testdir(), [FOLIO, "--version"]), [
+    "src/lib/worker-marker.ts",
     "src/tools/api-calls/exit-code.ts",
     "src/tools/cli/base/signals.ts",
     "src/tools/cli/main.ts",
     "src/tools/cli/output/output-guard.ts",
-    "src/server/node/workers/messages.ts",
   ]);
 });
 

@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { type LineDescriptor, LineOutput } from "../../../src/server/node/telemetry/logger.js";
+import { type LineDescriptor, LineOutput } from "../../../src/lib/line-output.js";
 import { until } from "../../cluster/harness/wait.js";
 import { withoutFile, withoutUnixProgram } from "../../support/probes.js";
 import { namedPipe } from "./pipe.js";

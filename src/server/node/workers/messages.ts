@@ -7,12 +7,6 @@ import type { Credentials } from "./credentials.js";
 
 /** The messages between a node and its workers. Both run the same version, because they start and stop together. */
 
-/**
- * The environment variable that marks a worker. `cluster.isWorker` isn't enough: a program that embeds Folio may use
- * node:cluster too.
- */
-export const WORKER_MARKER = "FOLIO_FRONT";
-
 export interface ForwardedDraw extends Pick<ProposeOptions, "deadlineMs" | "graceMs"> {
   /** Unique within the worker. */
   readonly id: number;

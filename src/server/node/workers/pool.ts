@@ -7,11 +7,12 @@ import { Batcher } from "../../../lib/batcher.js";
 import { ListenFailure } from "../../../lib/errors.js";
 import type { ConnectionLimit } from "../../../lib/net/connection-limit.js";
 import { errorText } from "../../../lib/thrown.js";
+import { WORKER_MARKER } from "../../../lib/worker-marker.js";
 import { Interrupted } from "../../../raft/host.js";
 import type { RequestMetrics } from "../../api/observability/request-metrics.js";
 import { limitAcceptQueues } from "./accept-queue.js";
 import type { Admission } from "./admission.js";
-import { type DrawResponse, type InnerPorts, type ToNode, type ToWorker, WORKER_MARKER } from "./messages.js";
+import type { DrawResponse, InnerPorts, ToNode, ToWorker } from "./messages.js";
 
 /** A worker that exited is restarted after this delay. */
 const RESTART_MS = 500;

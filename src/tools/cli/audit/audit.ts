@@ -1,6 +1,6 @@
 import { isPattern } from "../../../sequence/public/names.js";
 import { isOfCluster, kindsChosen } from "../../../sequence/public/reports.js";
-import { AUDIT_COLUMNS } from "../../../server/api/audit/export-columns.js";
+import { AUDIT_COLUMNS } from "../../../server/public/api.js";
 import { trailOf } from "../../api-calls/audit-reader.js";
 import { withCounterLabels } from "../../api-calls/counter-labels.js";
 import { property } from "../../api-calls/json.js";

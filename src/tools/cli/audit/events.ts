@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { AUDIT_COLUMNS } from "../../../server/api/audit/export-columns.js";
+import { AUDIT_COLUMNS } from "../../../server/public/api.js";
 import { property } from "../../api-calls/json.js";
 import { addServerOptions, byName, type ConnectionOptions, connect, connectRest } from "../base/connection.js";
 import { defineCommand } from "../base/define-command.js";

@@ -2,7 +2,7 @@ import { createInterface } from "node:readline";
 import { folioCommand } from "../../../lib/shell-word.js";
 import { readSnapshotFile, SNAPSHOT_TITLE } from "../../../raft/offline.js";
 import { CLUSTER } from "../../../sequence/public/names.js";
-import { expandZone } from "../../../server/api/sequences/zone-transitions.js";
+import { expandZone } from "../../../server/public/basics.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { countCells, fingerprint, type PeriodReport, periodName } from "../../api-calls/period-report.js";

@@ -3,9 +3,9 @@ import {
   type Abandonment,
   describeArchive,
   type HistoryFacts,
+  localPorts,
   startAfresh,
-} from "../../../server/recovery/archives.js";
-import { localPorts } from "../../../server/recovery/local-ports.js";
+} from "../../../server/public/recovery.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { defineCommand } from "../base/define-command.js";

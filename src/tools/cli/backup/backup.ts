@@ -1,7 +1,7 @@
 import type { FileHandle } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { FolioError } from "../../../client/error.js";
-import { backupPaths, pruneBackups, sweepPartials, verifyBackup } from "../../../server/recovery/backup-folder.js";
+import { backupPaths, pruneBackups, sweepPartials, verifyBackup } from "../../../server/public/backups.js";
 import { BackupTarget } from "../base/backup-target.js";
 import { addServerOptions, connect } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

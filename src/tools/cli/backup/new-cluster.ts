@@ -1,5 +1,5 @@
 import { Option } from "@commander-js/extra-typings";
-import type { NewClusterReport } from "../../../server/recovery/new-cluster.js";
+import type { NewClusterReport } from "../../../server/public/recovery.js";
 import { safetyDistance } from "../base/option-values.js";
 import { writeLine } from "../output/output.js";
 import { writeProperties, writeRows } from "../output/tables.js";

@@ -1,6 +1,5 @@
 import { CommanderError, Option } from "@commander-js/extra-typings";
-import { localPorts } from "../../../server/recovery/local-ports.js";
-import { type Outlook, type Recovered, recover } from "../../../server/recovery/recover.js";
+import { localPorts, type Outlook, type Recovered, recover } from "../../../server/public/recovery.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

@@ -1,6 +1,6 @@
 import { Option } from "@commander-js/extra-typings";
-import { parseAddresses } from "../../../server/config/parsers.js";
-import { type RepairReport, type RepairRequest, repair, roomWarning } from "../../../server/recovery/repair.js";
+import { parseAddresses } from "../../../server/public/basics.js";
+import { type RepairReport, type RepairRequest, repair, roomWarning } from "../../../server/public/recovery.js";
 import { defineCommand } from "../base/define-command.js";
 import { milliseconds, nodeId } from "../base/option-values.js";
 import { REPEATABLE_WRITE } from "../effects.js";

@@ -1,12 +1,12 @@
 import { InvalidArgumentError, Option } from "@commander-js/extra-typings";
-import { localPorts } from "../../../server/recovery/local-ports.js";
 import {
   DistanceNeeded,
+  localPorts,
   type Preview,
   previewRestore,
   type Restored,
   restore,
-} from "../../../server/recovery/restore.js";
+} from "../../../server/public/recovery.js";
 import { dayOrTime, localZone, resolveDates } from "../base/dates.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";
 import { version as entryIndex, nodeId, safetyDistance } from "../base/option-values.js";

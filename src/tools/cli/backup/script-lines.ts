@@ -1,5 +1,5 @@
 import { FolderInUse, isAboutBackupTo } from "../../../lib/recovery-errors.js";
-import { type Outlook, provesUnusable } from "../../../server/recovery/recover.js";
+import { type Outlook, provesUnusable } from "../../../server/public/recovery.js";
 
 // The data that the scripts in cluster/ decide by: cluster/README.md#what-the-scripts-read. A script may be from another
 // release than the image, so never rename or reorder anything here. New fields go at the end of their line.

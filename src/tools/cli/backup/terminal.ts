@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "@commander-js/extra-typings";
-import { isPeerAddress } from "../../../server/config/parsers.js";
+import { isPeerAddress } from "../../../server/public/basics.js";
 import { asCommandFailure } from "../base/file-errors.js";
 import { Progress } from "../output/progress.js";
 

@@ -10,7 +10,7 @@ import { httpFetch, trustedFetch } from "../../../client/rest/fetch.js";
 import { isBlockedPort } from "../../../lib/net/blocked-ports.js";
 import { errorText } from "../../../lib/thrown.js";
 import { withTrustedIntermediates } from "../../../lib/tls/authorities.js";
-import { plainList, plainText } from "../../../server/config/parsers.js";
+import { plainList, plainText } from "../../../server/public/basics.js";
 import { type CallOptions, callWith, downloadWith } from "../../api-calls/calls.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";

@@ -1,6 +1,6 @@
 import { CertificateError } from "../../../lib/tls/certificates.js";
 import { issueCertificates } from "../../../lib/tls/issue-certificates.js";
-import { ConfigError, hostOf, parsePeers, plainList } from "../../../server/config/parsers.js";
+import { ConfigError, hostOf, parsePeers, plainList } from "../../../server/public/basics.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

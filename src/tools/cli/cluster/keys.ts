@@ -1,7 +1,7 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { ANY, isPrefix, tenantOf, withTenant } from "../../../sequence/public/names.js";
-import { ROLE_MEANINGS, ROLES } from "../../../server/api/auth/roles.js";
-import { plainList } from "../../../server/config/parsers.js";
+import { ROLE_MEANINGS, ROLES } from "../../../server/public/api.js";
+import { plainList } from "../../../server/public/basics.js";
 import { first, items } from "../../api-calls/pages.js";
 import type { Body } from "../../api-calls/responses.js";
 import { addServerOptions, type ConnectionOptions, connect } from "../base/connection.js";

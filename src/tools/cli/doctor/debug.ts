@@ -6,13 +6,16 @@ import { Command } from "@commander-js/extra-typings";
 import { strToU8, zipSync } from "fflate";
 import { errorText } from "../../../lib/thrown.js";
 import { fileStamp } from "../../../lib/time.js";
-import { secretsOf } from "../../../server/api/auth/caller-name.js";
-import { withoutPrivateSeries } from "../../../server/api/observability/private-series.js";
-import { secretVariables, variableNames } from "../../../server/config/config.js";
-import { KEY_VARIABLES, readKeyList } from "../../../server/config/key-lists.js";
-import { ConfigError, plainList, plainText } from "../../../server/config/parsers.js";
-import { withSecretFiles } from "../../../server/config/secret-files.js";
-import { addVariables, readSettingsFile } from "../../../server/config/settings-file.js";
+import { ConfigError, plainList, plainText, secretsOf, withoutPrivateSeries } from "../../../server/public/basics.js";
+import {
+  addVariables,
+  KEY_VARIABLES,
+  readKeyList,
+  readSettingsFile,
+  secretVariables,
+  variableNames,
+  withSecretFiles,
+} from "../../../server/public/settings.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { diagnose, formatFinding } from "../../doctor/diagnose.js";

@@ -1,7 +1,7 @@
 import { type Command, Option } from "@commander-js/extra-typings";
 import { originOf } from "../../../client/rest/core.js";
 import { trustedFetch } from "../../../client/rest/fetch.js";
-import { plainText } from "../../../server/config/parsers.js";
+import { plainText } from "../../../server/public/basics.js";
 import type { Cluster } from "../../api-calls/responses.js";
 import type { NodeReport } from "../../doctor/node-report.js";
 import { type ConnectionOptions, credentialHeaders, resolveServers } from "../base/connection.js";

@@ -1,7 +1,5 @@
-import { secretsOf } from "../../../server/api/auth/caller-name.js";
-import { DEMO_ADMIN_KEY } from "../../../server/api/auth/keyless.js";
-import { readKeyList } from "../../../server/config/key-lists.js";
-import { ConfigError } from "../../../server/config/parsers.js";
+import { ConfigError, DEMO_ADMIN_KEY, secretsOf } from "../../../server/public/basics.js";
+import { readKeyList } from "../../../server/public/settings.js";
 
 export interface AdminKeys {
   /** For the nodes' environment. */

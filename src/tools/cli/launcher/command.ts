@@ -10,11 +10,9 @@ import {
 import { FolioError } from "../../../client/error.js";
 import { FolioRestClient } from "../../../client/rest/client.js";
 import { FolderFailure } from "../../../lib/atomic-file.js";
-import { DEMO_ADMIN_KEY } from "../../../server/api/auth/keyless.js";
-import { nodeEnvironment, variableNames, variableNotices } from "../../../server/config/config.js";
-import { ConfigError } from "../../../server/config/parsers.js";
-import { LOCAL_ZONE } from "../../../server/config/time-zone.js";
-import { LineOutput, lineDescriptor } from "../../../server/node/telemetry/logger.js";
+import { LineOutput, lineDescriptor } from "../../../lib/line-output.js";
+import { ConfigError, DEMO_ADMIN_KEY } from "../../../server/public/basics.js";
+import { LOCAL_ZONE, nodeEnvironment, variableNames, variableNotices } from "../../../server/public/settings.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { byName } from "../base/connection.js";
 import { defineCommand, type OptionsOf } from "../base/define-command.js";

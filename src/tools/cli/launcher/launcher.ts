@@ -4,9 +4,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { makeUnsyncedDirectory } from "../../../lib/atomic-file.js";
 import { fileStamp } from "../../../lib/time.js";
 import { majority } from "../../../raft/host.js";
-import { secretsOf } from "../../../server/api/auth/caller-name.js";
-import { readKeyList } from "../../../server/config/key-lists.js";
-import { ownProcessors, workerCountFor } from "../../../server/config/worker-count.js";
+import { secretsOf } from "../../../server/public/basics.js";
+import { ownProcessors, readKeyList, workerCountFor } from "../../../server/public/settings.js";
 import { initialMemberIds, type Members } from "./control.js";
 import { LaunchError, NoSuchNode } from "./errors.js";
 import {

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, copyFileSync, fstatSync, openSync, readSync, statSync, truncateSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { variableNames } from "../../../server/config/config.js";
+import { variableNames } from "../../../server/public/settings.js";
 
 export interface NodeProcessOptions {
   readonly id: number;

@@ -1,5 +1,5 @@
 import { localName, tenantOf } from "../../../sequence/public/names.js";
-import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../../server/node/bootstrap/read-text.js";
+import { FILE_BYTES_MAX, SEQUENCES_MAX } from "../../../server/public/basics.js";
 import type { Api } from "../../api-calls/calls.js";
 import { property } from "../../api-calls/json.js";
 import type { Planned } from "../../api-calls/responses.js";

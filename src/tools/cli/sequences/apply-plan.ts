@@ -1,8 +1,8 @@
 import { DEFINITION_SETTINGS, isSameValue, SETTING_NAMES } from "../../../sequence/public/definitions.js";
 import { plainCounter, typedCounters } from "../../../sequence/public/formats.js";
 import { localName, tenantOf } from "../../../sequence/public/names.js";
-import { PUBLIC_NAMES } from "../../../server/api/schema/setting-names.js";
-import { type FileEntry, leftOutProblem, resolveEntries } from "../../../server/node/bootstrap/sequences-file.js";
+import { PUBLIC_NAMES } from "../../../server/public/api.js";
+import { type FileEntry, leftOutProblem, resolveEntries } from "../../../server/public/sequences-file.js";
 import type { Api } from "../../api-calls/calls.js";
 import { unless } from "../../api-calls/errors.js";
 import { parseDefinition } from "../../api-calls/format-history.js";

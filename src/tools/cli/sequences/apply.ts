@@ -1,8 +1,12 @@
 import { Option } from "@commander-js/extra-typings";
 import { FolioError, type FolioErrorCode } from "../../../client/error.js";
 import { localName } from "../../../sequence/public/names.js";
-import { readTextFile, SequencesFileError } from "../../../server/node/bootstrap/read-text.js";
-import { type FileEntry, parseEntries } from "../../../server/node/bootstrap/sequences-file.js";
+import {
+  type FileEntry,
+  parseEntries,
+  readTextFile,
+  SequencesFileError,
+} from "../../../server/public/sequences-file.js";
 import { CommandFailure } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";
 import { localDayReader } from "../../api-calls/local-day.js";

@@ -10,7 +10,7 @@ import {
 } from "../../../sequence/public/definitions.js";
 import { COUNTER_SETTINGS, typedCounters } from "../../../sequence/public/formats.js";
 import { ANY, isPattern, localName, tenantOf } from "../../../sequence/public/names.js";
-import { PUBLIC_NAMES } from "../../../server/api/schema/setting-names.js";
+import { PUBLIC_NAMES } from "../../../server/public/api.js";
 import { letterText } from "../../api-calls/counter-labels.js";
 import { CommandFailure, unless } from "../../api-calls/errors.js";
 import { exitCode, exitCodeOf } from "../../api-calls/exit-code.js";

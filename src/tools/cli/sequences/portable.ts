@@ -8,7 +8,7 @@ import {
   type SettingName,
   SPAN_SETTINGS,
 } from "../../../sequence/public/definitions.js";
-import { PUBLIC_NAMES } from "../../../server/api/schema/setting-names.js";
+import { PUBLIC_NAMES } from "../../../server/public/api.js";
 import { parseDefinition } from "../../api-calls/format-history.js";
 import type { Definition } from "../../api-calls/responses.js";
 

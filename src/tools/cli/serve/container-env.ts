@@ -1,9 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { secretsOf } from "../../../server/api/auth/caller-name.js";
-import { nodeEnvironment, variableNames } from "../../../server/config/config.js";
-import { type KeyVariable, readKeyList } from "../../../server/config/key-lists.js";
-import { ConfigError, plainList } from "../../../server/config/parsers.js";
+import { ConfigError, plainList, secretsOf } from "../../../server/public/basics.js";
+import { type KeyVariable, nodeEnvironment, readKeyList, variableNames } from "../../../server/public/settings.js";
 
 const PREFIX = "FOLIO_";
 /** The Compose file sets these for each container, and one .env for all of them must not override that. */

@@ -1,7 +1,7 @@
 import { isAbsolute, resolve, sep } from "node:path";
 import { hasData } from "../../../raft/data-dir/local-folders.js";
-import { type Config, defaultDataDir, misspeltVariables } from "../../../server/config/config.js";
-import { ConfigError, quoted } from "../../../server/config/parsers.js";
+import { ConfigError, quoted } from "../../../server/public/basics.js";
+import { type Config, defaultDataDir, misspeltVariables } from "../../../server/public/settings.js";
 
 // A node that starts in the wrong folder finds it empty, and counts from 1. These checks prevent that.
 

@@ -6,24 +6,38 @@ import closeWithGrace from "close-with-grace";
 import type { Logger } from "pino";
 import { FolderFailure } from "../../../lib/atomic-file.js";
 import { ListenFailure } from "../../../lib/errors.js";
+import { LineOutput, lineDescriptor } from "../../../lib/line-output.js";
 import { isBlockedPort } from "../../../lib/net/blocked-ports.js";
 import { asError, errorText } from "../../../lib/thrown.js";
+import { WORKER_MARKER } from "../../../lib/worker-marker.js";
 import { Interrupted } from "../../../raft/host.js";
 import { StorageFailure } from "../../../raft/offline.js";
-import type { ClusterView } from "../../../server/api/backend.js";
-import { type Config, loadConfig, nodeEnvironment, variableNotices } from "../../../server/config/config.js";
-import { ConfigError, quoted } from "../../../server/config/parsers.js";
-import { requirePeerTls } from "../../../server/config/peer-port.js";
-import { withSecretFiles } from "../../../server/config/secret-files.js";
-import { addVariables, readSettingsFile, requireKeysKept } from "../../../server/config/settings-file.js";
-import { founderWarnings } from "../../../server/config/single-node-check.js";
-import { workerCount } from "../../../server/config/worker-count.js";
-import { claimNodeIdentity } from "../../../server/node/join/membership.js";
-import { type RunningNode, startNode } from "../../../server/node/node.js";
-import type { NodeOptions } from "../../../server/node/options.js";
-import { createLogger, LineOutput, lineDescriptor, logDropped } from "../../../server/node/telemetry/logger.js";
-import { WORKER_MARKER } from "../../../server/node/workers/messages.js";
-import { isFolderHanging } from "../../../server/recovery/archive/target.js";
+import { ConfigError, quoted } from "../../../server/public/basics.js";
+import {
+  type ClusterView,
+  claimNodeIdentity,
+  createLogger,
+  isFolderHanging,
+  loadWorker,
+  loadWorkerPool,
+  logDropped,
+  type NodeOptions,
+  type RunningNode,
+  startNode,
+} from "../../../server/public/node.js";
+import {
+  addVariables,
+  type Config,
+  founderWarnings,
+  loadConfig,
+  nodeEnvironment,
+  readSettingsFile,
+  requireKeysKept,
+  requirePeerTls,
+  variableNotices,
+  withSecretFiles,
+  workerCount,
+} from "../../../server/public/settings.js";
 import { exitCode } from "../../api-calls/exit-code.js";
 import { defineCommand } from "../base/define-command.js";
 import { stopSignals } from "../base/signals.js";
@@ -186,7 +200,7 @@ async function runNode(
         version,
         logger,
         logLines: output,
-        workers: await loadWorkerPool(config, output, logger),
+        workers: await workersFor(config, output, logger),
         fatal,
         stopping: stopping.signal,
       });
@@ -227,16 +241,16 @@ async function runNode(
 }
 
 async function runWorker(config: Config): Promise<void> {
-  const worker = await import("../../../server/node/workers/worker.js");
+  const worker = await loadWorker();
   collectLessOften();
   return worker.runWorker(config);
 }
 
 /** Only loads the pool if there are workers. */
-async function loadWorkerPool(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
+async function workersFor(config: Config, output: LineOutput, logger: Logger): Promise<NodeOptions["workers"]> {
   const count = workerCount(config);
   if (count === 0) return undefined;
-  const { workerPoolFactory } = await import("../../../server/node/workers/pool.js");
+  const { workerPoolFactory } = await loadWorkerPool();
   return workerPoolFactory({ count, logger, writeLine: (line) => output.write(line) });
 }
 
