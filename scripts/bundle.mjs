@@ -90,8 +90,8 @@ const pinnedLevel = {
 const mapComment = (url) => `//# sourceMappingURL=${url}\n`;
 
 /**
- * Turns a chunk into CommonJS, because src/tools/cli/serve/code-cache.ts can't cache the code of ES modules. The replacements
- * must not add or remove lines, or the source map would be wrong.
+ * Turns a chunk into CommonJS, because src/tools/cli/serve/code-cache.ts can't cache the code of ES modules. The
+ * replacements must not add or remove lines, or the source map would be wrong.
  */
 async function toCommonJs(text, inputMap, inputs) {
   // Exports must be getters, because some are assigned after the chunk has loaded. We put them on a prototype, where V8

@@ -17,7 +17,8 @@ import { type EventsOptions, exportedRecords, followEvents } from "./streams.js"
 import type { Transport } from "./transport.js";
 
 /**
- * All calls to Folio, over gRPC (folio-client.ts) or in process (src/server/node/embedded). Each rejects only with FolioError.
+ * All calls to Folio, over gRPC (folio-client.ts) or in process (src/server/node/embedded). Each rejects only with
+ * FolioError.
  */
 export class FolioCalls extends PlainCalls {
   protected constructor(caller: Transport) {
