@@ -135,6 +135,7 @@ module.exports = {
       from: { path: tools },
       to: { path: "^src/(server|sequence)/", pathNot: [serverEntries, sequenceRules, sequenceProofs] },
     },
+    never("only-tools-import-tools", { path: "^src/", pathNot: tools }, { path: "^src/tools/" }),
     never(
       "only-recovery-works-offline",
       { path: "^(src|cluster)/", pathNot: "^src/server/recovery/" },
