@@ -22,8 +22,10 @@ const { version, level, releases } = readVersions();
 const last = releases.at(-1);
 const isListed = last.version === version && last.level === level;
 const checkVersion = () => step([".ci/check.mjs", "version"], "fix the version first.");
-const testRelease = (mode, advice) =>
-  step(["dist/test/main.js", "test/released", "test/long/released"], advice, { FOLIO_RELEASE: mode });
+const tests = ["released.slow.test.ts", "listed-breaks.test.ts", "commands", "logs"].map(
+  (name) => `test/released/${name}`,
+);
+const testRelease = (mode, advice) => step(["dist/test/main.js", ...tests], advice, { FOLIO_RELEASE: mode });
 
 async function freeze() {
   if (git("status", "--porcelain", "src", "proto", "package.json") !== "") {

@@ -2,21 +2,19 @@ import { spawnSync } from "node:child_process";
 import { availableParallelism, constants } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { bundlesNeededBy } from "./runner/bundles.js";
-import { compiledOf, ROOT, testsAt } from "./runner/files.js";
+import { compiledOf, isSlow, ROOT, slowFirst, testsAt } from "./runner/files.js";
 import { runFiles } from "./runner/pool.js";
 import { describeFile, describeRun } from "./runner/report.js";
-import { readSlowFiles, recordSlowFiles, slowestFirst } from "./runner/slow-files.js";
 import type { FileResult } from "./runner/worker-process.js";
 
 interface Options {
   readonly quick?: true;
-  readonly long?: true;
+  readonly slow?: true;
   readonly except?: readonly string[];
   readonly jobs: number;
   readonly timeout: number;
   readonly grep?: string;
   readonly verbose?: true;
-  readonly record?: true;
   readonly build?: true;
 }
 
@@ -31,34 +29,34 @@ function count(text: string): number {
 const append = (path: string, earlier: readonly string[] = []) => [...earlier, path];
 
 const command = new Command("npm test --")
-  .argument("[paths...]", "test files or folders (default: all except test/long)")
-  .option("--quick", "leave out the files in test/runner/slow-files.json")
-  .option("--long", "without a path, run test/long instead")
+  .argument("[paths...]", "test files or folders (default: all quick files)")
+  .addOption(new Option("--quick", "leave out the .slow.test.ts files").conflicts("slow"))
+  .option("--slow", "run only the .slow.test.ts files")
   .option("--except <path>", "leave out a file or folder; can be repeated", append)
   .option("--jobs <count>", "how many files run at the same time", count, JOBS)
   .option("--timeout <seconds>", "the time limit for each file", count, 1200)
   .option("--grep <pattern>", "run only the top-level tests whose name matches")
   .option("--verbose", "print every assertion")
-  .option("--record", "update test/runner/slow-files.json with the times of this run")
   .addOption(new Option("--build", "first build the bundles that the chosen tests need").hideHelp())
   .parse();
 const options = command.opts<Options>();
-const slow = readSlowFiles();
 
 function filesAt(paths: readonly string[]): string[] {
   for (const path of paths) if (testsAt(path).length === 0) command.error(`error: no tests found at ${path}`);
   return [...new Set(paths.flatMap(testsAt))];
 }
 
+const hasPaths = command.args.length > 0;
+const isQuickRun = options.quick ?? !(hasPaths || options.slow);
+
 function chosenFiles(): string[] {
-  const isDefault = (file: string) => file.startsWith("test/long/") === (options.long ?? false);
-  const named = command.args.length === 0 ? testsAt("test").filter(isDefault) : filesAt(command.args);
   const leftOut = new Set(filesAt(options.except ?? []));
-  return named.filter((file) => !leftOut.has(file));
+  return filesAt(hasPaths ? command.args : ["test"])
+    .filter((file) => !leftOut.has(file))
+    .filter((file) => (isSlow(file) ? !isQuickRun : !options.slow));
 }
 
-const chosen = chosenFiles();
-const files = options.quick ? chosen.filter((file) => !(file in slow)) : slowestFirst(chosen, slow);
+const files = slowFirst(chosenFiles());
 if (files.length === 0) command.error("error: the options leave out all of these files");
 
 const bundles = options.build ? bundlesNeededBy(files.map(compiledOf)) : "none";
@@ -92,10 +90,6 @@ await runFiles(files.map(compiledOf), {
   },
 });
 
-const notes: string[] = [];
-if (options.quick) notes.push(`--quick left out ${chosen.length - files.length} slow files.`);
-if (command.args.length === 0 && !options.long)
-  notes.push("`npm run test:long` runs the heavy files, which were left out.");
+const notes = isQuickRun ? ["`npm run test:slow` runs the slow files, which were left out."] : [];
 process.stdout.write(describeRun(results, process.uptime(), notes));
-if (options.record) recordSlowFiles(results);
 process.exitCode = results.every(({ ok }) => ok) ? 0 : 1;

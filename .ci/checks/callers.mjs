@@ -4,5 +4,5 @@ export const name = "callers";
 export const about = "every call, field, option and type of the last release still exists";
 
 export function run() {
-  return runTests("test/long/released/released.test.ts", 30);
+  return runTests("test/released/released.slow.test.ts", 30);
 }

@@ -137,8 +137,8 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
-      - run: npm test -- --quick
-      - run: npm test -- test/long/cluster/{crashes,backup}.test.ts
+      - run: npm test
+      - run: npm test -- test/cluster/{crashes,backup}.slow.test.ts
         shell: bash
 
   # These two jobs have yet to pass, so they neither fail the run nor hold back a release. After a job's first pass,
@@ -187,7 +187,7 @@ jobs:
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run simulate -- --from 6 --seeds 2195 --jobs 2
-      - run: npm test -- test/long/raft/core/random-{run,reconfiguration}.test.ts test/long/simulated/random-membership.test.ts
+      - run: npm test -- test/raft/{core/random-{run,reconfiguration},replica/membership/random-membership}.slow.test.ts
         shell: bash
         env: { FOLIO_RAFT_FIRST: 201, FOLIO_RAFT_SEEDS: 300, FOLIO_FIRST_LIFE: 11, FOLIO_LIVES: 10 }
 

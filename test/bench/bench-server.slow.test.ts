@@ -1,7 +1,7 @@
 import t from "tap";
-import { autocannonLoad } from "../../../bench/drivers/autocannon-load.js";
-import { measureServer } from "../../../bench/load/running-cluster.js";
-import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { autocannonLoad } from "../../bench/drivers/autocannon-load.js";
+import { measureServer } from "../../bench/load/running-cluster.js";
+import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 
 t.test("a running cluster is benchmarked with the caller's API key, and a rejection reports the reason", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1, env: { API_KEYS: "till-key" } });

@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { certify } from "../../../bench/endurance/certified.js";
-import { childrenOf } from "../../../bench/lib/processor-time.js";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { FolioClient } from "../../../src/client/index.js";
-import { ADMIN_KEY, HOST, TestCluster } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { certify } from "../../bench/endurance/certified.js";
+import { childrenOf } from "../../bench/lib/processor-time.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import { FolioClient } from "../../src/client/index.js";
+import { ADMIN_KEY, HOST, TestCluster } from "../cluster/harness/real-cluster.js";
+import { until } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { spawnChaos, startChaos } from "./chaos-process.js";
 
 t.test(

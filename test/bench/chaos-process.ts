@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
-import type { Call } from "../../../bench/chaos/history.js";
-import type { ChaosReport } from "../../../bench/chaos/page.js";
-import { until, WAIT_MS, within } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import type { Call } from "../../bench/chaos/history.js";
+import type { ChaosReport } from "../../bench/chaos/page.js";
+import { until, WAIT_MS, within } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
-const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../bench/chaos/main.js", import.meta.url));
 /** A run waits for each fault's recovery and each final check in turn, and has its own limit for each of them. */
 const RUN_MS = 3 * WAIT_MS;
 

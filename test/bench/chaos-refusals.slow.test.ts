@@ -1,15 +1,15 @@
 import t from "tap";
-import { parseChaosOptions } from "../../../bench/chaos/options.js";
-import { chaosPage } from "../../../bench/chaos/page.js";
-import { Progress } from "../../../bench/chaos/progress.js";
-import { reportText, summarize } from "../../../bench/chaos/report.js";
-import { runSchedule } from "../../../bench/chaos/run.js";
-import { type Injector, NotInjected } from "../../../bench/chaos/system.js";
-import { localFolio } from "../../../bench/chaos/systems/local-folio.js";
-import { machine } from "../../../bench/lib/printing.js";
-import { within } from "../../cluster/harness/wait.js";
-import { camera, noBrowser, openBrowser } from "../../console/browser.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { parseChaosOptions } from "../../bench/chaos/options.js";
+import { chaosPage } from "../../bench/chaos/page.js";
+import { Progress } from "../../bench/chaos/progress.js";
+import { reportText, summarize } from "../../bench/chaos/report.js";
+import { runSchedule } from "../../bench/chaos/run.js";
+import { type Injector, NotInjected } from "../../bench/chaos/system.js";
+import { localFolio } from "../../bench/chaos/systems/local-folio.js";
+import { machine } from "../../bench/lib/printing.js";
+import { within } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { camera, noBrowser, openBrowser } from "../tools/console/browser.js";
 
 t.test("a chaos run reports only the faults that happened", async (t) => {
   const options = parseChaosOptions(["--rate", "20", "--schedule", "member:follower,slow:follower:1"], {});

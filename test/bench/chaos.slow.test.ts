@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
-import type { Call } from "../../../bench/chaos/history.js";
-import type { ChaosReport } from "../../../bench/chaos/page.js";
-import { SLOW_DISK_MS } from "../../../bench/chaos/schedule.js";
-import { isInstalled } from "../../../bench/lib/child.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import type { Call } from "../../bench/chaos/history.js";
+import type { ChaosReport } from "../../bench/chaos/page.js";
+import { SLOW_DISK_MS } from "../../bench/chaos/schedule.js";
+import { isInstalled } from "../../bench/lib/child.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 import { spawnChaos, startChaos } from "./chaos-process.js";
 
 function run(t: Test, options: readonly string[], folder = temporaryFolder(t)) {

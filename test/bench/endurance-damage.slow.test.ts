@@ -1,6 +1,6 @@
 import t from "tap";
-import { flips } from "../../../bench/endurance/flips.js";
-import { endures } from "../../cluster/harness/endurance.js";
+import { flips } from "../../bench/endurance/flips.js";
+import { endures } from "../cluster/harness/endurance.js";
 
 // `endures` runs a short version of an endurance benchmark, and checks its findings. `flips` corrupts a node's files.
 

@@ -1,11 +1,11 @@
 import t from "tap";
-import { growth } from "../../../bench/endurance/growth.js";
-import { orders } from "../../../bench/endurance/orders.js";
-import { stores } from "../../../bench/endurance/stores.js";
-import { tenantImport } from "../../../bench/endurance/tenant-import.js";
-import { twoFailures } from "../../../bench/endurance/two-failures.js";
-import { endures } from "../../cluster/harness/endurance.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
+import { growth } from "../../bench/endurance/growth.js";
+import { orders } from "../../bench/endurance/orders.js";
+import { stores } from "../../bench/endurance/stores.js";
+import { tenantImport } from "../../bench/endurance/tenant-import.js";
+import { twoFailures } from "../../bench/endurance/two-failures.js";
+import { endures } from "../cluster/harness/endurance.js";
+import { InProcessNode } from "../cluster/harness/in-process-node.js";
 
 t.test("a cluster under load grows to five nodes, then shrinks to three by removing nodes including the leader", (t) =>
   endures(t, growth, { clients: 3, rounds: 1 }, { run: InProcessNode.start }),

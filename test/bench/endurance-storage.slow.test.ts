@@ -1,16 +1,16 @@
 import t from "tap";
-import { backup } from "../../../bench/endurance/backup.js";
-import { bounded } from "../../../bench/endurance/bounded.js";
-import { measureDigest, movableClocks } from "../../../bench/endurance/digest.js";
-import { disk } from "../../../bench/endurance/disk.js";
-import { largeBooks } from "../../../bench/endurance/large-books.js";
-import { measureBook } from "../../../bench/endurance/old-books.js";
-import type { Scenario } from "../../../bench/endurance/scenario.js";
-import { sequences } from "../../../bench/endurance/sequences.js";
-import { getJson } from "../../../bench/lib/measured-cluster.js";
-import { DAY_MS } from "../../../src/lib/time.js";
-import { endures } from "../../cluster/harness/endurance.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
+import { backup } from "../../bench/endurance/backup.js";
+import { bounded } from "../../bench/endurance/bounded.js";
+import { measureDigest, movableClocks } from "../../bench/endurance/digest.js";
+import { disk } from "../../bench/endurance/disk.js";
+import { largeBooks } from "../../bench/endurance/large-books.js";
+import { measureBook } from "../../bench/endurance/old-books.js";
+import type { Scenario } from "../../bench/endurance/scenario.js";
+import { sequences } from "../../bench/endurance/sequences.js";
+import { getJson } from "../../bench/lib/measured-cluster.js";
+import { DAY_MS } from "../../src/lib/time.js";
+import { endures } from "../cluster/harness/endurance.js";
+import { InProcessNode } from "../cluster/harness/in-process-node.js";
 
 t.test("log size and memory usage stay bounded while numbers are drawn", (t) =>
   endures(t, bounded, { seconds: 1, count: 100 }),

@@ -2,14 +2,14 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
-import { findClientPrograms, openCallers } from "../../../bench/features/callers.js";
-import { measureCall } from "../../../bench/features/measure.js";
-import { REQUESTS } from "../../../bench/features/requests.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
-import { compiledOf } from "../../runner/files.js";
-import { withoutFile } from "../../support/probes.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { findClientPrograms, openCallers } from "../../bench/features/callers.js";
+import { measureCall } from "../../bench/features/measure.js";
+import { REQUESTS } from "../../bench/features/requests.js";
+import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { fetch } from "../cluster/harness/wait.js";
+import { compiledOf } from "../runner/files.js";
+import { withoutFile } from "../support/probes.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 t.test("every call of the features benchmark succeeds, and one that fails gets no figures", async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1, env: { ORDERS_ENABLED: "true" } });

@@ -3,16 +3,16 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
-import { DelayedLinks } from "../../../bench/load/delayed-links.js";
-import { measureInvoices } from "../../../bench/load/invoices.js";
-import { INVOICE_WAYS, WORKLOAD_NAMES } from "../../../bench/load/options.js";
-import { folioSystem, type WorkloadCost } from "../../../bench/load/workload-costs.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { root } from "../../docs/page.js";
-import { compiledOf } from "../../runner/files.js";
-import { openClient } from "../../support/client.js";
-import { withoutPostgres } from "../../support/postgres.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { DelayedLinks } from "../../bench/load/delayed-links.js";
+import { measureInvoices } from "../../bench/load/invoices.js";
+import { INVOICE_WAYS, WORKLOAD_NAMES } from "../../bench/load/options.js";
+import { folioSystem, type WorkloadCost } from "../../bench/load/workload-costs.js";
+import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { root } from "../docs/page.js";
+import { compiledOf } from "../runner/files.js";
+import { openClient } from "../support/client.js";
+import { withoutPostgres } from "../support/postgres.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 function bench(cwd: string, server: string, ...more: string[]) {
   const options = ["--server", server, "--seconds", "1", "--runs", "1", "--in-flight", "4", ...more];

@@ -2,11 +2,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
-import { runProgram } from "../../../bench/lib/child.js";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { runProgram } from "../../bench/lib/child.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
-const MAIN = fileURLToPath(new URL("../../../bench/chaos/main.js", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../bench/chaos/main.js", import.meta.url));
 
 t.test("the overload fault sends draws at twice the given capacity, and plots sent and successful draws", async (t) => {
   const folder = temporaryFolder(t);

@@ -5,9 +5,9 @@ import { limitCpu, requireCpuQuota } from "../../bench/chaos/cpu-quota.js";
 import { overloadRows, recoveryMs } from "../../bench/chaos/overload.js";
 import { generate, prepareGenerator } from "../../bench/offered/generators.js";
 import { arrivalTimes, type Draw, requireOffered } from "../../bench/offered/plan.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/grpc.js";
 import { WAIT_MS } from "../cluster/harness/wait.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
 
 /** The overload lasts from `fromMs` to `toMs`. The load is light before that, and afterwards until `endMs`. */
 const PHASES = { fromMs: 1000, toMs: 3000, endMs: 7000 };

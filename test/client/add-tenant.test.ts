@@ -1,6 +1,6 @@
 import t from "tap";
 import { FolioClient } from "../../src/client/fetch.js";
-import { startServerWithKeys } from "../api/harness/rest-with-keys.js";
+import { startServerWithKeys } from "../server/api/harness/rest-with-keys.js";
 
 t.test("adding a tenant is retried if its response is lost", async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);

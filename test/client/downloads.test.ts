@@ -10,10 +10,10 @@ import {
   type ExportRecordsResponse,
   SequentialIDServiceService,
 } from "../../src/generated/sequentialid/sequential_id.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { ADMIN, startTestServer } from "../api/harness/rest.js";
 import { fetch, once } from "../cluster/harness/wait.js";
 import { draw, NumberingWorld } from "../sequence/world.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { ADMIN, startTestServer } from "../server/api/harness/rest.js";
 import { failureOf, openClient } from "../support/client.js";
 import { listenOnLoopback } from "../support/grpc-port.js";
 

@@ -1,9 +1,9 @@
 import { setImmediate as settled } from "node:timers/promises";
 import t from "tap";
-import { LoadBalancer } from "../../../src/client/balancer.js";
-import { FolioError } from "../../../src/client/error.js";
-import { attemptMsOf, defaultRetryLimits, withFailover } from "../../../src/client/failover.js";
-import { type Admission, DrawWindow, type WindowClock } from "../../../src/client/grpc/draw-window.js";
+import { LoadBalancer } from "../../src/client/balancer.js";
+import { FolioError } from "../../src/client/error.js";
+import { attemptMsOf, defaultRetryLimits, withFailover } from "../../src/client/failover.js";
+import { type Admission, DrawWindow, type WindowClock } from "../../src/client/grpc/draw-window.js";
 
 // DrawWindow limits how many draws a client has in flight, so that an overloaded node doesn't execute draws whose
 // callers have given up. A draw ends as `succeeded`, as `unsent` (it expired in the client), or as `lost` (it was sent

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
 import ts from "typescript";
-import { root } from "../../docs/page.js";
-import { goSurface } from "../../released/go.js";
+import { root } from "../docs/page.js";
+import { goSurface } from "../released/go.js";
 
 const MAIN = "client/index";
 /**

@@ -11,8 +11,8 @@ import { FolioClient } from "../../src/client/fetch.js";
 import { FolioClient as GrpcClient } from "../../src/client/folio-client.js";
 import { PlainCalls } from "../../src/client/generated/calls.js";
 import { FolioOrders } from "../../src/shop/client/folio-orders.js";
-import { folio as command } from "../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { folio as command } from "../tools/cli/harness/command-line.js";
 
 type Client = Omit<FolioClient, never>;
 

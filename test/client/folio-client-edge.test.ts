@@ -2,9 +2,9 @@ import { status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import type { FolioClient } from "../../src/client/folio-client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
-import { startTestServer, type TestServer } from "../api/harness/grpc.js";
-import { definition, drawn, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
 import { NumberingWorld } from "../sequence/world.js";
+import { startTestServer, type TestServer } from "../server/api/harness/grpc.js";
+import { definition, drawn, resetDone, statusAnswer } from "../server/api/harness/scripted-backend.js";
 import { failureOf, openClient } from "../support/client.js";
 
 /** Tests the client against the real gRPC server, so both sides must agree on errors and fields. */

@@ -1,12 +1,12 @@
 import { setImmediate as settled } from "node:timers/promises";
 import t from "tap";
-import { LoadBalancer } from "../../../src/client/balancer.js";
-import { FolioError } from "../../../src/client/error.js";
-import { withFailover } from "../../../src/client/failover.js";
-import { Lanes, LanesByCaller } from "../../../src/client/idempotency-lanes.js";
-import { snakeCase } from "../../../src/sequence/text.js";
-import { draw, fullNumbers, NumberingWorld } from "../../sequence/world.js";
-import { Random } from "../../simulation/engine/random.js";
+import { LoadBalancer } from "../../src/client/balancer.js";
+import { FolioError } from "../../src/client/error.js";
+import { withFailover } from "../../src/client/failover.js";
+import { Lanes, LanesByCaller } from "../../src/client/idempotency-lanes.js";
+import { snakeCase } from "../../src/sequence/text.js";
+import { draw, fullNumbers, NumberingWorld } from "../sequence/world.js";
+import { Random } from "../simulation/engine/random.js";
 
 // A lane's keys have the form ~client.lane~turn~nonce, so ".1~2~" matches the second turn of the client's first lane.
 

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import t, { type Test } from "tap";
-import { FolioRestClient } from "../../../src/client/rest/client.js";
-import { sendForFile, sendJson } from "../../../src/client/rest/core.js";
-import { whileWorking } from "../../../src/client/rest/long-read.js";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
-import { fetch, WAIT_MS } from "../../cluster/harness/wait.js";
-import { draw, NumberingWorld } from "../../sequence/world.js";
-import { failureOf } from "../../support/client.js";
+import { FolioRestClient } from "../../src/client/rest/client.js";
+import { sendForFile, sendJson } from "../../src/client/rest/core.js";
+import { whileWorking } from "../../src/client/rest/long-read.js";
+import { OperatingFailure } from "../../src/lib/errors.js";
+import { fetch, WAIT_MS } from "../cluster/harness/wait.js";
+import { draw, NumberingWorld } from "../sequence/world.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/rest.js";
+import { failureOf } from "../support/client.js";
 
 /** Copied instead of imported, because released clients and nodes depend on the type and on the frames' layout. */
 const FRAMED = "application/vnd.folio.frames";

@@ -2,14 +2,14 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
-import type { FolioClient } from "../../../src/client/folio-client.js";
-import { RequestMetrics } from "../../../src/server/api/observability/request-metrics.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/grpc.js";
-import { scriptedNode } from "../../client/scripted-node.js";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { NumberingWorld } from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+import type { FolioClient } from "../../src/client/folio-client.js";
+import { RequestMetrics } from "../../src/server/api/observability/request-metrics.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
+import { NumberingWorld } from "../sequence/world.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
+import { openClient } from "../support/client.js";
+import { scriptedNode } from "./scripted-node.js";
 
 function clientOf(t: Test, ...addresses: string[]): FolioClient {
   // These tests count calls, so no attempt may time out and be retried on a busy machine.
@@ -52,7 +52,7 @@ t.test("concurrent draws share a stream, and get their numbers in the order of t
 t.test("an open stream doesn't keep the process alive unless a draw is in flight", async (t) => {
   const { edge, drawCount } = await countedNode(t);
   const program = `
-    const { FolioClient } = await import(${JSON.stringify(new URL("../../../src/client/folio-client.js", import.meta.url))});
+    const { FolioClient } = await import(${JSON.stringify(new URL("../../src/client/folio-client.js", import.meta.url))});
     const { ClientDuplexStreamImpl } = await import("@grpc/grpc-js/build/src/call.js");
     ClientDuplexStreamImpl.prototype.end = () => console.log("the stream was ended");
     const client = new FolioClient({ addresses: ["${edge.address}"], deadlineMs: Infinity });

@@ -1,9 +1,9 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import t from "tap";
-import { FolioError, type FolioErrorCode } from "../../../src/client/error.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { FolioRestClient, type RestCall } from "../../../src/client/rest/client.js";
-import { lonelyNode, REQUEST_DEADLINE_MS } from "../../client/lonely-node.js";
+import { FolioError, type FolioErrorCode } from "../../src/client/error.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { FolioRestClient, type RestCall } from "../../src/client/rest/client.js";
+import { lonelyNode, REQUEST_DEADLINE_MS } from "./lonely-node.js";
 
 // Without a leader nothing is executed, and the error must say so. OUTCOME_UNKNOWN would make callers look for
 // numbers that don't exist.

@@ -4,12 +4,12 @@ import net, { type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { connectivityState, credentials, Metadata } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { NodeConnection } from "../../../src/client/grpc/connection.js";
-import { scriptedNode } from "../../client/scripted-node.js";
-import { silentServer } from "../../client/silent-server.js";
-import { until } from "../../cluster/harness/wait.js";
-import { garbageCollector } from "../../support/garbage-collector.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import { NodeConnection } from "../../src/client/grpc/connection.js";
+import { until } from "../cluster/harness/wait.js";
+import { garbageCollector } from "../support/garbage-collector.js";
+import { scriptedNode } from "./scripted-node.js";
+import { silentServer } from "./silent-server.js";
 
 const collectGarbage = garbageCollector();
 /** The sockets that were dialled to each port. */

@@ -1,13 +1,13 @@
 import t, { type Test } from "tap";
 import { isFromFolio } from "../../src/client/rest/own-responses.js";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
-import { inlinedOpenApi } from "../api/harness/openapi.js";
-import { startTestServer } from "../api/harness/rest.js";
-import { folio } from "../cli/harness/command-line.js";
 import { inProcessCluster } from "../cluster/harness/real-cluster.js";
 import type { OpenApiDocument } from "../released/http.js";
+import { inlinedOpenApi } from "../server/api/harness/openapi.js";
+import { startTestServer } from "../server/api/harness/rest.js";
 import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
+import { folio } from "../tools/cli/harness/command-line.js";
 
 interface Schema {
   readonly anyOf?: readonly Schema[];

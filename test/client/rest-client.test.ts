@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
 import { FolioRestClient, type RestCall } from "../../src/client/rest/client.js";
 import { OperatingFailure } from "../../src/lib/errors.js";
-import { type RestNode, restNode } from "../cli/harness/command-line.js";
 import { failureOf } from "../support/client.js";
+import { type RestNode, restNode } from "../tools/cli/harness/command-line.js";
 
 /** Tests the client against the real REST server, with a scripted backend. */
 async function startClient(t: Test): Promise<RestNode & { readonly client: FolioRestClient }> {

@@ -1,12 +1,12 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
 import t from "tap";
-import { FolioClient as FetchClient } from "../../../src/client/fetch.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { scriptedNode } from "../../client/scripted-node.js";
-import { nodeWithTokens, testTokens } from "../../clients/tokens.js";
-import { overRest, typescriptDriver } from "../../clients/typescript.js";
-import { fetch } from "../../cluster/harness/wait.js";
+import { FolioClient as FetchClient } from "../../src/client/fetch.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { nodeWithTokens, testTokens } from "../clients/tokens.js";
+import { overRest, typescriptDriver } from "../clients/typescript.js";
+import { fetch } from "../cluster/harness/wait.js";
+import { scriptedNode } from "./scripted-node.js";
 
 // `testTokens` has the token tests that need an identity provider. A driver runs their steps with one client.
 

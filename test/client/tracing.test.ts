@@ -2,9 +2,9 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import t from "tap";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/grpc.js";
 import { NumberingWorld } from "../sequence/world.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
 
 t.test("with OpenTelemetry's gRPC instrumentation, each draw is in its own request's trace", async (t) => {
   // The instrumentation patches gRPC for the whole process, so the program runs in its own.

@@ -1,8 +1,8 @@
 import type { Test } from "tap";
 import type { Backend } from "../../src/server/api/backend.js";
 import { Problem } from "../../src/server/api/schema/problem.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/grpc.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
 import type { Driver } from "./language.js";
 
 const WORKERS = 8;

@@ -1,7 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio as commandLine } from "../cli/harness/command-line.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { until } from "../cluster/harness/wait.js";
@@ -10,6 +9,7 @@ import { startTimer } from "../docs/afterwards/contract.js";
 import { COMMAND, GRANT, GUARD, LIST } from "../docs/afterwards/existing-table.js";
 import { yearsAgo } from "../support/clock.js";
 import { withoutPostgres } from "../support/postgres.js";
+import { folio as commandLine } from "../tools/cli/harness/command-line.js";
 import { django } from "./frameworks/django.js";
 import { type Framework, migrationsIn, startSession } from "./frameworks/framework.js";
 import { rails } from "./frameworks/rails.js";

@@ -3,11 +3,11 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import t, { type Test } from "tap";
 import { FolioClient } from "../../src/client/folio-client.js";
-import { commandEnvironment } from "../cli/harness/in-process.js";
 import { ADMIN_KEY, HOST, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { once, until } from "../cluster/harness/wait.js";
 import { skipUnless } from "../support/probes.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
+import { commandEnvironment } from "../tools/cli/harness/in-process.js";
 import { go } from "./go.js";
 import { type Driver, type Outcome, outputOf } from "./language.js";
 import { python } from "./python.js";

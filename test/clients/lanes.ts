@@ -2,9 +2,9 @@ import type { Test } from "tap";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import type { Draw } from "../../src/sequence/command.js";
 import type { Backend } from "../../src/server/api/backend.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/grpc.js";
 import { draw, NumberingWorld, seed } from "../sequence/world.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
 import type { Driver, Fields } from "./language.js";
 
 const HOUR_MS = 3_600_000;

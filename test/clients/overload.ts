@@ -2,9 +2,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Test } from "tap";
 import { OperatingFailure } from "../../src/lib/errors.js";
 import type { Backend } from "../../src/server/api/backend.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/grpc.js";
 import { until } from "../cluster/harness/wait.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
 import { faultyProxyTo } from "./faulty-proxy.js";
 import type { Driver } from "./language.js";
 

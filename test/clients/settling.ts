@@ -3,8 +3,8 @@ import type { Test } from "tap";
 import { SILENT_MS } from "../../src/client/balancer.js";
 import type { Backend } from "../../src/server/api/backend.js";
 import { Problem } from "../../src/server/api/schema/problem.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/grpc.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
 import type { Driver, Fields } from "./language.js";
 
 const NUMBER = { prefix: "SG", full_number: "SG000001" };

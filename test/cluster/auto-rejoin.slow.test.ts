@@ -1,5 +1,5 @@
 import t from "tap";
-import { deployment } from "../../cluster/harness/deployment.js";
+import { deployment } from "./harness/deployment.js";
 
 // `deployment` runs up to six nodes with the same environment, of which 1 to 3 are the founders. `nodes.members` lists
 // each member as its id and kind: "2v" is voter 2, and "10000l" is learner 10000.

@@ -1,15 +1,15 @@
 import { copyFile, readdir, rename, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { startClientLoad } from "../../cluster/harness/client-load.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { faultsOf, startLoad } from "../../cluster/harness/load.js";
-import { endPause } from "../../cluster/harness/pause.js";
-import { ADMIN_KEY, inProcessCluster, statusOf, TestCluster } from "../../cluster/harness/real-cluster.js";
-import { errorsOf, until } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { endPause } from "./harness/pause.js";
+import { ADMIN_KEY, inProcessCluster, statusOf, TestCluster } from "./harness/real-cluster.js";
+import { errorsOf, until } from "./harness/wait.js";
 
 const HOST = "127.0.0.1";
 

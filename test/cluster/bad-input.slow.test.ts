@@ -1,10 +1,10 @@
 import { connect, constants } from "node:http2";
 import { connect as connectSocket } from "node:net";
 import t from "tap";
-import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { faultsOf, startLoad } from "../../cluster/harness/load.js";
-import { ADMIN_KEY, agreedLeader, inProcessCluster, statusOf } from "../../cluster/harness/real-cluster.js";
-import { errorsOf, fetch, until } from "../../cluster/harness/wait.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster, statusOf } from "./harness/real-cluster.js";
+import { errorsOf, fetch, until } from "./harness/wait.js";
 
 /** Tests real nodes over real sockets against hostile or sloppy callers, and during shutdown. */
 

@@ -1,16 +1,16 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { trustedFetch } from "../../../src/client/rest/fetch.js";
-import type { Issued } from "../../../src/lib/tls/issue-certificates.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { HOST } from "../../cluster/harness/real-cluster.js";
-import { exitOf, until, WAIT_MS } from "../../cluster/harness/wait.js";
-import { putFiles } from "../../lib/certificates.js";
-import { companyAuthorities, issue } from "../../lib/company-authority.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { trustedFetch } from "../../src/client/rest/fetch.js";
+import type { Issued } from "../../src/lib/tls/issue-certificates.js";
+import { putFiles } from "../lib/certificates.js";
+import { companyAuthorities, issue } from "../lib/company-authority.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { HOST } from "./harness/real-cluster.js";
+import { exitOf, until, WAIT_MS } from "./harness/wait.js";
 
 t.test("a cluster under an intermediate authority", async (t) => {
   const { root, production, staging } = await companyAuthorities();

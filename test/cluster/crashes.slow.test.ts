@@ -1,15 +1,15 @@
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { foreignEnvironment } from "../../../src/tools/cli/launcher/node-process.js";
-import { createDataDir, soloNode } from "../../cli/harness/single-node.js";
-import { startClientLoad } from "../../cluster/harness/client-load.js";
-import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
-import { faultsOf, startLoad } from "../../cluster/harness/load.js";
-import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "../../cluster/harness/real-cluster.js";
-import { errorsOf, fetch, once, until } from "../../cluster/harness/wait.js";
-import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { foreignEnvironment } from "../../src/tools/cli/launcher/node-process.js";
+import { NO_CHOSEN_ZONE } from "../support/node-config.js";
+import { createDataDir, soloNode } from "../tools/cli/harness/single-node.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { cliEntry, host } from "./harness/folio-cluster.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { ADMIN_KEY, agreedLeader, realCluster, statusOf } from "./harness/real-cluster.js";
+import { errorsOf, fetch, once, until } from "./harness/wait.js";
 
 // `errorsOf` lists a load's failed draws. `faultsOf(attempts, 1)` lists duplicates and unexplained gaps, counting from
 // 1.

@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import t from "tap";
-import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
-import { flush } from "../../../src/raft/offline/stores.js";
-import { scanRows } from "../../../src/raft/state-machine/row-scan.js";
-import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
+import { closeStores, openStores } from "../../src/raft/data-dir/open-stores.js";
+import { flush } from "../../src/raft/offline/stores.js";
+import { scanRows } from "../../src/raft/state-machine/row-scan.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { ADMIN_KEY, agreedLeader, realClusterIn } from "./harness/real-cluster.js";
+import { fetch, until } from "./harness/wait.js";
 
 async function call(cluster: LocalCluster, id: number, path: string, body?: object) {
   const response = await fetch(`${cluster.rest(id)}${path}`, {

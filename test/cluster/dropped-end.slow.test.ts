@@ -1,15 +1,15 @@
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { FLAG_FILE } from "../../../src/raft/storage/leveldb/flag.js";
-import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { type Damage, damageLog } from "../../cluster/harness/corrupt-log.js";
-import { next } from "../../cluster/harness/folio-cluster.js";
-import { endPause } from "../../cluster/harness/pause.js";
-import { agreedLeader, realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
-import { withFurtherCases } from "../../support/further-cases.js";
+import { FLAG_FILE } from "../../src/raft/storage/leveldb/flag.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { withFurtherCases } from "../support/further-cases.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { type Damage, damageLog } from "./harness/corrupt-log.js";
+import { next } from "./harness/folio-cluster.js";
+import { endPause } from "./harness/pause.js";
+import { agreedLeader, realClusterIn } from "./harness/real-cluster.js";
+import { fetch, until } from "./harness/wait.js";
 
 /** Enough draws to fill more than the last 4 KiB of the log, which is the part that the tests damage. */
 const DRAWS = 40;

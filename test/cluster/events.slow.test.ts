@@ -1,8 +1,8 @@
 import t from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { startClientLoad } from "../../cluster/harness/client-load.js";
-import { agreedLeader, getJson, realCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { agreedLeader, getJson, realCluster } from "./harness/real-cluster.js";
+import { fetch, until } from "./harness/wait.js";
 
 /** A reader of events, which runs until it is stopped. */
 interface Reader {

@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { FolioClient } from "../../../src/client/index.js";
-import { FolioRestClient } from "../../../src/client/rest/client.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, inProcessCluster, realCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
-import { certify, testAuthority } from "../../lib/certificates.js";
-import { MANY_GROUPS, mockProvider } from "../../support/identity-provider.js";
+import { FolioClient } from "../../src/client/index.js";
+import { FolioRestClient } from "../../src/client/rest/client.js";
+import { certify, testAuthority } from "../lib/certificates.js";
+import { MANY_GROUPS, mockProvider } from "../support/identity-provider.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { ADMIN_KEY, inProcessCluster, realCluster } from "./harness/real-cluster.js";
+import { fetch, until } from "./harness/wait.js";
 
 t.test("a cluster with an identity provider", async (t) => {
   const { env, sign, state } = await mockProvider(t);

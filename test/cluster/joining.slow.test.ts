@@ -1,16 +1,16 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
-import type { NodePorts } from "../../../src/tools/cli/launcher/ports.js";
-import { isVoter, poll, serves } from "../../../src/tools/cli/launcher/readiness.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { startClientLoad } from "../../cluster/harness/client-load.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { faultsOf } from "../../cluster/harness/load.js";
-import { ADMIN_KEY, getJson, realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { errorsOf, exitOf, fetch, until } from "../../cluster/harness/wait.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { NodeProcess, nodeCommand } from "../../src/tools/cli/launcher/node-process.js";
+import type { NodePorts } from "../../src/tools/cli/launcher/ports.js";
+import { isVoter, poll, serves } from "../../src/tools/cli/launcher/readiness.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { startClientLoad } from "./harness/client-load.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { faultsOf } from "./harness/load.js";
+import { ADMIN_KEY, getJson, realClusterIn } from "./harness/real-cluster.js";
+import { errorsOf, exitOf, fetch, until } from "./harness/wait.js";
 
 const host = "127.0.0.1";
 

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { ADMIN_KEY, agreedLeader, getJson, HOST, realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { ADMIN_KEY, agreedLeader, getJson, HOST, realClusterIn } from "./harness/real-cluster.js";
+import { fetch, until } from "./harness/wait.js";
 
 const SLOW_COPY = { SNAPSHOT_BYTES_PER_SECOND: "65536" };
 

@@ -5,20 +5,20 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { type ClientReadableStream, credentials, Metadata, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { FolioRestClient } from "../../../src/client/rest/client.js";
+import { FolioRestClient } from "../../src/client/rest/client.js";
 import {
   AuditRequest,
   ExportRecordsRequest,
   SequentialIDServiceClient,
   WatchRequest,
-} from "../../../src/generated/sequentialid/sequential_id.js";
-import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, HOST, realCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch, once, until, WAIT_MS, within } from "../../cluster/harness/wait.js";
-import { openClient } from "../../support/client.js";
-import { nginx, withoutNginx } from "../../support/nginx.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+} from "../../src/generated/sequentialid/sequential_id.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { openClient } from "../support/client.js";
+import { nginx, withoutNginx } from "../support/nginx.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { ADMIN_KEY, HOST, realCluster } from "./harness/real-cluster.js";
+import { fetch, once, until, WAIT_MS, within } from "./harness/wait.js";
 
 /** With their long reasons, these records don't fit into the sockets' buffers, so an unread export stays open. */
 const BIG_RECORDS = 10_000;

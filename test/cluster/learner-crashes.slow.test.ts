@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { readClaim, writeClaim } from "../../../src/raft/data-dir/identity.js";
-import { idOf, learnersOf, nextAt, scale } from "../../cluster/harness/learners.js";
-import { exitOf, until } from "../../cluster/harness/wait.js";
+import { readClaim, writeClaim } from "../../src/raft/data-dir/identity.js";
+import { idOf, learnersOf, nextAt, scale } from "./harness/learners.js";
+import { exitOf, until } from "./harness/wait.js";
 
 // A node with NODE_ID=auto keeps a "claim" file in its data folder, with the id that the cluster assigned (from 10 000)
 // and how far joining or leaving has got. The test rewrites that file to imitate a crash at each stage.

@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import t from "tap";
-import { idOf, learnersOf, nextAt, removed, scale } from "../../cluster/harness/learners.js";
-import { getJson } from "../../cluster/harness/real-cluster.js";
-import { exitOf } from "../../cluster/harness/wait.js";
+import { idOf, learnersOf, nextAt, removed, scale } from "./harness/learners.js";
+import { getJson } from "./harness/real-cluster.js";
+import { exitOf } from "./harness/wait.js";
 
 t.test("learners with assigned ids serve clients, keep their ids on restart, and leave on SIGTERM", async (t) => {
   // `scale` starts three voters. `start` adds a learner with NODE_ID=auto, and the cluster assigns ids from 10 000.

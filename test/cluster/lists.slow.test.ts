@@ -1,7 +1,7 @@
 import t from "tap";
-import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch, until, WAIT_MS } from "../../cluster/harness/wait.js";
-import { openClient } from "../../support/client.js";
+import { openClient } from "../support/client.js";
+import { ADMIN_KEY, agreedLeader, realCluster } from "./harness/real-cluster.js";
+import { fetch, until, WAIT_MS } from "./harness/wait.js";
 
 const DAY_MS = 86_400_000;
 const LENGTH = 1000;

@@ -1,12 +1,12 @@
 import { spawnSync } from "node:child_process";
 import { cp } from "node:fs/promises";
 import t, { type Test } from "tap";
-import { shellWord } from "../../../src/lib/shell-word.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { deployment } from "../../cluster/harness/deployment.js";
-import { endPause } from "../../cluster/harness/pause.js";
-import { ADMIN_KEY, getJson, untilArchived } from "../../cluster/harness/real-cluster.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { shellWord } from "../../src/lib/shell-word.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { deployment } from "./harness/deployment.js";
+import { endPause } from "./harness/pause.js";
+import { ADMIN_KEY, getJson, untilArchived } from "./harness/real-cluster.js";
 
 const ALL = [1, 2, 3];
 const MISSED_DRAWS = 26;

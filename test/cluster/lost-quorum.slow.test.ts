@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import type { Members } from "../../../src/tools/cli/launcher/control.js";
-import type { LocalCluster, LocalClusterOptions } from "../../../src/tools/cli/launcher/launcher.js";
-import { whyNoQuorum } from "../../../src/tools/cli/launcher/readiness.js";
-import { next } from "../../cluster/harness/folio-cluster.js";
-import { TestCluster } from "../../cluster/harness/real-cluster.js";
-import { until } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import type { Members } from "../../src/tools/cli/launcher/control.js";
+import type { LocalCluster, LocalClusterOptions } from "../../src/tools/cli/launcher/launcher.js";
+import { whyNoQuorum } from "../../src/tools/cli/launcher/readiness.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { next } from "./harness/folio-cluster.js";
+import { TestCluster } from "./harness/real-cluster.js";
+import { until } from "./harness/wait.js";
 
 /** Starts three nodes, with ports for a fourth. The teardown stops them and deletes their folder. */
 async function ownCluster(t: Test, options: Partial<LocalClusterOptions>): Promise<LocalCluster> {

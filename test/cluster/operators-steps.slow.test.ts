@@ -1,14 +1,14 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import type { NodePorts } from "../../../src/tools/cli/launcher/ports.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { endPause } from "../../cluster/harness/pause.js";
-import { ADMIN_KEY, HOST as host } from "../../cluster/harness/real-cluster.js";
-import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import type { NodePorts } from "../../src/tools/cli/launcher/ports.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { endPause } from "./harness/pause.js";
+import { ADMIN_KEY, HOST as host } from "./harness/real-cluster.js";
+import { exitOf, fetch, until } from "./harness/wait.js";
 
 // Follows the steps of docs/operations.md, with in-process nodes instead of containers. As in containers, PEERS stays
 // in every initial member's environment.

@@ -1,10 +1,10 @@
 import { cp, mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { agreedLeader, realClusterIn, untilArchived } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
-import { openClient } from "../../support/client.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { openClient } from "../support/client.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { agreedLeader, realClusterIn, untilArchived } from "./harness/real-cluster.js";
+import { fetch, until } from "./harness/wait.js";
 
 t.test(
   "three rolled-back nodes issue no number once their archive is mounted, also after the leader is killed",

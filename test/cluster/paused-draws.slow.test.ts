@@ -1,14 +1,14 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { DRAWS_PAUSED } from "../../../src/lib/restore-rule.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { ADMIN_KEY, HOST, realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { GrpcCaller, protocolOf } from "../../released/behaviour/grpc-caller.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { DRAWS_PAUSED } from "../../src/lib/restore-rule.js";
+import { GrpcCaller, protocolOf } from "../released/behaviour/grpc-caller.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../tools/console/browser.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { ADMIN_KEY, HOST, realClusterIn } from "./harness/real-cluster.js";
+import { fetch, until } from "./harness/wait.js";
 
 const SETTINGS = { AUTO_REJOIN: "true", DEMO_ENABLED: "true", ORDERS_ENABLED: "true" };
 /** Compiling it blocks this thread, which the nodes share, for long enough to take a store offline. */

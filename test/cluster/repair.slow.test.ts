@@ -1,12 +1,12 @@
 import { mkdirSync, readdirSync, rmSync, statfsSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
-import { damageLog } from "../../cluster/harness/corrupt-log.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { faultsOf, startLoad } from "../../cluster/harness/load.js";
-import { agreedLeader, realClusterIn, statusOf } from "../../cluster/harness/real-cluster.js";
-import { errorsOf } from "../../cluster/harness/wait.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { damageLog } from "./harness/corrupt-log.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { faultsOf, startLoad } from "./harness/load.js";
+import { agreedLeader, realClusterIn, statusOf } from "./harness/real-cluster.js";
+import { errorsOf } from "./harness/wait.js";
 
 t.test("a node with a damaged file refuses to start, and repair --rejoin brings it back as a voter", async (t) => {
   const ended: number[] = [];

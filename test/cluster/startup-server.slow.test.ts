@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import t from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
-import { serves } from "../../../src/tools/cli/launcher/readiness.js";
-import { host } from "../../cluster/harness/folio-cluster.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { realClusterIn } from "../../cluster/harness/real-cluster.js";
-import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { NodeProcess, nodeCommand } from "../../src/tools/cli/launcher/node-process.js";
+import { serves } from "../../src/tools/cli/launcher/readiness.js";
+import { host } from "./harness/folio-cluster.js";
+import { InProcessNode } from "./harness/in-process-node.js";
+import { realClusterIn } from "./harness/real-cluster.js";
+import { exitOf, fetch, until } from "./harness/wait.js";
 
 t.test(
   "a node waiting to join passes the liveness check, reports why it isn't ready, and serves requests once admitted",

@@ -1,5 +1,5 @@
 import t from "tap";
-import { deployment } from "../../cluster/harness/deployment.js";
+import { deployment } from "./harness/deployment.js";
 
 t.test(
   "a cluster re-created without data stops serving when it detects a surviving member of the original cluster",

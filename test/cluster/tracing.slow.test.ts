@@ -1,7 +1,7 @@
 import t from "tap";
-import { agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
-import { collector } from "../../node/telemetry/collector.js";
+import { collector } from "../server/node/telemetry/collector.js";
+import { agreedLeader, realCluster } from "./harness/real-cluster.js";
+import { fetch } from "./harness/wait.js";
 
 t.test("a trace propagates from the caller through the receiving node to the leader", async (t) => {
   const { endpoint, spans, metrics } = await collector(t);

@@ -3,10 +3,10 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import t, { type Test } from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { newSigningKey } from "../../api/harness/signer.js";
-import { loneProcess } from "../../cluster/harness/lone-process.js";
-import { fetch, serves, until } from "../../cluster/harness/wait.js";
+import { FolioClient } from "../../src/client/folio-client.js";
+import { newSigningKey } from "../server/api/harness/signer.js";
+import { loneProcess } from "./harness/lone-process.js";
+import { fetch, serves, until } from "./harness/wait.js";
 
 const HOST = "127.0.0.1";
 const KEYS = { API_KEYS: "erp: key-of-erp", ADMIN_API_KEYS: "ops: key-of-ops" };

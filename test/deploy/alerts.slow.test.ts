@@ -2,9 +2,9 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse, stringify } from "yaml";
-import { MONITORING, noPrometheus, promtool } from "../../deploy/monitoring/prometheus.js";
-import { blocksOf } from "../../docs/page.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { blocksOf } from "../docs/page.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { MONITORING, noPrometheus, promtool } from "./monitoring/prometheus.js";
 
 /** The samples of each time series, in promtool's notation: "0+5x3" is 0, 5, 10, 15, and "1x2" is 1, 1, 1. */
 type Series = Readonly<Record<string, string>>;

@@ -7,8 +7,8 @@ import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
-import { once, WAIT_MS } from "../../cluster/harness/wait.js";
-import { ROOT } from "../../runner/files.js";
+import { once, WAIT_MS } from "../cluster/harness/wait.js";
+import { ROOT } from "../runner/files.js";
 
 const ADVISORY = { id: 1, title: "A planted flaw", url: "", severity: "high", vulnerable_versions: "*" };
 

@@ -4,21 +4,15 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { stringify } from "yaml";
-import { registerCertificateGauge } from "../../../src/server/node/telemetry/metrics/scraped.js";
-import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
-import { StockMetrics } from "../../../src/shop/api/inventory/stock-metrics.js";
-import { ADMIN_KEY, agreedLeader, inProcessCluster, WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
-import {
-  MONITORING,
-  noPrometheus,
-  type Prometheus,
-  promtool,
-  startPrometheus,
-} from "../../deploy/monitoring/prometheus.js";
-import { create, startStockServer } from "../../shop/api/inventory/stock-edge.js";
-import { openClient } from "../../support/client.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { registerCertificateGauge } from "../../src/server/node/telemetry/metrics/scraped.js";
+import { buildMetricsApp } from "../../src/shop/api/inventory/base-app.js";
+import { StockMetrics } from "../../src/shop/api/inventory/stock-metrics.js";
+import { ADMIN_KEY, agreedLeader, inProcessCluster, WITH_SAMPLES } from "../cluster/harness/real-cluster.js";
+import { fetch, until } from "../cluster/harness/wait.js";
+import { create, startStockServer } from "../shop/api/inventory/stock-edge.js";
+import { openClient } from "../support/client.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { MONITORING, noPrometheus, type Prometheus, promtool, startPrometheus } from "./monitoring/prometheus.js";
 
 interface Dashboard {
   readonly title: string;

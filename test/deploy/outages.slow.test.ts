@@ -2,13 +2,11 @@ import { spawn, spawnSync } from "node:child_process";
 import { cp, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import type { Finding } from "../../../src/tools/doctor/diagnose.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { commandEnvironment } from "../../cli/harness/in-process.js";
-import { deployment } from "../../cluster/harness/deployment.js";
-import { commandOfVersion, hasCommit, LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import type { Finding } from "../../src/tools/doctor/diagnose.js";
+import { deployment } from "../cluster/harness/deployment.js";
+import { commandOfVersion, hasCommit, LAST_RELEASE } from "../cluster/harness/earlier-version.js";
+import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import {
   ADMIN_KEY,
   agreedLeader,
@@ -16,12 +14,14 @@ import {
   realCluster,
   untilArchived,
   WITH_SAMPLES,
-} from "../../cluster/harness/real-cluster.js";
-import { fetch, once, until } from "../../cluster/harness/wait.js";
-import { type Phase, pages, pagesNobody, type Scrape, scrape, scrapeSettled } from "../../deploy/monitoring/paging.js";
-import { noPrometheus } from "../../deploy/monitoring/prometheus.js";
-import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+} from "../cluster/harness/real-cluster.js";
+import { fetch, once, until } from "../cluster/harness/wait.js";
+import { NO_CHOSEN_ZONE } from "../support/node-config.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { commandEnvironment } from "../tools/cli/harness/in-process.js";
+import { type Phase, pages, pagesNobody, type Scrape, scrape, scrapeSettled } from "./monitoring/paging.js";
+import { noPrometheus } from "./monitoring/prometheus.js";
 
 // Each test causes a real outage, scrapes the nodes' metrics, and replays them through the alert rules. `pages` asserts
 // that a critical alert fires, and `pagesNobody` that none does. Both take phases of [scrape, seconds for which it

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { Terminal } from "../../deploy/terminal.js";
-import { root } from "../../docs/page.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { root } from "../docs/page.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { Terminal } from "./terminal.js";
 
 // Tests the decisions of recover.sh against a fake kubectl, because each case would take minutes to set up in
 // Kubernetes. test/deploy/kubernetes/page.ts runs the script in a real cluster.

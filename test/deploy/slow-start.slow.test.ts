@@ -3,12 +3,12 @@ import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
-import { once } from "../../cluster/harness/wait.js";
-import { compose, root } from "../../deploy/container-files.js";
-import { Terminal } from "../../deploy/terminal.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import { closeStores, openStores } from "../../src/raft/data-dir/open-stores.js";
+import { once } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { compose, root } from "./container-files.js";
+import { Terminal } from "./terminal.js";
 
 // A node verifies all of its files before it opens its ports, which takes minutes with large books.
 

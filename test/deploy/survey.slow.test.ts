@@ -2,15 +2,15 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
-import { writeLog } from "../../../src/raft/offline/stores.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { backUp, createDataDir } from "../../cli/harness/single-node.js";
-import { hasCommit, LAST_RELEASE, programOfVersion, readAt } from "../../cluster/harness/earlier-version.js";
-import { WAIT_MS, within } from "../../cluster/harness/wait.js";
-import { Terminal } from "../../deploy/terminal.js";
-import { root } from "../../docs/page.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { closeStores, openStores } from "../../src/raft/data-dir/open-stores.js";
+import { writeLog } from "../../src/raft/offline/stores.js";
+import { hasCommit, LAST_RELEASE, programOfVersion, readAt } from "../cluster/harness/earlier-version.js";
+import { WAIT_MS, within } from "../cluster/harness/wait.js";
+import { root } from "../docs/page.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { backUp, createDataDir } from "../tools/cli/harness/single-node.js";
+import { Terminal } from "./terminal.js";
 
 // Runs compose.sh against a fake docker, on what the real commands print about real data folders.
 

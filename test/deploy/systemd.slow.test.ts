@@ -5,16 +5,16 @@ import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { loadConfig } from "../../../src/server/config/config.js";
-import { backupCommand } from "../../../src/tools/cli/backup/backup.js";
-import { numberRowsCommand } from "../../../src/tools/cli/number-rows/command.js";
-import { cliEntry, host } from "../../cluster/harness/folio-cluster.js";
-import { once, serves, until, WAIT_MS } from "../../cluster/harness/wait.js";
-import { blocksOf } from "../../docs/page.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { loadConfig } from "../../src/server/config/config.js";
+import { backupCommand } from "../../src/tools/cli/backup/backup.js";
+import { numberRowsCommand } from "../../src/tools/cli/number-rows/command.js";
+import { cliEntry, host } from "../cluster/harness/folio-cluster.js";
+import { once, serves, until, WAIT_MS } from "../cluster/harness/wait.js";
+import { blocksOf } from "../docs/page.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
-const folder = fileURLToPath(new URL("../../../../cluster/systemd/", import.meta.url));
+const folder = fileURLToPath(new URL("../../../cluster/systemd/", import.meta.url));
 const units = readdirSync(folder);
 const { PATH = "", FOLIO_TEST_ALL: all } = process.env;
 const hasSystemd = PATH.split(delimiter).some((place) => existsSync(join(place, "systemd-analyze")));
@@ -62,7 +62,7 @@ function systemCalls(group: string): readonly string[] {
   return lines.filter((line) => line !== "").flatMap(systemCalls);
 }
 
-const script = (name: string) => fileURLToPath(new URL(`../../../../test/deploy/${name}`, import.meta.url));
+const script = (name: string) => fileURLToPath(new URL(`../../../test/deploy/${name}`, import.meta.url));
 
 /** Runs folio.service as systemd would: its command, under its system call filter, with a notification socket. */
 async function playedUnit(t: Test) {

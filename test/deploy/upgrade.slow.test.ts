@@ -1,9 +1,9 @@
 import { existsSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { root } from "../../deploy/container-files.js";
-import { Terminal } from "../../deploy/terminal.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { root } from "./container-files.js";
+import { Terminal } from "./terminal.js";
 
 /** One healthy node, whose status is in a file. Building or restarting anything leaves a trace. */
 const DOCKER = `#!/bin/sh

@@ -2,13 +2,13 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import type { FolioClient } from "../../../src/client/folio-client.js";
-import { succeeds } from "../../clients/language.js";
-import { ADMIN_KEY, agreedLeader, DEFAULT_CREATION, realCluster } from "../../cluster/harness/real-cluster.js";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { exampleOf, programOf } from "../../docs/page.js";
-import { openClient } from "../../support/client.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import type { FolioClient } from "../../src/client/folio-client.js";
+import { succeeds } from "../clients/language.js";
+import { ADMIN_KEY, agreedLeader, DEFAULT_CREATION, realCluster } from "../cluster/harness/real-cluster.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
+import { openClient } from "../support/client.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { exampleOf, programOf } from "./page.js";
 
 interface Invoice {
   readonly id: string;

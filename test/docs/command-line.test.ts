@@ -5,7 +5,7 @@ import t from "tap";
 import { outcomesOf } from "../../src/tools/cli/base/define-command.js";
 import { folioProgram } from "../../src/tools/cli/commands.js";
 import { GENERAL_CODES } from "../../src/tools/cli/exit-codes.js";
-import { fullName } from "../cli/harness/command-tree.js";
+import { fullName } from "../tools/cli/harness/command-tree.js";
 import { root } from "./page.js";
 
 // Generates the command line's reference from the commands themselves.

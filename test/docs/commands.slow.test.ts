@@ -11,10 +11,10 @@ import {
   stockEnvironment,
   typed,
   typist,
-} from "../../docs/desk.js";
-import { difference } from "../../docs/likeness.js";
-import { type Command, commandBlocksOf, root } from "../../docs/page.js";
-import { followTutorial, TUTORIAL } from "../../docs/tutorial.js";
+} from "./desk.js";
+import { difference } from "./likeness.js";
+import { type Command, commandBlocksOf, root } from "./page.js";
+import { followTutorial, TUTORIAL } from "./tutorial.js";
 
 // Runs every shell command in the documentation against real nodes, unless `ELSEWHERE` names another test that does.
 
@@ -28,11 +28,16 @@ interface Elsewhere {
   readonly word: string;
 }
 
-const STEPS = { test: "test/long/cluster/operators-steps.test.ts", word: "members(" };
+const STEPS = { test: "test/cluster/operators-steps.slow.test.ts", word: "members(" };
 const ELSEWHERE: readonly Elsewhere[] = [
   // These install packages, need the network or take long.
-  { page: "", line: /^npm run chaos /, test: "test/long/bench/chaos.test.ts", word: "chaos" },
-  { page: "README.md", line: /^npm start /, test: "test/long/launcher/command.test.ts", word: "folioCluster(" },
+  { page: "", line: /^npm run chaos /, test: "test/bench/chaos.slow.test.ts", word: "chaos" },
+  {
+    page: "README.md",
+    line: /^npm start /,
+    test: "test/tools/cli/launcher/command.slow.test.ts",
+    word: "folioCluster(",
+  },
   { page: "README.md", line: /^npm test /, test: "test/main.ts", word: "npm test" },
   { page: "", line: /^(npm install|folio cluster|npx tsx) /, test: "test/package/installed.ts", word: "install" },
   { page: "docs/any-language.md", line: /^npx nswag /, test: "test/clients/generators.ts", word: "npx nswag " },
@@ -40,13 +45,13 @@ const ELSEWHERE: readonly Elsewhere[] = [
   { page: "clients/python/", line: /\bvenv\b/, test: "test/clients/python.ts", word: '"pip", "install"' },
   { page: "test/simulation/", line: /^npm run simulate/, test: "test/simulation/mutants.test.ts", word: "README.md" },
   // These form one story across two pages.
-  { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/long/docs/year.test.ts", word: "docs/taking-over.md" },
-  { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/long/docs/year.test.ts", word: "docs/audit.md" },
+  { page: "docs/taking-over.md", line: /\bSHOP\b/, test: "test/docs/year.slow.test.ts", word: "docs/taking-over.md" },
+  { page: "docs/audit.md", line: /\bSHOP\b/, test: "test/docs/year.slow.test.ts", word: "docs/audit.md" },
   // This page's output is compared exactly.
-  { page: "docs/concepts.md", line: /./, test: "test/long/docs/year.test.ts", word: "docs/concepts.md" },
+  { page: "docs/concepts.md", line: /./, test: "test/docs/year.slow.test.ts", word: "docs/concepts.md" },
   // These never end, or need lsof, which not every system has.
-  { page: "docs/api.md", line: /^curl -N /, test: "test/api/events/routes.test.ts", word: "text/event-stream" },
-  { page: "docs/start.md", line: /^kill /, test: "test/long/launcher/command.test.ts", word: "SIGKILL" },
+  { page: "docs/api.md", line: /^curl -N /, test: "test/server/api/events/routes.test.ts", word: "text/event-stream" },
+  { page: "docs/start.md", line: /^kill /, test: "test/tools/cli/launcher/command.slow.test.ts", word: "SIGKILL" },
   // These need several machines, containers, or failing disks and clocks.
   { page: "", line: /^[A-Z_]+=.* folio node$/, ...STEPS },
   { page: "README.md", line: /^docker compose /, test: "test/docs/contents.test.ts", word: "PageCommands" },
@@ -62,18 +67,23 @@ const ELSEWHERE: readonly Elsewhere[] = [
     test: "test/deploy/kubernetes/page.ts",
     word: "page.unused",
   },
-  { page: "docs/number-rows.md", line: /./, test: "test/long/cli/number-rows/manual.test.ts", word: "commandBlocksOf" },
+  {
+    page: "docs/number-rows.md",
+    line: /./,
+    test: "test/tools/cli/number-rows/manual.slow.test.ts",
+    word: "commandBlocksOf",
+  },
   {
     page: "docs/existing-table.md",
     line: /./,
-    test: "test/long/cli/number-rows/manual.test.ts",
+    test: "test/tools/cli/number-rows/manual.slow.test.ts",
     word: "existing.script",
   },
   { page: "docs/operations/production.md", line: /./, test: "test/deploy/machines/page.ts", word: "[...unused]" },
   {
     page: "docs/upgrades.md",
     line: /^(sudo systemctl|docker compose|cluster\/compose.sh|helm|kubectl) /,
-    test: "test/long/upgrade/killed.test.ts",
+    test: "test/released/upgrade/killed.slow.test.ts",
     word: "testKilledClusters",
   },
   { page: "docs/operations.md", line: /^folio members remove /, ...STEPS },
@@ -81,10 +91,15 @@ const ELSEWHERE: readonly Elsewhere[] = [
   {
     page: "docs/operations.md",
     line: /^folio members resize /,
-    test: "test/long/cluster/auto-rejoin.test.ts",
+    test: "test/cluster/auto-rejoin.slow.test.ts",
     word: "resize",
   },
-  { page: "docs/operations.md", line: /^folio repair /, test: "test/cli/backup/repair.test.ts", word: "--rejoin" },
+  {
+    page: "docs/operations.md",
+    line: /^folio repair /,
+    test: "test/tools/cli/backup/repair.test.ts",
+    word: "--rejoin",
+  },
   {
     page: "docs/operations/disasters.md",
     line: /^(?!folio restore folio.backup )/,
@@ -94,20 +109,20 @@ const ELSEWHERE: readonly Elsewhere[] = [
   {
     page: "docs/reference/cluster.md",
     line: /^folio clock /,
-    test: "test/api/cluster/clock.test.ts",
+    test: "test/server/api/cluster/clock.test.ts",
     word: "clock set-back",
   },
   {
     page: "docs/reference/cluster.md",
     line: /refresh-zones /,
-    test: "test/long/node/tasks/time-zone-check.test.ts",
+    test: "test/server/node/tasks/time-zone-check.slow.test.ts",
     word: "refresh-zones",
   },
   // The first needs a TOKEN_SECRET that all nodes share, and the second needs Docker.
   {
     page: "docs/security.md",
     line: /\/token /,
-    test: "test/api/auth/token-issuer.test.ts",
+    test: "test/server/api/auth/token-issuer.test.ts",
     word: "client_credentials",
   },
   { page: "docs/monitoring.md", line: /^docker /, test: "test/deploy/monitoring/compose.test.ts", word: "monitoring" },

@@ -1,19 +1,19 @@
 import fc from "fast-check";
 import pg from "pg";
 import t, { type Test } from "tap";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import type { EventRecord } from "../../../src/sequence/query-types/audit.js";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import type { Backend } from "../../../src/server/api/backend.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/grpc.js";
-import { until } from "../../cluster/harness/wait.js";
-import { exampleOf, programOf } from "../../docs/page.js";
-import { type Life, lives, restore, type Step, step } from "../../sequence/model/generator.js";
-import { LifeRun } from "../../sequence/model/life.js";
-import { RestDriver } from "../../sequence/model/rest.js";
-import { confirm, NOBODY, NumberingWorld } from "../../sequence/world.js";
-import { postgres, withoutPostgres } from "../../support/postgres.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import type { EventRecord } from "../../src/sequence/query-types/audit.js";
+import { ApiKeys } from "../../src/server/api/auth/api-keys.js";
+import type { Backend } from "../../src/server/api/backend.js";
+import { until } from "../cluster/harness/wait.js";
+import { type Life, lives, restore, type Step, step } from "../sequence/model/generator.js";
+import { LifeRun } from "../sequence/model/life.js";
+import { RestDriver } from "../sequence/model/rest.js";
+import { confirm, NOBODY, NumberingWorld } from "../sequence/world.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/grpc.js";
+import { postgres, withoutPostgres } from "../support/postgres.js";
+import { exampleOf, programOf } from "./page.js";
 
 const LIVES = 15;
 /** The table's states that a lookup calls differently. */
@@ -76,7 +76,7 @@ async function numbersOf({ world, books }: LifeRun): Promise<string[]> {
       const found = numbers.find(({ draw }) => draw.messageId === drawId);
       const document = [found?.draw, ...(found?.changes ?? [])].find((record) => record?.documentRef)?.documentRef;
       const key = [prefix, series.period, series.scopeKey, series.epoch, counter].join();
-      // The table leaves the expiry of reservations to its view, which events.test.ts checks.
+      // The table leaves the expiry of reservations to its view, which events.slow.test.ts checks.
       lines.set(key, [key, found?.fullNumber, state === "reserved" ? state : found?.state, document].join());
     }
   }

@@ -1,9 +1,9 @@
 import t from "tap";
-import { DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { Books } from "../../docs/afterwards/books.js";
-import { ignoresDateStyle, outlivesSilence } from "../../docs/afterwards/database-faults.js";
-import { djangoApp, goTimer, withoutDjango, withoutGo } from "../../docs/afterwards/other-timers.js";
-import { withoutPostgres } from "../../support/postgres.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { withoutPostgres } from "../support/postgres.js";
+import { Books } from "./afterwards/books.js";
+import { ignoresDateStyle, outlivesSilence } from "./afterwards/database-faults.js";
+import { djangoApp, goTimer, withoutDjango, withoutGo } from "./afterwards/other-timers.js";
 
 // test/clients/prisma.ts has the same checks for Prisma.
 

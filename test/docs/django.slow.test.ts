@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import t from "tap";
-import { outputOf, succeeds } from "../../clients/language.js";
-import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { exampleOf, root } from "../../docs/page.js";
-import { openClient } from "../../support/client.js";
-import { postgres, withoutPostgres } from "../../support/postgres.js";
+import { outputOf, succeeds } from "../clients/language.js";
+import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { openClient } from "../support/client.js";
+import { postgres, withoutPostgres } from "../support/postgres.js";
+import { exampleOf, root } from "./page.js";
 
 const PYTHON = "/usr/bin/python3";
 

@@ -1,4 +1,4 @@
-"""Runs docs/examples/django_invoice.py, which django.test.ts has installed as the app `shop`. libpq reads PGHOST and so on."""
+"""Runs docs/examples/django_invoice.py, which django.slow.test.ts has installed as the app `shop`. libpq reads PGHOST and so on."""
 
 import datetime
 import os

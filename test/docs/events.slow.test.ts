@@ -1,20 +1,20 @@
 import pg from "pg";
 import t, { type Test } from "tap";
-import { FolioError } from "../../../src/client/error.js";
-import type { FolioClient } from "../../../src/client/folio-client.js";
-import { startClientLoad } from "../../cluster/harness/client-load.js";
+import { FolioError } from "../../src/client/error.js";
+import type { FolioClient } from "../../src/client/folio-client.js";
+import { startClientLoad } from "../cluster/harness/client-load.js";
 import {
   ADMIN_KEY,
   agreedLeader,
   DEFAULT_CREATION,
   defineSequences,
   inProcessCluster,
-} from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
-import { exampleOf, programOf } from "../../docs/page.js";
-import { openClient } from "../../support/client.js";
-import { yearsAgo } from "../../support/clock.js";
-import { postgres, withoutPostgres } from "../../support/postgres.js";
+} from "../cluster/harness/real-cluster.js";
+import { fetch, until } from "../cluster/harness/wait.js";
+import { openClient } from "../support/client.js";
+import { yearsAgo } from "../support/clock.js";
+import { postgres, withoutPostgres } from "../support/postgres.js";
+import { exampleOf, programOf } from "./page.js";
 
 type CopyNumbers = (signal: AbortSignal) => Promise<void>;
 

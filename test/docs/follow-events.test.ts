@@ -1,7 +1,7 @@
 import { runInNewContext } from "node:vm";
 import t from "tap";
-import { startServerWithKeys } from "../api/harness/rest-with-keys.js";
 import { fetch, until } from "../cluster/harness/wait.js";
+import { startServerWithKeys } from "../server/api/harness/rest-with-keys.js";
 import { exampleOf } from "./page.js";
 
 t.test("the browser's example loses no event if its stream closes before the first one", async (t) => {

@@ -1,19 +1,19 @@
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { FolioTransactions, type UnsettledNumber } from "../../../src/client/index.js";
-import { ANY_TIME } from "../../client/transactions/desk.js";
-import { DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { Books, FORMAT, RECIPE, type Recipe } from "../../docs/afterwards/books.js";
+import { FolioTransactions, type UnsettledNumber } from "../../src/client/index.js";
+import { ANY_TIME } from "../client/transactions/desk.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { yearsAgo } from "../support/clock.js";
+import { withoutPostgres } from "../support/postgres.js";
+import { Books, FORMAT, RECIPE, type Recipe } from "./afterwards/books.js";
 import {
   exportList,
   exportsList,
   seesWhatIsMissing,
   survivesFailover,
   voidsLostInvoices,
-} from "../../docs/afterwards/routine.js";
-import { blocksOf } from "../../docs/page.js";
-import { yearsAgo } from "../../support/clock.js";
-import { withoutPostgres } from "../../support/postgres.js";
+} from "./afterwards/routine.js";
+import { blocksOf } from "./page.js";
 
 // Takes the manual's recipe to a month's close: alone, beside FolioTransactions, and after the switch from it.
 

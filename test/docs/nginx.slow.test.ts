@@ -2,12 +2,10 @@
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { FolioClient } from "../../../src/client/index.js";
-import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { soloNode } from "../../cli/harness/single-node.js";
-import { THINK_MS } from "../../cluster/harness/load.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import { FolioClient } from "../../src/client/index.js";
+import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
+import { THINK_MS } from "../cluster/harness/load.js";
 import {
   ADMIN_KEY,
   DEFAULT_CREATION,
@@ -15,12 +13,14 @@ import {
   getJson,
   HOST,
   inProcessCluster,
-} from "../../cluster/harness/real-cluster.js";
-import { fetch, WAIT_MS, within } from "../../cluster/harness/wait.js";
-import { blocksOf } from "../../docs/page.js";
-import { MANY_GROUPS, mockProvider } from "../../support/identity-provider.js";
-import { type NginxAddresses, nginx, withoutNginx } from "../../support/nginx.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+} from "../cluster/harness/real-cluster.js";
+import { fetch, WAIT_MS, within } from "../cluster/harness/wait.js";
+import { MANY_GROUPS, mockProvider } from "../support/identity-provider.js";
+import { type NginxAddresses, nginx, withoutNginx } from "../support/nginx.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { soloNode } from "../tools/cli/harness/single-node.js";
+import { blocksOf } from "./page.js";
 
 const [EXAMPLE = "", TLS_LINES = ""] = blocksOf("docs/operations/planning.md", "nginx");
 

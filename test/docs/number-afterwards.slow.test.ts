@@ -1,12 +1,12 @@
 import t from "tap";
-import { outputOf } from "../../clients/language.js";
-import { DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { Books, FORMAT, RECIPE, TRUNCATE_INVOICES } from "../../docs/afterwards/books.js";
-import { datesInSequenceZone, skipsStuckInvoices, survivesCrash } from "../../docs/afterwards/contract.js";
-import { djangoApp, goTimer, withoutDjango, withoutGo } from "../../docs/afterwards/other-timers.js";
-import { blocksOf, compiledProgram } from "../../docs/page.js";
-import { yearsAgo } from "../../support/clock.js";
-import { pgBouncer, withoutPgBouncer, withoutPostgres } from "../../support/postgres.js";
+import { outputOf } from "../clients/language.js";
+import { DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { yearsAgo } from "../support/clock.js";
+import { pgBouncer, withoutPgBouncer, withoutPostgres } from "../support/postgres.js";
+import { Books, FORMAT, RECIPE, TRUNCATE_INVOICES } from "./afterwards/books.js";
+import { datesInSequenceZone, skipsStuckInvoices, survivesCrash } from "./afterwards/contract.js";
+import { djangoApp, goTimer, withoutDjango, withoutGo } from "./afterwards/other-timers.js";
+import { blocksOf, compiledProgram } from "./page.js";
 
 // test/clients/prisma.ts has the example for Prisma, and test/clients/examples.ts those for REST.
 

@@ -2,13 +2,13 @@ import fs, { readFileSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
-import type { FolioClient } from "../../../src/client/folio-client.js";
-import { outputOf } from "../../clients/language.js";
-import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
-import { blocksOf, exampleOf, programOf, root } from "../../docs/page.js";
-import { openClient } from "../../support/client.js";
-import { withoutUnixProgram } from "../../support/probes.js";
+import type { FolioClient } from "../../src/client/folio-client.js";
+import { outputOf } from "../clients/language.js";
+import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { fetch } from "../cluster/harness/wait.js";
+import { openClient } from "../support/client.js";
+import { withoutUnixProgram } from "../support/probes.js";
+import { blocksOf, exampleOf, programOf, root } from "./page.js";
 
 const PAGE = "docs/recipes.md";
 

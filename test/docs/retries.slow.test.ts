@@ -1,10 +1,10 @@
 import t from "tap";
-import { folio as commandLine } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
-import { FORMAT } from "../../docs/afterwards/books.js";
-import { openClient } from "../../support/client.js";
-import { yearsAgo } from "../../support/clock.js";
+import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { fetch } from "../cluster/harness/wait.js";
+import { openClient } from "../support/client.js";
+import { yearsAgo } from "../support/clock.js";
+import { folio as commandLine } from "../tools/cli/harness/command-line.js";
+import { FORMAT } from "./afterwards/books.js";
 
 // The examples of docs/reference/documents.md, with last year in place of 2026.
 

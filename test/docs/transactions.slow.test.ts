@@ -1,12 +1,12 @@
 import type pg from "pg";
 import t from "tap";
-import type { FolioClient, FolioTransactions, Settlement, SettleOptions } from "../../../src/client/index.js";
-import { ANY_TIME } from "../../client/transactions/desk.js";
-import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { blocksOf, exampleOf, programOf } from "../../docs/page.js";
-import { openClient } from "../../support/client.js";
-import { yearsAgo } from "../../support/clock.js";
-import { postgres, withoutPostgres } from "../../support/postgres.js";
+import type { FolioClient, FolioTransactions, Settlement, SettleOptions } from "../../src/client/index.js";
+import { ANY_TIME } from "../client/transactions/desk.js";
+import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { openClient } from "../support/client.js";
+import { yearsAgo } from "../support/clock.js";
+import { postgres, withoutPostgres } from "../support/postgres.js";
+import { blocksOf, exampleOf, programOf } from "./page.js";
 
 const BLOCKS = blocksOf("docs/transactions.md", "ts");
 const HOOKS = BLOCKS.find((block) => block.includes("transactions.begin()")) ?? "";

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import ts from "typescript";
-import { root } from "../../docs/page.js";
+import { root } from "./page.js";
 
 /** Stands for a value that is filled in at run time. */
 const VALUE = "\0";

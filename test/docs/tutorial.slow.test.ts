@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { clusterEnvironment, typist } from "../../docs/desk.js";
-import { root } from "../../docs/page.js";
-import { followTutorial, TUTORIAL } from "../../docs/tutorial.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../tools/console/browser.js";
+import { clusterEnvironment, typist } from "./desk.js";
+import { root } from "./page.js";
+import { followTutorial, TUTORIAL } from "./tutorial.js";
 
 const PHONE = { width: 390, height: 600 };
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
-import { runHere } from "../cli/harness/in-process.js";
+import { runHere } from "../tools/cli/harness/in-process.js";
 
 // A helper process that runs the `folio` commands of the docs tests, one at a time, which is faster than starting a
 // process for each. The shell function `folio` in desk.ts sends it a request over a Unix socket, with the working

@@ -1,10 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { type PageEnvironment, READING_TIME, singleNodeEnvironment, typed, typist } from "../../docs/desk.js";
-import { withoutSigningKeys } from "../../docs/likeness.js";
-import { blocksOf, type Command, commandBlocksOf } from "../../docs/page.js";
-import { withoutUnixProgram } from "../../support/probes.js";
+import { withoutUnixProgram } from "../support/probes.js";
+import { type PageEnvironment, READING_TIME, singleNodeEnvironment, typed, typist } from "./desk.js";
+import { withoutSigningKeys } from "./likeness.js";
+import { blocksOf, type Command, commandBlocksOf } from "./page.js";
 
 /** The commands for the sequence SHOP on these pages build on each other, so they run in this order. */
 const PAGES = ["docs/taking-over.md", "docs/audit.md"] as const;

@@ -2,9 +2,9 @@ import { createPrivateKey } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { readCertificates } from "../../../src/lib/tls/certificates.js";
-import { putFiles, watched } from "../../lib/certificates.js";
-import { companyAuthorities, issue } from "../../lib/company-authority.js";
+import { readCertificates } from "../../src/lib/tls/certificates.js";
+import { putFiles, watched } from "./certificates.js";
+import { companyAuthorities, issue } from "./company-authority.js";
 
 const NAME = "node-1.folio";
 const { root, production, staging } = await companyAuthorities();

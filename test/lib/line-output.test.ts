@@ -1,10 +1,10 @@
 import { closeSync, constants, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { type LineDescriptor, LineOutput } from "../../../src/lib/line-output.js";
-import { until } from "../../cluster/harness/wait.js";
-import { withoutFile, withoutUnixProgram } from "../../support/probes.js";
-import { namedPipe } from "./pipe.js";
+import { type LineDescriptor, LineOutput } from "../../src/lib/line-output.js";
+import { until } from "../cluster/harness/wait.js";
+import { namedPipe } from "../server/node/telemetry/pipe.js";
+import { withoutFile, withoutUnixProgram } from "../support/probes.js";
 
 const { O_NONBLOCK, O_WRONLY } = constants;
 const withoutPipes = withoutUnixProgram("mkfifo");

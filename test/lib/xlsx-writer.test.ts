@@ -4,9 +4,9 @@ import { unzipSync } from "fflate";
 import t from "tap";
 import { WorkbookWriter, workbookOf } from "../../src/lib/xlsx-writer.js";
 import { sheetRows } from "../../src/tools/lists/spreadsheet/xlsx.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/rest.js";
 import { draw, NumberingWorld } from "../sequence/world.js";
+import { domainBackend } from "../server/api/harness/domain-backend.js";
+import { startTestServer } from "../server/api/harness/rest.js";
 
 function tablesOf(file: Uint8Array): (readonly string[])[][] {
   return sheetRows(Buffer.from(file)).map((sheet) => {

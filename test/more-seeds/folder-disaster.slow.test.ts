@@ -1,8 +1,8 @@
 import { mkdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { temporaryFolder } from "../../support/temporary-folder.js";
 import { loseEveryDisk } from "../cluster/disaster/lose-every-disk.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 t.test(
   "when all disks are lost, restoring from a folder archive loses at most two seconds of data and repeats no number",

@@ -1,5 +1,5 @@
 import t from "tap";
-import { playInterruptedImport } from "../../cli/harness/interrupted-import.js";
+import { playInterruptedImport } from "../tools/cli/harness/interrupted-import.js";
 
 // Continues ../cli/interrupted-import.test.ts.
 

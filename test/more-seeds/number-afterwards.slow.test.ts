@@ -1,10 +1,10 @@
 import t from "tap";
-import { playSeed } from "../../docs/afterwards/seeded.js";
-import { withoutPgBouncer, withoutPostgres } from "../../support/postgres.js";
+import { playSeed } from "../docs/afterwards/seeded.js";
+import { withoutPgBouncer, withoutPostgres } from "../support/postgres.js";
 
 const skip = withoutPostgres() || withoutPgBouncer();
 
-// Continues test/long/docs/number-afterwards-seeded.test.ts.
+// Continues test/docs/number-afterwards-seeded.slow.test.ts.
 
 const SEEDS = Number(process.env["FOLIO_RECIPE_SEEDS"] ?? 3);
 

@@ -1,8 +1,8 @@
 import t from "tap";
-import { testBillingHistories } from "../../recovery/operators/billing-histories.js";
-import { testRandomHistories } from "../../recovery/operators/random-histories.js";
+import { testBillingHistories } from "../server/recovery/operators/billing-histories.js";
+import { testRandomHistories } from "../server/recovery/operators/random-histories.js";
 
-// Continues ../simulated/operators.test.ts.
+// Continues ../server/recovery/operators/many-histories.slow.test.ts.
 
 testRandomHistories(t, { nodes: 1, first: 11, last: 100 });
 testRandomHistories(t, { nodes: 3, first: 3, last: 20 });

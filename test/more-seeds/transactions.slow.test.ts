@@ -1,8 +1,8 @@
 import t from "tap";
-import { playSeed, startStage } from "../../client/transactions/seeded.js";
-import { withoutPostgres } from "../../support/postgres.js";
+import { playSeed, startStage } from "../client/transactions/seeded.js";
+import { withoutPostgres } from "../support/postgres.js";
 
-// Continues test/long/client/transactions/seeded.test.ts, with nodes that are really killed.
+// Continues test/client/transactions/seeded.slow.test.ts, with nodes that are really killed.
 
 const SEEDS = Number(process.env["FOLIO_TRANSACTION_SEEDS"] ?? 3);
 const STEPS = ["next", "find", "the write", "COMMIT", "ROLLBACK", "confirmBatch", "release", "void"];

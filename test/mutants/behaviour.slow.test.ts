@@ -1,11 +1,11 @@
 import t from "tap";
-import { programOfVersion } from "../../cluster/harness/earlier-version.js";
-import { commit, compare, intended, skip } from "../../released/behaviour/baseline.js";
-import { unlisted } from "../../released/behaviour/differences.js";
-import { EVERYDAY } from "../../released/behaviour/everyday.js";
-import { protocolOf } from "../../released/behaviour/grpc-caller.js";
-import { buildPlanted, PLANTED } from "../../released/behaviour/planted.js";
-import { play } from "../../released/behaviour/play.js";
+import { programOfVersion } from "../cluster/harness/earlier-version.js";
+import { commit, compare, intended, skip } from "../released/behaviour/baseline.js";
+import { unlisted } from "../released/behaviour/differences.js";
+import { EVERYDAY } from "../released/behaviour/everyday.js";
+import { protocolOf } from "../released/behaviour/grpc-caller.js";
+import { buildPlanted, PLANTED } from "../released/behaviour/planted.js";
+import { play } from "../released/behaviour/play.js";
 
 t.test("the comparison with the last release catches each planted change", { skip }, async (t) => {
   const protocol = protocolOf(commit);

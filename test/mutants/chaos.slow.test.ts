@@ -1,10 +1,10 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import type { Rule } from "../../../bench/chaos/checks.js";
-import { ROOT } from "../../runner/files.js";
-import { replacedOnce } from "../../simulation/mutants/mirror.js";
+import type { Rule } from "../../bench/chaos/checks.js";
 import { startChaos } from "../bench/chaos-process.js";
+import { ROOT } from "../runner/files.js";
+import { replacedOnce } from "../simulation/mutants/mirror.js";
 
 // The chaos benchmark must fail for each of these bugs. Each schedule only has faults that every default run has too.
 

@@ -1,11 +1,11 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { RECIPE } from "../../docs/afterwards/books.js";
-import { playSeed } from "../../docs/afterwards/seeded.js";
-import { root } from "../../docs/page.js";
-import { withoutPgBouncer, withoutPostgres } from "../../support/postgres.js";
+import { cliEntry } from "../cluster/harness/folio-cluster.js";
+import { RECIPE } from "../docs/afterwards/books.js";
+import { playSeed } from "../docs/afterwards/seeded.js";
+import { root } from "../docs/page.js";
+import { withoutPgBouncer, withoutPostgres } from "../support/postgres.js";
 
 const skip = withoutPostgres() || withoutPgBouncer();
 const UTC_TODAY = "new Date().toISOString().slice(0, 10)";

@@ -1,13 +1,13 @@
 import t from "tap";
-import { OPERATOR_MUTANTS } from "../../recovery/operators/mutants.js";
-import { RARE_HISTORIES } from "../../recovery/operators/rare-histories.js";
-import { playHistory, type Script } from "../../recovery/operators/run.js";
-import { withMutatedModule } from "../../simulation/mutants/mirror.js";
+import { OPERATOR_MUTANTS } from "../server/recovery/operators/mutants.js";
+import { RARE_HISTORIES } from "../server/recovery/operators/rare-histories.js";
+import { playHistory, type Script } from "../server/recovery/operators/run.js";
+import { withMutatedModule } from "../simulation/mutants/mirror.js";
 
-// Plants bugs, to prove that the operator histories (../simulated/operators.test.ts) can detect them.
+// Plants bugs, to prove that the operator histories (../server/recovery/operators/many-histories.slow.test.ts) can detect them.
 
-type OperatorsModule = typeof import("../../recovery/operators/run.js");
-const OPERATORS = "test/recovery/operators/run.js";
+type OperatorsModule = typeof import("../server/recovery/operators/run.js");
+const OPERATORS = "test/server/recovery/operators/run.js";
 
 const HISTORIES_MAX = 300;
 /**

@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
-import { planRun } from "../../simulation/engine/plan/plan-run.js";
-import { MUTANTS } from "../../simulation/mutants/catalogue.js";
-import { type HuntOptions, hunt } from "../../simulation/mutants/hunt.js";
-import { withMutant } from "../../simulation/mutants/mirror.js";
-import type { Mutant } from "../../simulation/mutants/mutant.js";
-import { QUICK } from "../../simulation/mutants/quick.js";
+import { planRun } from "../simulation/engine/plan/plan-run.js";
+import { MUTANTS } from "../simulation/mutants/catalogue.js";
+import { type HuntOptions, hunt } from "../simulation/mutants/hunt.js";
+import { withMutant } from "../simulation/mutants/mirror.js";
+import type { Mutant } from "../simulation/mutants/mutant.js";
+import { QUICK } from "../simulation/mutants/quick.js";
 
 // Each test plants a bug (a mutant) in a copy of the Raft code, and `hunt` runs seeded simulations until one of the
 // simulator's checkers catches it. Strings such as "8" and "19a" are the `bug` ids in `MUTANTS`.

@@ -1,9 +1,9 @@
 import t from "tap";
-import { RULE_MUTANTS } from "../../sequence/model/mutants.js";
-import { type Family, playLives } from "../../sequence/model/run.js";
-import { withMutatedModule } from "../../simulation/mutants/mirror.js";
+import { RULE_MUTANTS } from "../sequence/model/mutants.js";
+import { type Family, playLives } from "../sequence/model/run.js";
+import { withMutatedModule } from "../simulation/mutants/mirror.js";
 
-type ModelModule = typeof import("../../sequence/model/run.js");
+type ModelModule = typeof import("../sequence/model/run.js");
 
 /**
  * How many lives (random histories) to try for each mutant. The rarest bugs show in about one life in 500. For a bug

@@ -1,9 +1,9 @@
 import t from "tap";
-import { startStage } from "../../client/transactions/seeded.js";
-import { withMutatedModule } from "../../simulation/mutants/mirror.js";
-import { withoutPostgres } from "../../support/postgres.js";
+import { startStage } from "../client/transactions/seeded.js";
+import { withMutatedModule } from "../simulation/mutants/mirror.js";
+import { withoutPostgres } from "../support/postgres.js";
 
-type SeededModule = typeof import("../../client/transactions/seeded.js");
+type SeededModule = typeof import("../client/transactions/seeded.js");
 
 const SEEDS_MAX = 40;
 

@@ -1,7 +1,7 @@
 import t from "tap";
-import type { Test } from "../../raft/storage/fixtures.js";
-import { type DamageOutcome, type Harm, sampleDamage } from "../../raft/storage/leveldb/corrupt-files.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import type { Test } from "./storage/fixtures.js";
+import { type DamageOutcome, type Harm, sampleDamage } from "./storage/leveldb/corrupt-files.js";
 
 /** How many random corruptions are tried. Set `FOLIO_DAMAGE_SAMPLE` for more, and `FOLIO_DAMAGE_SEED` for others. */
 const COUNT = Number(process.env["FOLIO_DAMAGE_SAMPLE"] ?? 40);

@@ -4,13 +4,13 @@ import { constants } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
-import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
-import { readRecords } from "../../../src/raft/storage/leveldb/verify/wal.js";
-import { recordLog } from "../../../src/raft/storage/leveldb/wal-writer.js";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { fillLog, flush, noNotice, page, plain, put, type Test } from "../../raft/storage/fixtures.js";
-import { flipInLastRecord, tamper } from "../../raft/storage/leveldb/raw-level.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { closeStores, openStores } from "../../src/raft/data-dir/open-stores.js";
+import { readRecords } from "../../src/raft/storage/leveldb/verify/wal.js";
+import { recordLog } from "../../src/raft/storage/leveldb/wal-writer.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { fillLog, flush, noNotice, page, plain, put, type Test } from "./storage/fixtures.js";
+import { flipInLastRecord, tamper } from "./storage/leveldb/raw-level.js";
 
 // LevelDB can treat a read error while replaying its write-ahead log as the log's end, and lose the rest. These tests
 // inject such errors into a starting node with a preloaded C library, and check that Folio's safeguard loses nothing.
@@ -20,7 +20,7 @@ const skip = canInject || process.env["FOLIO_TEST_ALL"] === "1" ? false : "left 
 
 const library = fileURLToPath(new URL("file-faults.so", import.meta.url));
 if (!skip) {
-  const source = new URL("../../../../test/long/raft/file-faults.c", import.meta.url);
+  const source = new URL("../../../test/raft/file-faults.c", import.meta.url);
   const input = await readFile(source);
   execFileSync("gcc", ["-shared", "-fPIC", "-o", library, "-xc", "-", "-ldl"], { input, timeout: WAIT_MS });
 }
@@ -34,7 +34,7 @@ type Faults = Readonly<Record<string, number>>;
 
 /** Opens and closes the stores in another process. @returns "started", "killed", or the failure */
 function startWith(dataDir: string, store: string, faults: Faults): string {
-  const module = JSON.stringify(new URL("../../../src/raft/data-dir/open-stores.js", import.meta.url));
+  const module = JSON.stringify(new URL("../../src/raft/data-dir/open-stores.js", import.meta.url));
   const program = `
     const { openStores, closeStores } = await import(${module});
     const started = openStores({ dataDir: ${JSON.stringify(dataDir)}, nodeId: 1 }).then(closeStores);

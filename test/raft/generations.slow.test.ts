@@ -1,11 +1,11 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { openLevelStateStore } from "../../../src/raft/storage/leveldb/state-store.js";
-import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
-import { noNotice, STORE_ID } from "../../raft/storage/fixtures.js";
-import { stateBuildContract } from "../../raft/storage/state/build-contract.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { openLevelStateStore } from "../../src/raft/storage/leveldb/state-store.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { noNotice, STORE_ID } from "./storage/fixtures.js";
+import { stateBuildContract } from "./storage/state/build-contract.js";
 
 const identity = { nodeId: 1, storeId: STORE_ID };
 

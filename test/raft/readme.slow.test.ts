@@ -4,10 +4,10 @@ import { pathToFileURL } from "node:url";
 import { transformSync } from "esbuild";
 import { pino } from "pino";
 import t from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import type { Administration } from "../../../src/lib/administration.js";
-import { ROOT } from "../../runner/files.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import type { Administration } from "../../src/lib/administration.js";
+import { ROOT } from "../runner/files.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 interface Counter {
   add(amount: number): Promise<number>;

@@ -1,8 +1,8 @@
 import t from "tap";
-import { caughtUp, propose } from "../../../src/raft/host.js";
-import type { Replica } from "../../../src/raft/replica/replica.js";
-import { until } from "../../cluster/harness/wait.js";
-import { DEADLINE_MS, relayedHosts } from "../../raft/replica/harness/relayed-hosts.js";
+import { caughtUp, propose } from "../../src/raft/host.js";
+import type { Replica } from "../../src/raft/replica/replica.js";
+import { until } from "../cluster/harness/wait.js";
+import { DEADLINE_MS, relayedHosts } from "./replica/harness/relayed-hosts.js";
 
 const THIN = { bitsPerSecond: 2_000_000, roundTripMs: 30, queueMs: 100 };
 

@@ -9,7 +9,7 @@ export const lastRelease: Choice = (releases) => releases.slice(-1);
 /** The other releases, which `.ci/run --all` adds. */
 export const earlierReleases: Choice = (releases) => releases.slice(0, -1);
 
-/** Tests outside test/long/other-releases start these releases, as well as the last one. */
+/** Tests outside test/released/other-releases start these releases, as well as the last one. */
 const USED_BY_NAME = ["65fb1376", "682ae825"];
 
 /** Whether a plain run of CI builds this release. */

@@ -2,14 +2,14 @@ import { join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build, type Plugin } from "esbuild";
 import t, { type Test } from "tap";
-import { hasCommit, LAST_RELEASE, readAt } from "../../cluster/harness/earlier-version.js";
-import { isListedBreak } from "../../released/listed-breaks.js";
-import { compiledOf, ROOT } from "../../runner/files.js";
+import { hasCommit, LAST_RELEASE, readAt } from "../cluster/harness/earlier-version.js";
+import { compiledOf, ROOT } from "../runner/files.js";
+import { isListedBreak } from "./listed-breaks.js";
 
 // Runs the client tests of the last release against today's client and API. A commit that breaks callers usually also
 // updates the test that would have caught it, but it can't update these, which come from git history.
 // test/clients/behaviours.ts does the same for the released version of the shared client behaviours.
-// The client prints each warning only once in a process, so the runner gives this folder its own worker.
+// The client prints each warning only once in a process, so the runner gives this file its own worker.
 
 /** The release's files that use the public client. The others test internals. */
 const FILES = [
@@ -36,7 +36,7 @@ function adapted(source: string, path: string): string {
 
 /** Where a file that the release's tests import is now. */
 function todaysPath(path: string): string {
-  return path.replace(/^src\/(api|config|node)\//, "src/server/$1/");
+  return path.replace(/^(src|test)\/(api|config|node)\//, "$1/server/$2/").replace(/^test\/cli\//, "test/tools/cli/");
 }
 
 /** Stands in for tap, so that the tests can be chosen before they run. */

@@ -1,9 +1,9 @@
 import t from "tap";
-import { IS_RELEASE, release, releasedSurface } from "../../released/frozen-files.js";
-import { isListedBreak } from "../../released/listed-breaks.js";
-import { adoptedOptions } from "../../released/shared-options.js";
-import { breaksOf, read, type Surface, written } from "../../released/surface.js";
-import { surfaces } from "../../released/surfaces.js";
+import { IS_RELEASE, release, releasedSurface } from "./frozen-files.js";
+import { isListedBreak } from "./listed-breaks.js";
+import { adoptedOptions } from "./shared-options.js";
+import { breaksOf, read, type Surface, written } from "./surface.js";
+import { surfaces } from "./surfaces.js";
 
 // A surface describes a public API as text: one line for each route, field or argument, followed by its traits,
 // separated by tabs. `takes` is an input's type, `gives` an output's, and `always` marks an output that is never

@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import { shopRoutes } from "../../src/shop/api/rest-scope.js";
-import { inlinedOpenApi } from "../api/harness/openapi.js";
-import { startTestServer } from "../api/harness/rest.js";
+import { inlinedOpenApi } from "../server/api/harness/openapi.js";
+import { startTestServer } from "../server/api/harness/rest.js";
 import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
 import { startServices } from "../shop/api/orders/services.js";
 import { commandLineSurface } from "./command-line.js";

@@ -10,9 +10,9 @@ t.test(
   "logic tests need no bundle, REST tests need the console's, and tests that start processes need all",
   async (t) => {
     const neededBy = (...names: string[]) => bundlesNeededBy(names.map((name) => compiledOf(`test/${name}.test.ts`)));
-    t.equal(neededBy("sequence/draws/draws", "sequence/readme", "long/raft/core/random-run"), "none");
-    t.equal(neededBy("sequence/draws/draws", "long/api/sequences/ranges"), "console");
-    for (const name of ["long/cluster/draws", "long/cli/startup", "long/client/exported-types"]) {
+    t.equal(neededBy("sequence/draws/draws", "sequence/readme", "raft/core/random-run.slow"), "none");
+    t.equal(neededBy("sequence/draws/draws", "server/api/sequences/ranges.slow"), "console");
+    for (const name of ["cluster/draws.slow", "tools/cli/startup.slow", "client/exported-types.slow"]) {
       t.equal(neededBy("sequence/draws/draws", name), "all", name);
     }
   },

@@ -10,6 +10,14 @@ export function sourceOf(path: string): string {
   return name.startsWith("dist/") ? name.slice("dist/".length).replace(/\.js$/, ".ts") : name;
 }
 
+/** A slow file says so in its name. `npm test` leaves it out, unless its path is given. */
+export const isSlow = (file: string) => file.endsWith(".slow.test.ts");
+
+/** The quick files come last, so that the run doesn't end with one slow file while the other workers are idle. */
+export function slowFirst(files: readonly string[]): string[] {
+  return files.toSorted((one, other) => Number(isSlow(other)) - Number(isSlow(one)));
+}
+
 export function compiledOf(source: string): string {
   return resolve(ROOT, source.replace(/^(.+)\.ts$/, "dist/$1.js"));
 }

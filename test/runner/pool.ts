@@ -12,8 +12,8 @@ export interface PoolOptions {
 }
 
 const EXIT_SECONDS_MAX = 60;
-/** Each of these files repeats the client's tests, and the client prints each warning only once in a process. */
-const OWN_WORKER = /released-client-tests[\\/]/;
+/** This file repeats the client's tests, and the client prints each warning only once in a process. */
+const OWN_WORKER = /released[\\/]client-tests\./;
 
 /** Runs the files in the given order: each worker takes the next one that is left. */
 export async function runFiles(files: readonly string[], options: PoolOptions): Promise<void> {

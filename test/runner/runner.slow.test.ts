@@ -2,12 +2,11 @@ import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { whyPortIsTaken } from "../../../src/tools/cli/launcher/ports.js";
-import { until } from "../../cluster/harness/wait.js";
-import { compiledOf, testsAt } from "../../runner/files.js";
-import { slowestFirst } from "../../runner/slow-files.js";
-import { WorkerProcess } from "../../runner/worker-process.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import { whyPortIsTaken } from "../../src/tools/cli/launcher/ports.js";
+import { until } from "../cluster/harness/wait.js";
+import { compiledOf, ROOT, slowFirst, testsAt } from "./files.js";
+import { WorkerProcess } from "./worker-process.js";
 
 const HOST = "127.0.0.1";
 
@@ -93,7 +92,7 @@ t.test("--except leaves out only the files that it names, and rejects a path wit
 });
 
 t.test("a wait that one file abandons doesn't fail the next file", async (t) => {
-  const wait = JSON.stringify(new URL("../../cluster/harness/wait.js", import.meta.url));
+  const wait = JSON.stringify(new URL("../cluster/harness/wait.js", import.meta.url));
   const files = testFiles(t, {
     abandons: `(await import(${wait})).within("nothing", new Promise(() => {}), 1000); t.pass();`,
     outlasts: "await new Promise((resolve) => setTimeout(resolve, 1001)); t.pass();",
@@ -126,7 +125,7 @@ const WRITES_LOGS = `
   t.teardown(() => folders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
   folders.forEach((folder, at) => writeFileSync(folder + "/node-" + at + ".log", "first\\n" + "later\\n".repeat(50) + "end " + at));
   writeFileSync(folders[0] + "/000003.log", "LevelDB");
-  (await import(${JSON.stringify(new URL("../../runner/node-logs.js", import.meta.url))})).appendLog("node-3", "end 3");`;
+  (await import(${JSON.stringify(new URL("./node-logs.js", import.meta.url))})).appendLog("node-3", "end 3");`;
 
 t.test("the nodes' logs are kept and shown however a test fails", async (t) => {
   const failures = {
@@ -174,10 +173,21 @@ t.test("test files can be selected by source path, compiled path or folder, and 
     "test/runner/essential.test.ts",
     "test/runner/exact-lengths.test.ts",
     "test/runner/late-cleanup.test.ts",
+    "test/runner/plain-tap.slow.test.ts",
+    "test/runner/runner.slow.test.ts",
   ]);
-  for (const path of ["test/long/runner/runner.test.ts", "dist/test/long/runner/runner.test.js"]) {
-    t.same(testsAt(path), ["test/long/runner/runner.test.ts"], path);
+  for (const path of ["test/runner/runner.slow.test.ts", "dist/test/runner/runner.slow.test.js"]) {
+    t.same(testsAt(path), ["test/runner/runner.slow.test.ts"], path);
   }
   t.same(await npmTest(["test/typo"]), { code: 1, output: "error: no tests found at test/typo\n" });
-  t.same(slowestFirst(["a", "b", "c", "d"], { b: 2, d: 9 }), ["d", "b", "a", "c"]);
+  t.same(slowFirst(["a.test.ts", "b.slow.test.ts", "c.test.ts"]), ["b.slow.test.ts", "a.test.ts", "c.test.ts"]);
+});
+
+t.test("a path runs slow files too, unless --quick or --slow chooses one kind", async (t) => {
+  const paths = ["test/runner/late-cleanup.test.ts", "test/runner/plain-tap.slow.test.ts"];
+  const filesRun = async (...options: string[]) =>
+    (await npmTest([...paths, ...options], ROOT)).output.match(/(?<=^ok \d+ - )\S+/gm);
+  t.same(await filesRun(), paths.toReversed());
+  t.same(await filesRun("--quick"), paths.slice(0, 1));
+  t.same(await filesRun("--slow"), paths.slice(1));
 });

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { parse } from "yaml";
-import { ROOT } from "../../runner/files.js";
+import { ROOT } from "../runner/files.js";
 
 const skip = process.platform === "win32" && ".ci/run is a shell script";
 const read = (path: string) => readFileSync(join(ROOT, path), "utf8");

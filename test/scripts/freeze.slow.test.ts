@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { parse } from "yaml";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { release, releasedSurface } from "../../released/frozen-files.js";
-import { ROOT } from "../../runner/files.js";
-import { smallCheckout } from "../../scripts/small-checkout.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
+import { release, releasedSurface } from "../released/frozen-files.js";
+import { ROOT } from "../runner/files.js";
+import { smallCheckout } from "./small-checkout.js";
 
 // Freezing a version records its public APIs and its behaviour in test/released, so that later versions can be checked
 // against it. `smallCheckout` creates a minimal repository with these files, in which the real scripts run.

@@ -1,9 +1,9 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, rmSync } from "node:fs";
 import t, { type Test } from "tap";
-import { deadAddress } from "../../client/scripted-node.js";
-import { BUILD_MS } from "../../cluster/harness/wait.js";
-import { smallCheckout } from "../../scripts/small-checkout.js";
+import { deadAddress } from "../client/scripted-node.js";
+import { BUILD_MS } from "../cluster/harness/wait.js";
+import { smallCheckout } from "./small-checkout.js";
 
 /** A checkout that isn't installed yet. Its only dependency is a folder, so that the real npm needs no registry. */
 function newCheckout(t: Test, library: object) {

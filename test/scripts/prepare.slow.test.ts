@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import t from "tap";
-import { smallCheckout } from "../../scripts/small-checkout.js";
+import { smallCheckout } from "./small-checkout.js";
 
 const source = (value: number) => `export const value: number = ${value}; // a comment\n`;
 

@@ -2,10 +2,10 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { ROOT } from "../../runner/files.js";
-import { withoutUnixProgram } from "../../support/probes.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { WAIT_MS } from "../cluster/harness/wait.js";
+import { ROOT } from "../runner/files.js";
+import { withoutUnixProgram } from "../support/probes.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
 
 t.test("the stubs aren't generated with an old protoc-gen-go", { skip: withoutUnixProgram("sh") }, async (t) => {
   const folder = temporaryFolder(t);

@@ -1,14 +1,14 @@
 import t from "tap";
-import { seeded } from "../../../bench/lib/random.js";
-import { csvLine } from "../../../src/lib/csv-writer.js";
-import { readFormats } from "../../../src/tools/api-calls/format-history.js";
-import { readListFiles } from "../../../src/tools/lists/read-files.js";
-import { compareList } from "../../../src/tools/lists/reconciling/compare.js";
-import { UNCOUNTED } from "../../../src/tools/lists/reconciling/coverage.js";
-import { ListError } from "../../../src/tools/lists/spreadsheet/errors.js";
-import type { LifeRun } from "../../sequence/model/life.js";
-import { RestDriver } from "../../sequence/model/rest.js";
-import { playLives } from "../../sequence/model/run.js";
+import { seeded } from "../../bench/lib/random.js";
+import { csvLine } from "../../src/lib/csv-writer.js";
+import { readFormats } from "../../src/tools/api-calls/format-history.js";
+import { readListFiles } from "../../src/tools/lists/read-files.js";
+import { compareList } from "../../src/tools/lists/reconciling/compare.js";
+import { UNCOUNTED } from "../../src/tools/lists/reconciling/coverage.js";
+import { ListError } from "../../src/tools/lists/spreadsheet/errors.js";
+import type { LifeRun } from "./model/life.js";
+import { RestDriver } from "./model/rest.js";
+import { playLives } from "./model/run.js";
 
 // Compares random lists with the model's random histories twice: from the whole audit trail, and with --period-only.
 

@@ -1,12 +1,12 @@
 import { deepStrictEqual } from "node:assert";
 import t from "tap";
-import type { Command } from "../../../src/sequence/command.js";
-import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
-import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
-import type { Query } from "../../../src/sequence/query.js";
-import type { LifeRun } from "../../sequence/model/life.js";
-import { playLives } from "../../sequence/model/run.js";
-import { NOWHERE, NumberingWorld } from "../../sequence/world.js";
+import type { Command } from "../../src/sequence/command.js";
+import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
+import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
+import type { Query } from "../../src/sequence/query.js";
+import type { LifeRun } from "./model/life.js";
+import { playLives } from "./model/run.js";
+import { NOWHERE, NumberingWorld } from "./world.js";
 
 // A node remembers recent slots, fruitless searches for imports and its last scan for limits. After every step of a
 // random history, it must answer like a new machine on the same rows, which remembers nothing.

@@ -11,8 +11,8 @@ import type { StateRow, StateStore } from "../../src/raft/storage/state-store.js
 import { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
 import { restoreStores } from "../../src/server/recovery/rebuild/restore-stores.js";
 import { mountMachines, readShopUsage } from "../../src/server/recovery/state-machines.js";
-import { Directory, leave } from "../recovery/directory.js";
-import { configurationOf, partsOf } from "../recovery/memory-cluster.js";
+import { Directory, leave } from "../server/recovery/directory.js";
+import { configurationOf, partsOf } from "../server/recovery/memory-cluster.js";
 import { type AppliedState, LoneReplica } from "./api/inventory/stock-edge.js";
 import { openShop, serveShop } from "./api/whole-shop.js";
 import { ShopLedger } from "./ledger.js";

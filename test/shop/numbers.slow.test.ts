@@ -1,14 +1,14 @@
 import t from "tap";
-import { FolioClient as FetchClient } from "../../../src/client/fetch.js";
-import { FolioClient } from "../../../src/client/index.js";
-import { callWith } from "../../../src/tools/api-calls/calls.js";
-import { readUnsettled, SHOWN } from "../../../src/tools/api-calls/unconfirmed.js";
-import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { CART } from "../../shop/api/whole-shop.js";
-import { numberStockChange, startShopNode } from "../../shop/shop-node.js";
-import { stopClock } from "../../support/clock.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { FolioClient as FetchClient } from "../../src/client/fetch.js";
+import { FolioClient } from "../../src/client/index.js";
+import { callWith } from "../../src/tools/api-calls/calls.js";
+import { readUnsettled, SHOWN } from "../../src/tools/api-calls/unconfirmed.js";
+import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { stopClock } from "../support/clock.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../tools/console/browser.js";
+import { CART } from "./api/whole-shop.js";
+import { numberStockChange, startShopNode } from "./shop-node.js";
 
 const NOW = Date.UTC(2026, 10, 20, 8);
 const LATER = "2999-01-01T00:00:00Z";

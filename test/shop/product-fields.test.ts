@@ -2,8 +2,8 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { byName, changeOf, PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
-import { folio } from "../cli/harness/command-line.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
 import { LoneReplica, startStockServer, stockOf } from "./api/inventory/stock-edge.js";
 
 /** A product with every field set. It is built from PRODUCT_FIELDS, so the tests cover new fields automatically. */

@@ -1,12 +1,12 @@
 import { equal } from "node:assert/strict";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { InProcessNode } from "../../cluster/harness/in-process-node.js";
-import { ADMIN_KEY, HOST } from "../../cluster/harness/real-cluster.js";
-import { fetch, until, within } from "../../cluster/harness/wait.js";
-import { shopAt } from "../../shop/shop-node.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { InProcessNode } from "../cluster/harness/in-process-node.js";
+import { ADMIN_KEY, HOST } from "../cluster/harness/real-cluster.js";
+import { fetch, until, within } from "../cluster/harness/wait.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { shopAt } from "./shop-node.js";
 
 const REJECTED = { status: 409, code: "CONFLICT", cause: "memberInUse" };
 

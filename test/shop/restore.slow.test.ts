@@ -1,11 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
-import { soloNode } from "../../cli/harness/single-node.js";
-import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
-import { SHOP_SETTINGS, shopAt, startShopNode } from "../../shop/shop-node.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { soloNode } from "../tools/cli/harness/single-node.js";
+import { SHOP_SETTINGS, shopAt, startShopNode } from "./shop-node.js";
 
 const HELD = { hold_seconds: 900 };
 const PAID = { status: "confirmed" };

@@ -1,13 +1,13 @@
 import { equal } from "node:assert/strict";
 import { cp } from "node:fs/promises";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { planKeeperIn } from "../../../src/raft/data-dir/markers.js";
-import { planShopRestore } from "../../../src/shop/state-machines.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { HOST } from "../../cluster/harness/real-cluster.js";
-import { archiveWorld } from "../../recovery/archive/archived-node.js";
-import { shopAt } from "../../shop/shop-node.js";
+import { freePorts } from "../../cluster/free-ports.js";
+import { planKeeperIn } from "../../src/raft/data-dir/markers.js";
+import { planShopRestore } from "../../src/shop/state-machines.js";
+import { HOST } from "../cluster/harness/real-cluster.js";
+import { archiveWorld } from "../server/recovery/archive/archived-node.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { shopAt } from "./shop-node.js";
 
 const NO_ARCHIVE = { BACKUP_TO: "" };
 

@@ -2,17 +2,17 @@ import { equal } from "node:assert/strict";
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { freePorts, portVariables } from "../../../cluster/free-ports.js";
-import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { ADMIN_KEY, HOST } from "../../cluster/harness/real-cluster.js";
-import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
-import { camera, noBrowser, openBrowser } from "../../console/browser.js";
-import { Terminal } from "../../deploy/terminal.js";
-import { root } from "../../docs/page.js";
-import { shopAt } from "../../shop/shop-node.js";
-import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../cluster/free-ports.js";
+import { NodeProcess, nodeCommand } from "../../src/tools/cli/launcher/node-process.js";
+import { ADMIN_KEY, HOST } from "../cluster/harness/real-cluster.js";
+import { exitOf, fetch, until } from "../cluster/harness/wait.js";
+import { Terminal } from "../deploy/terminal.js";
+import { root } from "../docs/page.js";
+import { NO_CHOSEN_ZONE } from "../support/node-config.js";
+import { temporaryFolder } from "../support/temporary-folder.js";
+import { folio } from "../tools/cli/harness/command-line.js";
+import { camera, noBrowser, openBrowser } from "../tools/console/browser.js";
+import { shopAt } from "./shop-node.js";
 
 /** A centre and the store s1, each in its own process. */
 async function centreAndStore(t: Test) {

@@ -2,9 +2,9 @@ import { equal } from "node:assert/strict";
 import { credentials, Metadata } from "@grpc/grpc-js";
 import type { Test } from "tap";
 import { ChangeStockRequest, StockServiceClient } from "../../src/generated/stock/stock.js";
-import { folio } from "../cli/harness/command-line.js";
 import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { fetch } from "../cluster/harness/wait.js";
+import { folio } from "../tools/cli/harness/command-line.js";
 import { CART } from "./api/whole-shop.js";
 
 export const SHOP_SETTINGS = { ORDERS_ENABLED: "true", ELECTION_TIMEOUT_MS: "50", HEARTBEAT_MS: "10" };

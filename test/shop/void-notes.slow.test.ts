@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
-import { formatCivilDate } from "../../../src/sequence/definition/civil-date.js";
-import { toNumberRef } from "../../../src/sequence/query-types/numbers.js";
-import { stockOf } from "../../shop/api/inventory/stock-edge.js";
-import { stockUp } from "../../shop/api/orders/services.js";
-import { CART, openShop, SINGLE } from "../../shop/api/whole-shop.js";
+import { formatCivilDate } from "../../src/sequence/definition/civil-date.js";
+import { toNumberRef } from "../../src/sequence/query-types/numbers.js";
+import { stockOf } from "./api/inventory/stock-edge.js";
+import { stockUp } from "./api/orders/services.js";
+import { CART, openShop, SINGLE } from "./api/whole-shop.js";
 
 const ONE_LAMP = { lines: [{ line: 1, quantity: 1 }], restock: true };
 const conflict = (message: RegExp) => ({ status: 409, body: { error: { message } } });

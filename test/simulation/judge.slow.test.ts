@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import t from "tap";
-import type { UnknownDraw } from "../../../bench/history/collapse.js";
-import type { DrawAttempt, Operation } from "../../../bench/history/history.js";
-import { fillHoles, type Hole } from "../../../bench/history/holes.js";
-import { judge } from "../../../bench/history/judge.js";
-import { isLinearizableByBruteForce } from "../../simulation/history/brute-force.js";
-import { HISTORY, STEPPED_HISTORY } from "../../simulation/history/random-history.js";
+import type { UnknownDraw } from "../../bench/history/collapse.js";
+import type { DrawAttempt, Operation } from "../../bench/history/history.js";
+import { fillHoles, type Hole } from "../../bench/history/holes.js";
+import { judge } from "../../bench/history/judge.js";
+import { isLinearizableByBruteForce } from "./history/brute-force.js";
+import { HISTORY, STEPPED_HISTORY } from "./history/random-history.js";
 
 // `judge` decides whether a history of calls is linearizable, and otherwise names the broken rule. `invoked` and
 // `returned` are the times at which a call started and ended.

@@ -1,9 +1,9 @@
-import { EXCEPTIONS } from "../recovery/operators/blocks.js";
-import { OPERATOR_MUTANTS } from "../recovery/operators/mutants.js";
+import { EXCEPTIONS } from "../server/recovery/operators/blocks.js";
+import { OPERATOR_MUTANTS } from "../server/recovery/operators/mutants.js";
 import { withMutatedModule } from "./mutants/mirror.js";
 import { type Options, seedsOf } from "./options.js";
 
-type OperatorsModule = typeof import("../recovery/operators/run.js");
+type OperatorsModule = typeof import("../server/recovery/operators/run.js");
 type Print = (line: string) => void;
 
 /** `--operators`: plays histories of backups, drills and restores. Returns the exit code. */
@@ -12,10 +12,11 @@ export async function runOperators(options: Options, print: Print): Promise<numb
     print("--operators needs --nodes 1 or 3.");
     return 1;
   }
-  if (options.mutant === undefined) return playSeeds(options, print, await import("../recovery/operators/run.js"));
+  if (options.mutant === undefined)
+    return playSeeds(options, print, await import("../server/recovery/operators/run.js"));
   const mutant = OPERATOR_MUTANTS.find(({ bug }) => bug === options.mutant);
   if (mutant !== undefined) {
-    return withMutatedModule(mutant, "test/recovery/operators/run.js", (subject: OperatorsModule) =>
+    return withMutatedModule(mutant, "test/server/recovery/operators/run.js", (subject: OperatorsModule) =>
       playSeeds(options, print, subject),
     );
   }

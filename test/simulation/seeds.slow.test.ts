@@ -1,19 +1,19 @@
 import t from "tap";
-import { loadConfig } from "../../../src/server/config/config.js";
-import { Divergence } from "../../simulation/checkers/divergence.js";
-import { EventQueue } from "../../simulation/engine/event-queue.js";
-import { type LinkWeather, SimulatedNetwork, steadyWeather } from "../../simulation/engine/network.js";
-import { NodeTime } from "../../simulation/engine/node-time.js";
-import { FAST_ELECTION_MS, type Plan } from "../../simulation/engine/plan/plan.js";
-import { planRun } from "../../simulation/engine/plan/plan-run.js";
-import { Random } from "../../simulation/engine/random.js";
-import { stayWithLeader } from "../../simulation/engine/recovery-phase.js";
-import type { SimulatedNode } from "../../simulation/engine/simulated-node.js";
-import { Simulation } from "../../simulation/engine/simulation.js";
-import type { World, WorldNode } from "../../simulation/engine/world.js";
-import { type RunOutcome, runPlan, runSeed } from "../../simulation/run.js";
-import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "../../simulation/seed-runs.js";
-import { shrink } from "../../simulation/shrink.js";
+import { loadConfig } from "../../src/server/config/config.js";
+import { Divergence } from "./checkers/divergence.js";
+import { EventQueue } from "./engine/event-queue.js";
+import { type LinkWeather, SimulatedNetwork, steadyWeather } from "./engine/network.js";
+import { NodeTime } from "./engine/node-time.js";
+import { FAST_ELECTION_MS, type Plan } from "./engine/plan/plan.js";
+import { planRun } from "./engine/plan/plan-run.js";
+import { Random } from "./engine/random.js";
+import { stayWithLeader } from "./engine/recovery-phase.js";
+import type { SimulatedNode } from "./engine/simulated-node.js";
+import { Simulation } from "./engine/simulation.js";
+import type { World, WorldNode } from "./engine/world.js";
+import { type RunOutcome, runPlan, runSeed } from "./run.js";
+import { asSeedResult, runnerHere, runnerInThread, runSeeds, type SeedResult } from "./seed-runs.js";
+import { shrink } from "./shrink.js";
 
 // Tests the Raft simulator itself. A seed in a title is the run that once exposed that mistake in
 // the simulator. A link's "weather" is its simulated delay, loss and bandwidth.

@@ -1,7 +1,7 @@
 import t from "tap";
 import { runSeed } from "./run.js";
 
-/** How many seeds this file runs. test/long/simulated/simulation.test.ts, .ci/run and `npm run simulate` run more. */
+/** How many seeds this file runs. test/simulation/seeds.slow.test.ts, .ci/run and `npm run simulate` run more. */
 const SEEDS = 2;
 
 t.test("simulated clusters with random faults violate no invariant", async (t) => {

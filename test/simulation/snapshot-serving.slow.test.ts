@@ -1,13 +1,13 @@
 import t from "tap";
-import type { ReplicaOptions } from "../../../src/raft/replica/options.js";
-import type { DiskRow } from "../../../src/raft/storage/disk.js";
+import type { ReplicaOptions } from "../../src/raft/replica/options.js";
+import type { DiskRow } from "../../src/raft/storage/disk.js";
 import {
   type Answer,
   readyCluster,
   type VirtualCluster,
   type VirtualNode,
-} from "../../raft/replica/harness/virtual-cluster.js";
-import { allRows } from "../../simulation/engine/disk-damage.js";
+} from "../raft/replica/harness/virtual-cluster.js";
+import { allRows } from "./engine/disk-damage.js";
 
 /**
  * A cluster with a crashed follower that will need a snapshot, because the leader has compacted the entries it lacks.

@@ -1,6 +1,6 @@
 import pg from "pg";
 import t from "tap";
-import { postgres, withoutPostgres } from "../../support/postgres.js";
+import { postgres, withoutPostgres } from "./postgres.js";
 
 t.test("each test gets its own PostgreSQL instance", { skip: withoutPostgres() }, async (t) => {
   const [one, other] = await Promise.all([postgres(t), postgres(t)]);

@@ -47,7 +47,7 @@ const FIRST_JUMP_REASON =
 /**
  * Completes a period's figures with full numbers, descriptions, and what lies between its numbers. Nothing here is
  * stored or replayed, and `folio verify` recomputes only the figures (figures.ts), so a change needs no level.
- * test/long/simulated/released-reports.test.ts compares the result with the last release's.
+ * test/released/logs/reports.slow.test.ts compares the result with the last release's.
  * @param now ms since the epoch
  */
 export async function writeReport(sources: Sources, now: number) {

@@ -1,7 +1,7 @@
 import { PROGRAM_NAME } from "./base/program-name.js";
 import { exitCodeHelp } from "./exit-codes.js";
 
-/** The text of `folio --help`. It names every command, and fits in 40 lines of 80 columns (test/cli/help.test.ts). */
+/** The text of `folio --help`. It names every command, and fits in 40 lines of 80 columns (test/tools/cli/help.test.ts). */
 export const overview = `Usage: folio COMMAND [options]
 
 Sequential document numbers from a replicated cluster.

@@ -1,8 +1,8 @@
 import t from "tap";
-import { playSeed, startStage } from "../../../client/transactions/seeded.js";
-import { withoutPostgres } from "../../../support/postgres.js";
+import { withoutPostgres } from "../../support/postgres.js";
+import { playSeed, startStage } from "./seeded.js";
 
-// test/long/more-seeds/transactions.test.ts continues with real kills, and test/long/mutants has the planted bugs.
+// test/more-seeds/transactions.slow.test.ts continues with real kills, and test/mutants has the planted bugs.
 
 t.test("two applications share a series on PostgreSQL", { skip: withoutPostgres() }, async (t) => {
   const stage = await startStage(t, false);

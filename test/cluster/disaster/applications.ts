@@ -2,11 +2,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import type { Test } from "tap";
-import type { PostgresqlAddress } from "../../../../bench/systems/postgresql-server.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { until } from "../../../cluster/harness/wait.js";
-import { exampleOf } from "../../../docs/page.js";
-import { environmentOf } from "../../../support/postgres.js";
+import type { PostgresqlAddress } from "../../../bench/systems/postgresql-server.js";
+import { exampleOf } from "../../docs/page.js";
+import { environmentOf } from "../../support/postgres.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { until } from "../harness/wait.js";
 import { type Caller, type Endpoints, startCallers } from "./callers.js";
 
 // The applications that keep running through a restore, whether the nodes are processes, containers or pods.

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
-import { FolioClient, FolioError } from "../../../../src/client/index.js";
-import { FolioRestClient } from "../../../../src/client/rest/client.js";
-import { until } from "../../../cluster/harness/wait.js";
+import { FolioClient, FolioError } from "../../../src/client/index.js";
+import { FolioRestClient } from "../../../src/client/rest/client.js";
+import { until } from "../harness/wait.js";
 
 const THINK_MS = 400;
 

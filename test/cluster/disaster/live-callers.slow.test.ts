@@ -2,12 +2,12 @@ import { spawn } from "node:child_process";
 import { mkdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
-import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
-import { ADMIN_KEY, HOST, realClusterIn } from "../../../cluster/harness/real-cluster.js";
-import { fetch, once, until } from "../../../cluster/harness/wait.js";
-import { environmentOf, postgres, withoutPostgres } from "../../../support/postgres.js";
-import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { environmentOf, postgres, withoutPostgres } from "../../support/postgres.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { cliEntry } from "../harness/folio-cluster.js";
+import { ADMIN_KEY, HOST, realClusterIn } from "../harness/real-cluster.js";
+import { fetch, once, until } from "../harness/wait.js";
 import { Applications } from "./applications.js";
 
 // Nobody stops a client here, or takes its key away: only the pause keeps numbers from being drawn.

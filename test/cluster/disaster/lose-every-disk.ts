@@ -2,22 +2,15 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Test } from "tap";
-import { FolioClient } from "../../../../src/client/folio-client.js";
-import type { Cluster } from "../../../../src/tools/api-calls/responses.js";
-import type { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { THINK_MS } from "../../../cluster/harness/load.js";
-import { endPause } from "../../../cluster/harness/pause.js";
-import {
-  ADMIN_KEY,
-  agreedLeader,
-  getJson,
-  HOST,
-  realClusterIn,
-  TestCluster,
-} from "../../../cluster/harness/real-cluster.js";
-import { until } from "../../../cluster/harness/wait.js";
-import { openClient } from "../../../support/client.js";
+import { FolioClient } from "../../../src/client/folio-client.js";
+import type { Cluster } from "../../../src/tools/api-calls/responses.js";
+import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
+import { openClient } from "../../support/client.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { THINK_MS } from "../harness/load.js";
+import { endPause } from "../harness/pause.js";
+import { ADMIN_KEY, agreedLeader, getJson, HOST, realClusterIn, TestCluster } from "../harness/real-cluster.js";
+import { until } from "../harness/wait.js";
 
 const LOST_MS_MAX = 2000;
 const CALLERS = 8;

@@ -1,9 +1,9 @@
 import t from "tap";
-import { parseArchive } from "../../../../src/server/config/parsers.js";
-import { openTarget } from "../../../../src/server/recovery/archive/target.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { checkTarget } from "../../../recovery/archive/target-contract.js";
-import { BUCKET, seaweed, withoutSeaweed } from "../../../support/seaweedfs.js";
+import { parseArchive } from "../../../src/server/config/parsers.js";
+import { openTarget } from "../../../src/server/recovery/archive/target.js";
+import { checkTarget } from "../../server/recovery/archive/target-contract.js";
+import { BUCKET, seaweed, withoutSeaweed } from "../../support/seaweedfs.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 import { loseEveryDisk } from "./lose-every-disk.js";
 
 t.test(

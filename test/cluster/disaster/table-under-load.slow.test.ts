@@ -2,13 +2,13 @@ import { writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
-import { commitMany, startCopy, waitingIds } from "../../../cli/number-rows/harness.js";
-import { realClusterIn } from "../../../cluster/harness/real-cluster.js";
-import { until } from "../../../cluster/harness/wait.js";
-import { Books } from "../../../docs/afterwards/books.js";
-import { withFurtherCases } from "../../../support/further-cases.js";
-import { withoutPostgres } from "../../../support/postgres.js";
+import { Books } from "../../docs/afterwards/books.js";
+import { withFurtherCases } from "../../support/further-cases.js";
+import { withoutPostgres } from "../../support/postgres.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { commitMany, startCopy, waitingIds } from "../../tools/cli/number-rows/harness.js";
+import { realClusterIn } from "../harness/real-cluster.js";
+import { until } from "../harness/wait.js";
 
 // The majority is lost while number-rows works, so the survivor has draws that were never saved.
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stands in for docker in test/long/deploy/survey.test.ts. It runs surveys and previews on this machine, with the
+# Stands in for docker in test/deploy/survey.slow.test.ts. It runs surveys and previews on this machine, with the
 # volumes below the current folder, and does nothing else.
 case $* in
   *' --entrypoint sh restore -ec '*'folio recover '*)

@@ -8,7 +8,7 @@ import t, { type Test } from "tap";
 import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
 import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
-import { makesPrintedCalls } from "../../legacy/printed-calls.js";
+import { makesPrintedCalls } from "../../server/legacy/printed-calls.js";
 import { withoutPostgres } from "../../support/postgres.js";
 import { read, storesCommand } from "../container-files.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stands in for kubectl in test/long/deploy/recover.test.ts.
+# Stands in for kubectl in test/deploy/recover.slow.test.ts.
 # It answers from the files in the current folder, and appends each change to `changes`.
 id=$(echo "$*" | sed -n 's/.*folio-recovery-\([0-9]\).*/\1/p')
 case $* in

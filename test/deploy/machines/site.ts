@@ -12,7 +12,7 @@ export const IDS = [1, 2, 3];
 export const SLOWLY = { pollMs: 1000 };
 const scriptsOf = (page: string) => commandBlocksOf(page).map((block) => block.map(({ line }) => line).join("\n"));
 const blocks = scriptsOf(PAGE);
-/** Without the example for a clone, which test/long/docs/commands.test.ts runs. */
+/** Without the example for a clone, which test/docs/commands.slow.test.ts runs. */
 const steps = scriptsOf(RUNBOOK).filter((script) => !script.startsWith("npx "));
 export const unused = new Set([...blocks, ...steps]);
 

@@ -6,7 +6,6 @@ import type { Test } from "tap";
 import type { PostgresqlAddress } from "../../../bench/systems/postgresql-server.js";
 import type { FolioClient } from "../../../src/client/folio-client.js";
 import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { folio as commandLine } from "../../cli/harness/command-line.js";
 import type { Command } from "../../clients/language.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
@@ -14,6 +13,7 @@ import { until } from "../../cluster/harness/wait.js";
 import { openClient } from "../../support/client.js";
 import { environmentOf, postgres } from "../../support/postgres.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio as commandLine } from "../../tools/cli/harness/command-line.js";
 import { compiledProgram, exampleOf } from "../page.js";
 
 export const RECIPE = exampleOf("number-afterwards.mts");

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { text } from "node:stream/consumers";
 import type { Test } from "tap";
-import { gateway } from "../../cli/harness/gateway.js";
 import type { Command } from "../../clients/language.js";
 import { until } from "../../cluster/harness/wait.js";
 import type { Random } from "../../simulation/engine/random.js";
+import { gateway } from "../../tools/cli/harness/gateway.js";
 import type { Books } from "./books.js";
 
 const STEPS = ["before the draw", "during the draw", "after the draw", "during the save"] as const;

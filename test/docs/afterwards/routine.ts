@@ -2,12 +2,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
 import type { PostgresqlAddress } from "../../../bench/systems/postgresql-server.js";
-import { folio as commandLine } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, DEFAULT_CREATION, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { instantBetween } from "../../recovery/archive/archived-node.js";
+import { instantBetween } from "../../server/recovery/archive/archived-node.js";
 import { openClient } from "../../support/client.js";
 import { yearsAgo } from "../../support/clock.js";
 import { environmentOf, postgresWithStandby } from "../../support/postgres.js";
+import { folio as commandLine } from "../../tools/cli/harness/command-line.js";
 import { blocksOf, exampleOf } from "../page.js";
 import { type Books, FORMAT, type Recipe } from "./books.js";
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { runSeeds } from "../../../raft/core/harness/random-runs.js";
+import { runSeeds } from "./harness/random-runs.js";
 
 t.test("random clusters keep every invariant under random faults, and make progress once healed", (t) => {
   // Runs one random history of faults per seed, without compaction, snapshots or membership changes ("upheaval").

@@ -1,6 +1,6 @@
 import t from "tap";
-import { LIMITS } from "../../../../src/raft/replica/options.js";
-import { readyCluster } from "../../../raft/replica/harness/virtual-cluster.js";
+import { LIMITS } from "../../../src/raft/replica/options.js";
+import { readyCluster } from "./harness/virtual-cluster.js";
 
 t.test("a follower that is far behind receives the log in bounded batches, and catches up", async (t) => {
   const cluster = await readyCluster(3);

@@ -1,6 +1,6 @@
 import t from "tap";
-import type { DroppedEnd } from "../../../../src/raft/storage/log-store.js";
-import type { PeerMessage } from "../../../../src/raft/transport/transport.js";
+import type { DroppedEnd } from "../../../src/raft/storage/log-store.js";
+import type { PeerMessage } from "../../../src/raft/transport/transport.js";
 import {
   crash,
   draw,
@@ -13,8 +13,8 @@ import {
   start,
   untilUnflagged,
   warningOf,
-} from "../../../raft/replica/harness/dropped-end.js";
-import { readyCluster, type VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
+} from "./harness/dropped-end.js";
+import { readyCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
 for (const end of ENDS) {
   for (const size of [3, 5]) {

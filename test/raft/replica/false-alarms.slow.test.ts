@@ -1,13 +1,13 @@
 /**
  * A node that finds entries in its archive that the cluster lacks raises an alarm and stops serving, because the
- * cluster may have been rolled back (overtaken.test.ts). These tests check that harmless causes don't stop the cluster:
+ * cluster may have been rolled back (overtaken.slow.test.ts). These tests check that harmless causes don't stop the cluster:
  * a restore drill that writes to the archive, a deposed leader, or a BACKUP_TO that points to the wrong place. "A
  * copy's archive" has the same cluster id, but a different and longer history.
  */
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
-import { ArchivedCluster, mount, UPKEEP_MS } from "../../recovery/archive/archived-cluster.js";
+import { ArchivedCluster, mount, UPKEEP_MS } from "../../server/recovery/archive/archived-cluster.js";
 import {
   alarmed,
   archiveOf,
@@ -16,7 +16,7 @@ import {
   healthy,
   LOST,
   servesEverything,
-} from "../../recovery/archive/rolled-back.js";
+} from "../../server/recovery/archive/rolled-back.js";
 import type { Objects } from "../../simulation/engine/memory-target.js";
 
 // `archiveOf(ms)` returns the archive of a cluster that ran for that long. With `seed: 2`, that cluster has another id.

@@ -1,6 +1,6 @@
 import t from "tap";
-import { reasonWith } from "../../../../src/raft/causes.js";
-import { readyCluster, type VirtualCluster } from "../../../raft/replica/harness/virtual-cluster.js";
+import { reasonWith } from "../../../src/raft/causes.js";
+import { readyCluster, type VirtualCluster } from "./harness/virtual-cluster.js";
 
 // A node's `bridgedPairs` are the pairs of running voters that can't reach each other, if the cluster would therefore
 // lose its majority once this node stops. `syncMs` is how long a node's disk takes per write.

@@ -1,5 +1,5 @@
 import t from "tap";
-import { type Answer, readyCluster } from "../../../raft/replica/harness/virtual-cluster.js";
+import { type Answer, readyCluster } from "./harness/virtual-cluster.js";
 
 // These tests run real replicas in simulated time. Their state machine is a list of text lines: `propose` appends one
 // and its result is the line's number, and `settledLines` waits until all nodes have caught up and returns the list. A

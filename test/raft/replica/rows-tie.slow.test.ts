@@ -1,10 +1,10 @@
 import t from "tap";
-import { DAY_MS } from "../../../../src/lib/time.js";
-import { RowsDigest } from "../../../../src/raft/replica/health/rows-digest.js";
-import type { StateStore } from "../../../../src/raft/storage/state-store.js";
-import { draw, reasonOf } from "../../../raft/replica/harness/dropped-end.js";
-import { Load } from "../../../raft/replica/harness/load.js";
-import { readyCluster, type VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
+import { DAY_MS } from "../../../src/lib/time.js";
+import { RowsDigest } from "../../../src/raft/replica/health/rows-digest.js";
+import type { StateStore } from "../../../src/raft/storage/state-store.js";
+import { draw, reasonOf } from "./harness/dropped-end.js";
+import { Load } from "./harness/load.js";
+import { readyCluster, type VirtualNode } from "./harness/virtual-cluster.js";
 
 // Once a day, all nodes hash their rows and compare the digests. Here one node ("wrong") has a corrupt row, and the
 // third crashes before it has a digest. That leaves a tie of one against one, which only the third node can break.

@@ -1,5 +1,5 @@
 import t from "tap";
-import { readyCluster, type VirtualCluster, type VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../replica/harness/virtual-cluster.js";
 
 /** The virtual cluster's shortest election timeout. */
 const ELECTION_TIMEOUT_MS = 300;

@@ -1,10 +1,10 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { Entry } from "../../../../src/raft/core/types.js";
-import { FOUNDERS, LogWriter, nodeFromSnapshot, SequenceNode } from "../../../raft/state-machine/sequence-node.js";
-import { arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
-import { batch, configure, draw, fullNumbers, reset, seed } from "../../../sequence/world.js";
+import type { Entry } from "../../../src/raft/core/types.js";
+import { arbitraryEntry } from "../../sequence/arbitrary-entries.js";
+import { batch, configure, draw, fullNumbers, reset, seed } from "../../sequence/world.js";
+import { FOUNDERS, LogWriter, nodeFromSnapshot, SequenceNode } from "./sequence-node.js";
 
 // `log.one(session, request, command)` appends an entry with one command. Applying an entry returns one session's
 // results, by request number.

@@ -5,13 +5,13 @@ import { Readable } from "node:stream";
 import { crc32 } from "node:zlib";
 import fc from "fast-check";
 import t from "tap";
-import { InvariantViolation } from "../../../../src/lib/assert.js";
-import { readSnapshotFile, snapshotFile } from "../../../../src/raft/storage/snapshot/file.js";
-import { SnapshotDamaged, type SnapshotHeader } from "../../../../src/raft/storage/snapshot/header.js";
-import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../../src/raft/storage/snapshot/stream.js";
-import type { StateRow } from "../../../../src/raft/storage/state-store.js";
-import { FOUNDING } from "../../../raft/storage/fixtures.js";
-import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { InvariantViolation } from "../../../src/lib/assert.js";
+import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
+import { SnapshotDamaged, type SnapshotHeader } from "../../../src/raft/storage/snapshot/header.js";
+import { SnapshotDecoder, SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
+import type { StateRow } from "../../../src/raft/storage/state-store.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { FOUNDING } from "./fixtures.js";
 
 const HEADER: SnapshotHeader = {
   clusterId: "c1",

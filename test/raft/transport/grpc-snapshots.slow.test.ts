@@ -1,12 +1,12 @@
 import { Client, credentials, Metadata, Server, type ServerWritableStream, status } from "@grpc/grpc-js";
 import t from "tap";
-import { encodeChunk, encodeFetch } from "../../../../src/raft/transport/codec/frames.js";
-import { FETCH_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../../src/raft/transport/protocol.js";
-import { GrpcWorld, worldOf } from "../../../raft/transport/grpc-world.js";
-import { snapshotContract } from "../../../raft/transport/snapshot-contract.js";
-import { CheckingSink, CountingSource, chunkOf, gate, offers } from "../../../raft/transport/snapshot-ends.js";
-import { connect, Witness } from "../../../raft/transport/witness.js";
-import { listenOnLoopback } from "../../../support/grpc-port.js";
+import { encodeChunk, encodeFetch } from "../../../src/raft/transport/codec/frames.js";
+import { FETCH_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
+import { listenOnLoopback } from "../../support/grpc-port.js";
+import { GrpcWorld, worldOf } from "./grpc-world.js";
+import { snapshotContract } from "./snapshot-contract.js";
+import { CheckingSink, CountingSource, chunkOf, gate, offers } from "./snapshot-ends.js";
+import { connect, Witness } from "./witness.js";
 
 // `fetchSnapshot(1, 5, sink)` asks node 1 for a snapshot that reaches at least entry 5. `offers` gives a node the
 // sources to answer with. A sink ends with "whole" or an error message, and its `hold` delays it at a chunk. A Witness

@@ -2,12 +2,12 @@ import { connect as connectHttp2 } from "node:http2";
 import net from "node:net";
 import { Client, credentials, Metadata, Server, type ServerDuplexStream, status } from "@grpc/grpc-js";
 import t from "tap";
-import { DIALLER_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../../src/raft/transport/protocol.js";
-import { GrpcWorld, worldOf } from "../../../raft/transport/grpc-world.js";
-import { transportContract } from "../../../raft/transport/transport-contract.js";
-import { connect, forward, meet, Witness } from "../../../raft/transport/witness.js";
-import { listenOnLoopback } from "../../../support/grpc-port.js";
-import { withoutIpv6 } from "../../../support/probes.js";
+import { DIALLER_OPTIONS, identify, LISTENER_OPTIONS, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
+import { listenOnLoopback } from "../../support/grpc-port.js";
+import { withoutIpv6 } from "../../support/probes.js";
+import { GrpcWorld, worldOf } from "./grpc-world.js";
+import { transportContract } from "./transport-contract.js";
+import { connect, forward, meet, Witness } from "./witness.js";
 
 // Nothing listens at 127.0.0.1:1, which stands for a wrong address.
 

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { JOINER_NAME } from "../../../../src/lib/tls/node-names.js";
-import { type PeerSecurity, PLAIN_PEERS, SecurePeers } from "../../../../src/raft/transport/grpc/tls.js";
-import { DIALLER_OPTIONS, identify, PEER_SERVICE } from "../../../../src/raft/transport/protocol.js";
-import { certify, certifyNode, putFiles, testAuthority, type Watched, watched } from "../../../lib/certificates.js";
-import { GrpcWorld } from "../../../raft/transport/grpc-world.js";
-import { connect, forward, meet, type Site, Witness } from "../../../raft/transport/witness.js";
+import { JOINER_NAME } from "../../../src/lib/tls/node-names.js";
+import { type PeerSecurity, PLAIN_PEERS, SecurePeers } from "../../../src/raft/transport/grpc/tls.js";
+import { DIALLER_OPTIONS, identify, PEER_SERVICE } from "../../../src/raft/transport/protocol.js";
+import { certify, certifyNode, putFiles, testAuthority, type Watched, watched } from "../../lib/certificates.js";
+import { GrpcWorld } from "./grpc-world.js";
+import { connect, forward, meet, type Site, Witness } from "./witness.js";
 
 const { authority, cert: ca } = await testAuthority();
 

@@ -1,6 +1,6 @@
 // Runs a build's `folio` once for each message. Starting a process for each command would take ten times as long.
 import { pathToFileURL } from "node:url";
-import type { Outcome } from "../../cli/harness/in-process.js";
+import type { Outcome } from "../../tools/cli/harness/in-process.js";
 
 const [, , program = ""] = process.argv;
 const written = { stdout: "", stderr: "" };

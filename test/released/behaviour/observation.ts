@@ -1,5 +1,5 @@
 import { parse } from "csv-parse/sync";
-import type { Outcome } from "../../cli/harness/in-process.js";
+import type { Outcome } from "../../tools/cli/harness/in-process.js";
 
 /** What a program can read from the answer to a call. */
 export interface Observation {

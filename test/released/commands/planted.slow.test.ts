@@ -8,12 +8,12 @@ import {
   FieldDescriptorProto_Type as Type,
 } from "@bufbuild/protobuf/wkt";
 import t from "tap";
-import { RELEASED_LEVELS } from "../../../cluster/harness/earlier-version.js";
-import { type Content, logContents } from "../../../released/commands/contents.js";
-import { objections } from "../../../released/commands/objections.js";
-import { compileProtocols } from "../../../released/protocols.js";
-import { withMutatedModule } from "../../../simulation/mutants/mirror.js";
-import type { Patch } from "../../../simulation/mutants/mutant.js";
+import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { withMutatedModule } from "../../simulation/mutants/mirror.js";
+import type { Patch } from "../../simulation/mutants/mutant.js";
+import { compileProtocols } from "../protocols.js";
+import { type Content, logContents } from "./contents.js";
+import { objections } from "./objections.js";
 
 // Everything new in the log must wait for a new level, because older nodes would apply it differently. These tests
 // plant additions that don't wait, to prove that the check (`objections`) reports them.
@@ -76,10 +76,8 @@ t.test("a new field or command is reported if it needs no new level", async (t) 
 /** Everything that a patched copy of Folio can write into the log. */
 function contentsWith(patches: readonly Patch[]): Promise<Content[]> {
   const mutant = { name: "planted additions", bug: "planted", patches };
-  return withMutatedModule(
-    mutant,
-    "test/released/commands/contents.js",
-    async (copy: typeof import("../../../released/commands/contents.js")) => copy.logContents(protocols),
+  return withMutatedModule(mutant, "test/released/commands/contents.js", async (copy: typeof import("./contents.js")) =>
+    copy.logContents(protocols),
   );
 }
 

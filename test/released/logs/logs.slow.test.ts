@@ -1,5 +1,5 @@
-import { RELEASED_LEVELS } from "../../../cluster/harness/earlier-version.js";
-import { testRecordedLogs } from "../../../released/logs/replay-test.js";
+import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
+import { testRecordedLogs } from "./replay-test.js";
 
 // `npm test` replays the newest level.
 RELEASED_LEVELS.slice(0, -1).forEach(testRecordedLogs);

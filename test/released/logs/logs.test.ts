@@ -3,7 +3,7 @@ import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { findDifference, readRecording } from "./replay.js";
 import { testRecordedLogs } from "./replay-test.js";
 
-// test/long/released/logs replays the older levels.
+// logs.slow.test.ts replays the older levels.
 RELEASED_LEVELS.slice(-1).forEach(testRecordedLogs);
 
 t.test("comparing a replay with its recorded log detects a changed result or row", async (t) => {

@@ -1,10 +1,10 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { commandOfVersion } from "../../cluster/harness/earlier-version.js";
 import { realClusterIn } from "../../cluster/harness/real-cluster.js";
 import { until } from "../../cluster/harness/wait.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 import { run, skipWithout } from "./release-cluster.js";
 import { asAdministrator, levelAt, post } from "./requests.js";
 

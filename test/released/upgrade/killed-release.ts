@@ -3,9 +3,9 @@ import type { Test } from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
-import { folio } from "../../cli/harness/command-line.js";
 import type { RELEASES } from "../../cluster/harness/earlier-version.js";
 import { until, within } from "../../cluster/harness/wait.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 import { clusterOfRelease, skipWithout } from "./release-cluster.js";
 import { asAdministrator, getAsAdministrator, LOAD_PREFIX, levelAt, send } from "./requests.js";
 

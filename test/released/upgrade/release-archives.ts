@@ -9,8 +9,8 @@ import { endPause } from "../../cluster/harness/pause.js";
 import { ADMIN_KEY, getJson, HOST, statusOf, TestCluster } from "../../cluster/harness/real-cluster.js";
 import { restoreFirstNode } from "../../cluster/harness/restore.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
 import type { Choice } from "../../released/choice.js";
+import { archiveWorld, drawAndStop } from "../../server/recovery/archive/archived-node.js";
 import { openClient } from "../../support/client.js";
 import { skipWithout } from "./release-cluster.js";
 

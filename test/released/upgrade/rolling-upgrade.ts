@@ -5,13 +5,13 @@ import { isLiveLevel, NEWEST_LEVEL } from "../../../src/raft/state-machine/featu
 import { publicSettingName, SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
 import type { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
 import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { startClientLoad } from "../../cluster/harness/client-load.js";
 import { commandOfVersion, RELEASES } from "../../cluster/harness/earlier-version.js";
 import { faultsOf } from "../../cluster/harness/load.js";
 import { getJson } from "../../cluster/harness/real-cluster.js";
 import { errorsOf, until } from "../../cluster/harness/wait.js";
 import type { Choice } from "../../released/choice.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 import { clusterOfRelease, type ReleaseCluster, skipWithout } from "./release-cluster.js";
 import { asAdministrator, LOAD_PREFIX, levelAt, post } from "./requests.js";
 import { createBills, readBills } from "./stored/bills.js";

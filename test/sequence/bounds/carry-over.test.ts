@@ -3,7 +3,7 @@ import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js"
 import { ChangingSequence, PREFIX } from "../draws/changing-sequence.js";
 import { batch, configure, DAY_MS, importing } from "../world.js";
 
-// Worked examples of src/sequence/bounds/carry-over.ts. change-properties.test.ts has its general properties.
+// Worked examples of src/sequence/bounds/carry-over.ts. change-properties.slow.test.ts has its general properties.
 
 type Action = (sequence: ChangingSequence) => unknown;
 

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import t from "tap";
-import type { Command, ScopeValues } from "../../../../src/sequence/command.js";
-import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
-import { changeDefinition } from "../../../../src/sequence/definition-checks/validate.js";
-import { isRefused } from "../../../../src/sequence/refusal.js";
-import { holds } from "../../../sequence/holds.js";
-import { batch, configure, DAY_MS, draw, fullNumbers, NumberingWorld, reset } from "../../../sequence/world.js";
+import type { Command, ScopeValues } from "../../../src/sequence/command.js";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { changeDefinition } from "../../../src/sequence/definition-checks/validate.js";
+import { isRefused } from "../../../src/sequence/refusal.js";
+import { holds } from "../holds.js";
+import { batch, configure, DAY_MS, draw, fullNumbers, NumberingWorld, reset } from "../world.js";
 
 t.test("a default sequence can switch to a yearly template whose numbers can't collide with the old ones", (t) => {
   const world = new NumberingWorld();

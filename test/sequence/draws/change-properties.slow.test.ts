@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import t from "tap";
-import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
-import { ChangingSequence, PREFIX, scopeOf } from "../../../sequence/draws/changing-sequence.js";
-import { counters, DAY_MS, importing } from "../../../sequence/world.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import { counters, DAY_MS, importing } from "../world.js";
+import { ChangingSequence, PREFIX, scopeOf } from "./changing-sequence.js";
 
 // Properties of changes of a definition. Each plays a random life, and then compares two runs of the real code from
 // there, so it needs no reference model. Each must also find a counterexample at level 15, whose rules break it.

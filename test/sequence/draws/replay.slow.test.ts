@@ -1,19 +1,8 @@
 import fc from "fast-check";
 import t from "tap";
-import type { Draw } from "../../../../src/sequence/command.js";
-import { holds } from "../../../sequence/holds.js";
-import {
-  batch,
-  DAY_MS,
-  draw,
-  fullNumbers,
-  NOBODY,
-  NOWHERE,
-  NumberingWorld,
-  release,
-  reserve,
-  seed,
-} from "../../../sequence/world.js";
+import type { Draw } from "../../../src/sequence/command.js";
+import { holds } from "../holds.js";
+import { batch, DAY_MS, draw, fullNumbers, NOBODY, NOWHERE, NumberingWorld, release, reserve, seed } from "../world.js";
 
 // A replay returns an earlier draw's response instead of drawing again. A message id such as "1-0" names the original
 // command: log entry 1, position 0.

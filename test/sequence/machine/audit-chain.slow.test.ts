@@ -2,16 +2,16 @@ import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import t from "tap";
-import { instantText } from "../../../../src/lib/time.js";
-import { readJournal } from "../../../../src/raft/state-machine/journal.js";
-import { canonicalAuditLine } from "../../../../src/sequence/audit-line.js";
-import { SETTING_NAMES } from "../../../../src/sequence/definition/definition.js";
-import { auditEntryOf } from "../../../../src/sequence/machine/audit/record.js";
-import { decodeCommand } from "../../../../src/sequence/machine/codec/commands.js";
-import { decodeResult } from "../../../../src/sequence/machine/codec/results.js";
-import { PUBLIC_NAMES } from "../../../../src/server/api/schema/setting-names.js";
-import { arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
-import { batch, configure, draw, NOBODY, NumberingWorld, reset } from "../../../sequence/world.js";
+import { instantText } from "../../../src/lib/time.js";
+import { readJournal } from "../../../src/raft/state-machine/journal.js";
+import { canonicalAuditLine } from "../../../src/sequence/audit-line.js";
+import { SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
+import { auditEntryOf } from "../../../src/sequence/machine/audit/record.js";
+import { decodeCommand } from "../../../src/sequence/machine/codec/commands.js";
+import { decodeResult } from "../../../src/sequence/machine/codec/results.js";
+import { PUBLIC_NAMES } from "../../../src/server/api/schema/setting-names.js";
+import { arbitraryEntry } from "../arbitrary-entries.js";
+import { batch, configure, draw, NOBODY, NumberingWorld, reset } from "../world.js";
 
 // Each sequence's audit records form a hash chain, with one link per log entry: the SHA-256 of the previous link and
 // the entry's lines. The row m1/a/<prefix>/<entry index> stores that link, and m1/h/<prefix> stores the chain's head.

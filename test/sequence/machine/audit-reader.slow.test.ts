@@ -1,7 +1,7 @@
 import t from "tap";
-import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
-import type { Found, Query } from "../../../../src/sequence/query.js";
-import type { Draw } from "../../../../src/sequence/state/draw-request.js";
+import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
+import type { Found, Query } from "../../../src/sequence/query.js";
+import type { Draw } from "../../../src/sequence/state/draw-request.js";
 import {
   batch,
   configure,
@@ -16,7 +16,7 @@ import {
   reserve,
   reset,
   voided,
-} from "../../../sequence/world.js";
+} from "../world.js";
 
 // A message id such as "3-1" names a command: log entry 3, position 1. It also serves as a cursor. When the event feed
 // splits a large batch, it adds a third part: "3-0-300" ends after the batch's first 300 numbers.

@@ -1,12 +1,12 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { Table } from "../../../../src/raft/state-machine/table.js";
-import { slotKey } from "../../../../src/sequence/machine/codec/row-keys.js";
-import { newSeries } from "../../../../src/sequence/state/series.js";
-import { arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
-import { holds } from "../../../sequence/holds.js";
-import { batch, DAY_MS, draw, NOWHERE, NumberingWorld, seed } from "../../../sequence/world.js";
+import { Table } from "../../../src/raft/state-machine/table.js";
+import { slotKey } from "../../../src/sequence/machine/codec/row-keys.js";
+import { newSeries } from "../../../src/sequence/state/series.js";
+import { arbitraryEntry } from "../arbitrary-entries.js";
+import { holds } from "../holds.js";
+import { batch, DAY_MS, draw, NOWHERE, NumberingWorld, seed } from "../world.js";
 
 // Rows are keyed m1/<table>/...: a is the audit index, c the lower-case prefixes, d definitions, g completed runs, h
 // audit chain heads, k idempotency keys, s series, t ledgers and w an index by month. A write-back stores the cached

@@ -1,20 +1,10 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { readJournal } from "../../../../src/raft/state-machine/journal.js";
-import type { CommandResult, Drawn } from "../../../../src/sequence/result.js";
-import { arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
-import {
-  batch,
-  configure,
-  DAY_MS,
-  draw,
-  fullNumbers,
-  NOWHERE,
-  NumberingWorld,
-  reset,
-  seed,
-} from "../../../sequence/world.js";
+import { readJournal } from "../../../src/raft/state-machine/journal.js";
+import type { CommandResult, Drawn } from "../../../src/sequence/result.js";
+import { arbitraryEntry } from "../arbitrary-entries.js";
+import { batch, configure, DAY_MS, draw, fullNumbers, NOWHERE, NumberingWorld, reset, seed } from "../world.js";
 
 /** The results of an entry's commands, rebuilt from the journal using the current state. */
 function outcomesOf(world: NumberingWorld, index: number): unknown[] {

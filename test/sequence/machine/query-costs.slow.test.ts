@@ -1,16 +1,7 @@
 import t from "tap";
-import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
-import type { Query, QueryKind } from "../../../../src/sequence/query.js";
-import {
-  configure,
-  DAY_MS,
-  draw,
-  importing,
-  NumberingWorld,
-  release,
-  reserve,
-  voided,
-} from "../../../sequence/world.js";
+import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import type { Query, QueryKind } from "../../../src/sequence/query.js";
+import { configure, DAY_MS, draw, importing, NumberingWorld, release, reserve, voided } from "../world.js";
 
 // Checks how much work queries do, by counting the rows that they read. Keys that start with "j/" are the journal's
 // entries.

@@ -1,9 +1,9 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
-import { arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
-import { batch, DAY_MS, draw, NOWHERE, NumberingWorld, seed } from "../../../sequence/world.js";
+import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
+import { arbitraryEntry } from "../arbitrary-entries.js";
+import { batch, DAY_MS, draw, NOWHERE, NumberingWorld, seed } from "../world.js";
 
 t.test("installing a snapshot discards all in-memory state", async (t) => {
   const world = new NumberingWorld();

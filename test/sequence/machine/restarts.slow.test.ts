@@ -1,9 +1,9 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { Command } from "../../../../src/sequence/command.js";
-import { arbitraryEntry } from "../../../sequence/arbitrary-entries.js";
-import { draw, NOBODY, NumberingWorld } from "../../../sequence/world.js";
+import type { Command } from "../../../src/sequence/command.js";
+import { arbitraryEntry } from "../arbitrary-entries.js";
+import { draw, NOBODY, NumberingWorld } from "../world.js";
 
 const prefix = fc.constantFrom("A", "B", "C");
 /** Commands that could leave stale cache entries: draws for other periods, and forced deletions. */

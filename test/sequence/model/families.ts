@@ -3,7 +3,7 @@ import type { Family } from "./run.js";
 interface TestedFamily {
   readonly family: Family;
   readonly title: string;
-  /** `npm test` plays the first quarter of these, and test/long the rest. */
+  /** `npm test` plays the first quarter of these, and `npm run test:slow` the rest. */
   readonly lives: number;
 }
 

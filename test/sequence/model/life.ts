@@ -46,7 +46,7 @@ export class LifeRun {
    * The life hit a bug below MANUAL_LEVEL and was dropped. Those levels can't be fixed: old logs must replay unchanged.
    */
   isAbandoned = false;
-  /** The kinds of queries whose checks really sent that query. test/long/sequence/model uses this to measure coverage. */
+  /** The kinds of queries whose checks really sent that query. model.slow.test.ts uses this to measure coverage. */
   readonly judgedQueries = new Set<QueryKind>();
   readonly #rest: RestDriver;
   readonly #sent: Command[] = [];

@@ -1,9 +1,9 @@
 import t from "tap";
-import { COMMANDS } from "../../../../src/sequence/command.js";
-import { TESTED_FAMILIES } from "../../../sequence/model/families.js";
-import type { LifeRun } from "../../../sequence/model/life.js";
-import { QUERY_JUDGES } from "../../../sequence/model/reference/queries.js";
-import { playLives } from "../../../sequence/model/run.js";
+import { COMMANDS } from "../../../src/sequence/command.js";
+import { TESTED_FAMILIES } from "./families.js";
+import type { LifeRun } from "./life.js";
+import { QUERY_JUDGES } from "./reference/queries.js";
+import { playLives } from "./run.js";
 
 const FIRST_UNPLAYED = Math.max(...TESTED_FAMILIES.map(({ lives }) => lives));
 const LIVES_MAX = 500;

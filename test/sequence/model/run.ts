@@ -21,7 +21,7 @@ const REST = new RestDriver();
 
 /**
  * The generators of lives (random histories). Adding a step to one changes all the lives it generates for a seed, so
- * the seeds in test/long/mutants/rules.test.ts that expose each mutant must then be searched for again.
+ * the seeds in test/mutants/rules.slow.test.ts that expose each mutant must then be searched for again.
  */
 const FAMILIES = {
   general: lives,

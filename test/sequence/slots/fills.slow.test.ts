@@ -1,16 +1,6 @@
 import t from "tap";
-import { FILLS_MAX } from "../../../../src/sequence/slots/fills.js";
-import {
-  batch,
-  configure,
-  importing,
-  NOBODY,
-  NOWHERE,
-  NumberingWorld,
-  release,
-  reset,
-  voided,
-} from "../../../sequence/world.js";
+import { FILLS_MAX } from "../../../src/sequence/slots/fills.js";
+import { batch, configure, importing, NOBODY, NOWHERE, NumberingWorld, release, reset, voided } from "../world.js";
 
 // An import's result has the kind "takenOver". Its `count` is how many numbers were new, and `repeated` means that none
 // were. Tests that set `world.level` check that older levels keep their behaviour, bugs included, because old log

@@ -2,18 +2,18 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fastify } from "fastify";
 import t, { type Test } from "tap";
-import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
-import { ApiKeys } from "../../src/server/api/auth/api-keys.js";
-import { ROLES } from "../../src/server/api/auth/roles.js";
-import { EventFeed } from "../../src/server/api/events/feed.js";
-import { controlAccess } from "../../src/server/api/rest/hooks/auth.js";
-import type { RestOptions } from "../../src/server/api/rest/types.js";
-import { services, toHandlers } from "../../src/server/node/grpc-server.js";
-import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
-import { shopRoutes } from "../../src/shop/api/rest-scope.js";
-import { root } from "../docs/page.js";
-import { LoneReplica, stockOf } from "../shop/api/inventory/stock-edge.js";
-import { startServices } from "../shop/api/orders/services.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { ROLES } from "../../../src/server/api/auth/roles.js";
+import { EventFeed } from "../../../src/server/api/events/feed.js";
+import { controlAccess } from "../../../src/server/api/rest/hooks/auth.js";
+import type { RestOptions } from "../../../src/server/api/rest/types.js";
+import { services, toHandlers } from "../../../src/server/node/grpc-server.js";
+import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
+import { shopRoutes } from "../../../src/shop/api/rest-scope.js";
+import { root } from "../../docs/page.js";
+import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
+import { startServices } from "../../shop/api/orders/services.js";
 import { call, startTestServer } from "./harness/rest.js";
 import { ScriptedBackend } from "./harness/scripted-backend.js";
 import { ownSigner } from "./harness/signer.js";
@@ -90,7 +90,7 @@ t.test("docs/reference/access.md lists who may call each route and RPC", async (
     t.equal(
       table.exec(page)?.[0],
       rows.join(""),
-      "the table is up to date; regenerate it with FOLIO_WRITE_DOCS=1 node dist/test/api/access-table.test.js",
+      "the table is up to date; regenerate it with FOLIO_WRITE_DOCS=1 node dist/test/server/api/access-table.test.js",
     );
 });
 

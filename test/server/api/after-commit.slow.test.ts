@@ -2,8 +2,8 @@ import t from "tap";
 import { FolioClient } from "../../../src/client/fetch.js";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { post } from "../../released/upgrade/requests.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
-import { post } from "../upgrade/requests.js";
 
 t.test("a store's batch that fails after its first sale doesn't claim that nothing changed", async (t) => {
   const store = await openStore(t, await centralNodeWith(5), t.testdir());

@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import t from "tap";
-import { AUDIT_KINDS } from "../../src/sequence/audit-trail.js";
-import { root } from "../docs/page.js";
+import { AUDIT_KINDS } from "../../../src/sequence/audit-trail.js";
+import { root } from "../../docs/page.js";
 
 t.test("importing the endpoint definitions loads neither gRPC nor the server", async (t) => {
   const { metafile } = await build({
-    entryPoints: [fileURLToPath(new URL("../../src/server/api/endpoints.js", import.meta.url))],
+    entryPoints: [fileURLToPath(new URL("../../../src/server/api/endpoints.js", import.meta.url))],
     bundle: true,
     write: false,
     metafile: true,

@@ -2,12 +2,12 @@ import t, { type Test } from "tap";
 import { WatchRequest } from "../../../src/generated/sequentialid/sequential_id.js";
 import type { Backend } from "../../../src/server/api/backend.js";
 import { EventFeed } from "../../../src/server/api/events/feed.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
-import { call, startTestServer } from "../../api/harness/rest.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
 import { draw, NumberingWorld } from "../../sequence/world.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { domainBackend } from "./harness/domain-backend.js";
+import { startTestServer as startGrpcServer } from "./harness/grpc.js";
+import { call, startTestServer } from "./harness/rest.js";
 
 /** A journal whose only match for `t:*` lies beyond two pages of other records. Later pages wait for `resume`. */
 async function longScan(t: Test) {

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { backUp, createDataDir, draw, endSkipping, soloNode } from "../../cli/harness/single-node.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { backUp, createDataDir, draw, endSkipping, soloNode } from "../../tools/cli/harness/single-node.js";
 
 t.test("the rejection of a lost cursor lists the cursors that folio restore printed, newest first", async (t) => {
   const folder = temporaryFolder(t);

@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
-import { call, startTestServer } from "../../api/harness/rest.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { confirm, NOBODY, NOWHERE, NumberingWorld, release, reserve, voided } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { domainBackend } from "./harness/domain-backend.js";
+import { startTestServer as startGrpcServer } from "./harness/grpc.js";
+import { call, startTestServer } from "./harness/rest.js";
 
 const AT_TILL = {
   scope: { ...NOWHERE, site: "Lyon" },

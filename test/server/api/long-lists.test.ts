@@ -5,13 +5,13 @@ import fc from "fast-check";
 import type { FastifyRequest } from "fastify";
 import t from "tap";
 import { Type } from "typebox";
-import { fileDescriptor as olderDescriptor } from "../../src/generated/sequential_id/sequential_id.descriptor.js";
-import { fileDescriptor } from "../../src/generated/sequentialid/sequential_id.descriptor.js";
-import { olderDefinition, sequentialIdDefinition } from "../../src/server/api/grpc/service-definitions.js";
-import { Malformed } from "../../src/server/api/grpc/strict-decode.js";
-import { findLongList } from "../../src/server/api/rest/json-body.js";
-import { stockProtocol } from "../../src/shop/api/grpc/stock-rpcs.js";
-import { plainApp } from "../../src/shop/api/inventory/base-app.js";
+import { fileDescriptor as olderDescriptor } from "../../../src/generated/sequential_id/sequential_id.descriptor.js";
+import { fileDescriptor } from "../../../src/generated/sequentialid/sequential_id.descriptor.js";
+import { olderDefinition, sequentialIdDefinition } from "../../../src/server/api/grpc/service-definitions.js";
+import { Malformed } from "../../../src/server/api/grpc/strict-decode.js";
+import { findLongList } from "../../../src/server/api/rest/json-body.js";
+import { stockProtocol } from "../../../src/shop/api/grpc/stock-rpcs.js";
+import { plainApp } from "../../../src/shop/api/inventory/base-app.js";
 import { call, postText, startTestServer } from "./harness/rest.js";
 
 const field = (number: number, bytes: Uint8Array) =>

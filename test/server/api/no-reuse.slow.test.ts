@@ -1,8 +1,8 @@
 import t from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { POOL_RANGES_MAX } from "../../../src/sequence/slots/pool.js";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { batch, closePeriod, counters, draw, NOWHERE, NumberingWorld, release, reserve } from "../../sequence/world.js";
+import { startServerWithKeys } from "./harness/rest-with-keys.js";
 
 const OCTOBER = { documentDate: "2026-10-30" };
 

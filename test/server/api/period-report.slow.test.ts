@@ -6,8 +6,6 @@ import type { Found } from "../../../src/sequence/query.js";
 import { LISTED_MAX } from "../../../src/sequence/report/period-records.js";
 import type { Backend } from "../../../src/server/api/backend.js";
 import type { PeriodReport } from "../../../src/server/api/periods/report-schema.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { call, startTestServer } from "../../api/harness/rest.js";
 import {
   batch,
   closePeriod,
@@ -21,6 +19,8 @@ import {
   reserve,
   voided,
 } from "../../sequence/world.js";
+import { domainBackend } from "./harness/domain-backend.js";
+import { call, startTestServer } from "./harness/rest.js";
 
 t.test("a period report is complete and consistent", async (t) => {
   const world = new NumberingWorld();

@@ -1,12 +1,12 @@
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { Backend } from "../../../src/server/api/backend.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer as startGrpcServer } from "../../api/harness/grpc.js";
-import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { configure, draw, NumberingWorld, reset } from "../../sequence/world.js";
 import { openClient } from "../../support/client.js";
 import { stopClock } from "../../support/clock.js";
+import { domainBackend } from "./harness/domain-backend.js";
+import { startTestServer as startGrpcServer } from "./harness/grpc.js";
+import { ADMIN, call, startTestServer } from "./harness/rest.js";
 
 // Tests how numbers, gaps and reports behave when a sequence's format, step or counter changes. A number is identified
 // by its text, because OLD-0001 and NEW-0001 share a counter value. `restart` resets the counter, by default to 0.

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { ApiKeys, type KeySettings } from "../../src/server/api/auth/api-keys.js";
-import type { RestApp } from "../../src/server/api/rest/types.js";
+import { ApiKeys, type KeySettings } from "../../../src/server/api/auth/api-keys.js";
+import type { RestApp } from "../../../src/server/api/rest/types.js";
 import { domainBackend } from "./harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "./harness/rest.js";
 

@@ -1,4 +1,4 @@
-import { NUMBERING } from "../released/behaviour/scenario.js";
+import { NUMBERING } from "../../released/behaviour/scenario.js";
 
 // A call for every route and RPC that writes, in the order in which they run. Each has its request as JSON without
 // spaces, and may end with an idempotency key. `$reservation_id` is the latest reservation.

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig } from "../../src/server/config/config.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 
 t.test("ADVERTISE_ADDRESS=auto resolves to the machine's first non-loopback IPv4 address", (t) => {
   const interfaces = {

@@ -1,5 +1,5 @@
-import { loadConfig } from "../../src/server/config/config.js";
-import { ConfigError } from "../../src/server/config/parsers.js";
+import { loadConfig } from "../../../src/server/config/config.js";
+import { ConfigError } from "../../../src/server/config/parsers.js";
 
 /** Fake network interfaces. With the real ones, ADVERTISE_ADDRESS=auto would fail on a machine that is offline. */
 const INTERFACES = { eth0: [{ address: "10.0.0.1", internal: false }] };

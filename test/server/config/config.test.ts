@@ -1,6 +1,6 @@
 import t from "tap";
-import { loadConfig } from "../../src/server/config/config.js";
-import { addressAt } from "../../src/server/config/parsers.js";
+import { loadConfig } from "../../../src/server/config/config.js";
+import { addressAt } from "../../../src/server/config/parsers.js";
 import { fault } from "./config-fault.js";
 
 const NO_PORTS = { users: undefined, orders: undefined, auditLogs: undefined };

@@ -1,6 +1,6 @@
 import t from "tap";
 import { connectionsMaxFor, parseDescriptorLimit } from "../../../src/server/config/connection-limits.js";
-import { limitedNode, NEEDS_LINUX } from "../../config/limited-node.js";
+import { limitedNode, NEEDS_LINUX } from "./limited-node.js";
 
 function limits(soft: string): string {
   return [

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig } from "../../src/server/config/config.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 
 const joining = { NODE_ID: "4", JOIN: "10.0.0.1:7070", HOST: "10.0.0.4" };
 

@@ -3,10 +3,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
-import { ApiKeys } from "../../src/server/api/auth/api-keys.js";
-import { secretsOf } from "../../src/server/api/auth/caller-name.js";
-import { loadConfig, secretVariables } from "../../src/server/config/config.js";
-import { withSecretFiles } from "../../src/server/config/secret-files.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { secretsOf } from "../../../src/server/api/auth/caller-name.js";
+import { loadConfig, secretVariables } from "../../../src/server/config/config.js";
+import { withSecretFiles } from "../../../src/server/config/secret-files.js";
 import { fault } from "./config-fault.js";
 import { WAYS_TO_SAVE } from "./ways-to-save.js";
 

@@ -4,12 +4,12 @@ import { get } from "node:http";
 import { connect } from "node:net";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { nodeCommand } from "../../src/tools/cli/launcher/node-process.js";
-import { once, until, within } from "../cluster/harness/wait.js";
-import { NO_CHOSEN_ZONE } from "../support/node-config.js";
-import { withoutFile, withoutUnixProgram } from "../support/probes.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
+import { nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
+import { once, until, within } from "../../cluster/harness/wait.js";
+import { NO_CHOSEN_ZONE } from "../../support/node-config.js";
+import { withoutFile, withoutUnixProgram } from "../../support/probes.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 
 export const HOST = "127.0.0.1";
 export const NEEDS_LINUX = { skip: withoutFile("/proc/net/tcp") || withoutUnixProgram("bash") };

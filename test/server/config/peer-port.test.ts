@@ -1,6 +1,6 @@
 import t from "tap";
-import { loadConfig } from "../../src/server/config/config.js";
-import { peerHost, requirePeerTls } from "../../src/server/config/peer-port.js";
+import { loadConfig } from "../../../src/server/config/config.js";
+import { peerHost, requirePeerTls } from "../../../src/server/config/peer-port.js";
 
 const FOUNDER = { HOST: "10.0.0.1", PEERS: "1=10.0.0.1:7070,2=10.0.0.2:7070,3=10.0.0.3:7070" };
 const JOINER = { HOST: "10.0.0.4", NODE_ID: "4", JOIN: "10.0.0.1:7070" };

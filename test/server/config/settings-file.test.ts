@@ -9,7 +9,7 @@ import {
   parseSettings,
   readSettingsFile,
   requireKeysKept,
-} from "../../src/server/config/settings-file.js";
+} from "../../../src/server/config/settings-file.js";
 import { WAYS_TO_SAVE } from "./ways-to-save.js";
 
 /** @returns a function that saves bytes as a file, and reads its variables */

@@ -1,6 +1,6 @@
 import t from "tap";
-import { loadConfig } from "../../src/server/config/config.js";
-import { founderWarnings } from "../../src/server/config/single-node-check.js";
+import { loadConfig } from "../../../src/server/config/config.js";
+import { founderWarnings } from "../../../src/server/config/single-node-check.js";
 import { fault } from "./config-fault.js";
 
 t.test(

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig } from "../../src/server/config/config.js";
+import { loadConfig } from "../../../src/server/config/config.js";
 
 t.test("TIME_ZONE=local is the machine's zone, and UTC on the machine counts as unchosen", (t) => {
   const { TZ: real } = process.env;

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig, misspeltVariables, variableNotices } from "../../src/server/config/config.js";
+import { loadConfig, misspeltVariables, variableNotices } from "../../../src/server/config/config.js";
 
 t.test("misspelt variable names are reported, and common environment variables aren't", (t) => {
   const misspelt = (env: NodeJS.ProcessEnv) => misspeltVariables(env).map(({ given, meant }) => `${given}: ${meant}`);

@@ -1,5 +1,5 @@
 import t from "tap";
-import { loadConfig, variableNames } from "../../src/server/config/config.js";
+import { loadConfig, variableNames } from "../../../src/server/config/config.js";
 
 t.test("quotes, spaces and carriage returns around any variable's value are stripped", (t) => {
   const plain: Record<string, string> = {

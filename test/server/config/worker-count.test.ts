@@ -1,5 +1,5 @@
 import t from "tap";
-import { parseCpuQuota, workerCount, workerCountFor } from "../../src/server/config/worker-count.js";
+import { parseCpuQuota, workerCount, workerCountFor } from "../../../src/server/config/worker-count.js";
 
 const GIBIBYTE = 2 ** 30;
 

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import type { Command } from "../../src/sequence/command.js";
+import type { Command } from "../../../src/sequence/command.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
 

@@ -1,7 +1,7 @@
 import { credentials, Metadata, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import * as wire from "../../src/generated/sequential_id/sequential_id.js";
-import type { Command } from "../../src/sequence/command.js";
+import * as wire from "../../../src/generated/sequential_id/sequential_id.js";
+import type { Command } from "../../../src/sequence/command.js";
 import { domainBackend } from "../api/harness/domain-backend.js";
 import { type Callback, errorOf, responseOf, startTestServer } from "../api/harness/grpc.js";
 

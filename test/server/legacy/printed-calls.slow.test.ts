@@ -2,8 +2,8 @@ import { join } from "node:path";
 import t from "tap";
 import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { folioCluster, freeOffset, host } from "../../cluster/harness/folio-cluster.js";
-import { callerOf, makesPrintedCalls } from "../../legacy/printed-calls.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { callerOf, makesPrintedCalls } from "./printed-calls.js";
 
 // test/deploy/containers/page.ts makes the same calls under Compose.
 

@@ -1,8 +1,8 @@
 import { credentials, Metadata } from "@grpc/grpc-js";
 import type { Test } from "tap";
-import * as second from "../../src/generated/sequential_id/sequential_id.js";
-import { fetch } from "../cluster/harness/wait.js";
-import { openClient } from "../support/client.js";
+import * as second from "../../../src/generated/sequential_id/sequential_id.js";
+import { fetch } from "../../cluster/harness/wait.js";
+import { openClient } from "../../support/client.js";
 
 // The calls that the documents of the two older numbering services print. They rely on sequences that those services
 // had from their start, so they only work if the samples define them.

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
 import { DAY_MS, draw, NOWHERE, NumberingWorld, seed } from "../../sequence/world.js";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
 
 /**
  * These routes imitate an older multi-site numbering service, whose draws name a site, a partition and an invoice type.

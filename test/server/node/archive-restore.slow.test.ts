@@ -11,14 +11,14 @@ import {
   readSegment,
 } from "../../../src/server/recovery/archive/layout.js";
 import { openTarget } from "../../../src/server/recovery/archive/target.js";
-import { folio } from "../../cli/harness/command-line.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 import {
   type ArchiveWorld,
   archiveWorld,
   drawAndStop,
   instantBetween,
   PROVENANCE,
-} from "../../recovery/archive/archived-node.js";
+} from "../recovery/archive/archived-node.js";
 
 // `world.start(name)` runs a single node on the folder `name`, with the shared archive, and `world.restore` restores
 // into such a folder. `drawAndStop` starts a node, draws that many numbers from INV, and returns the last.

@@ -7,7 +7,7 @@ import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { getJson, HOST } from "../../cluster/harness/real-cluster.js";
 import { fetch, once, until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
+import { archiveWorld, drawAndStop } from "../recovery/archive/archived-node.js";
 
 t.test("after a short unmount, the node raises an alert and a restore has every number", async (t) => {
   const world = await archiveWorld(t);

@@ -1,20 +1,20 @@
 import t from "tap";
-import { systemPause } from "../../src/lib/system-clock.js";
-import type { Waiter } from "../../src/raft/replica/requests/proposals.js";
-import { FIRST_LEVEL, NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
-import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
-import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
-import type { Command } from "../../src/sequence/command.js";
-import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
-import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import type { Query } from "../../src/sequence/query.js";
-import type { MemberView } from "../../src/server/api/backend.js";
-import { NodeBackend } from "../../src/server/node/backend.js";
-import { DrawPause } from "../../src/server/node/draw-pause.js";
-import { caughtUpAndLive, proposeAtLevel, requireLevel } from "../../src/server/node/replica-calls.js";
-import { fullDiskCheck } from "../../src/server/node/telemetry/metrics/disk.js";
-import { readyCluster, VirtualCluster, type VirtualNode } from "../raft/replica/harness/virtual-cluster.js";
-import { configure, confirm, draw, NumberingWorld } from "../sequence/world.js";
+import { systemPause } from "../../../src/lib/system-clock.js";
+import type { Waiter } from "../../../src/raft/replica/requests/proposals.js";
+import { FIRST_LEVEL, NEWEST_LEVEL, OLDEST_LIVE_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import type { Command } from "../../../src/sequence/command.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import type { Query } from "../../../src/sequence/query.js";
+import type { MemberView } from "../../../src/server/api/backend.js";
+import { NodeBackend } from "../../../src/server/node/backend.js";
+import { DrawPause } from "../../../src/server/node/draw-pause.js";
+import { caughtUpAndLive, proposeAtLevel, requireLevel } from "../../../src/server/node/replica-calls.js";
+import { fullDiskCheck } from "../../../src/server/node/telemetry/metrics/disk.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { configure, confirm, draw, NumberingWorld } from "../../sequence/world.js";
 
 /** Builds the API's backend over a node of the virtual cluster. */
 function backendOf(

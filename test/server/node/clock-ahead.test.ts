@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
-import { draw, soloNode } from "../cli/harness/single-node.js";
-import { serves, until } from "../cluster/harness/wait.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
+import { serves, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { draw, soloNode } from "../../tools/cli/harness/single-node.js";
 
 const YEAR_MS = 365 * 86_400_000;
 

@@ -1,7 +1,7 @@
 import t from "tap";
-import type { Replica } from "../../src/raft/host.js";
-import { ReplicatedKeys } from "../../src/server/node/cluster-keys.js";
-import { NumberingWorld } from "../sequence/world.js";
+import type { Replica } from "../../../src/raft/host.js";
+import { ReplicatedKeys } from "../../../src/server/node/cluster-keys.js";
+import { NumberingWorld } from "../../sequence/world.js";
 
 const APPLIED = 100;
 

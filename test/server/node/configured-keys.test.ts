@@ -2,14 +2,14 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pino } from "pino";
 import t from "tap";
-import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { AccessProblems } from "../../src/server/node/access-problems.js";
-import { startNode } from "../../src/server/node/node.js";
-import { folio } from "../cli/harness/command-line.js";
-import { fetch, serves, until } from "../cluster/harness/wait.js";
-import { nodeConfig } from "../support/node-config.js";
-import { fatal } from "../support/node-logger.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
+import { AccessProblems } from "../../../src/server/node/access-problems.js";
+import { startNode } from "../../../src/server/node/node.js";
+import { fetch, serves, until } from "../../cluster/harness/wait.js";
+import { nodeConfig } from "../../support/node-config.js";
+import { fatal } from "../../support/node-logger.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 
 t.test("a running node follows its key files on every port", async (t) => {
   const folder = temporaryFolder(t);

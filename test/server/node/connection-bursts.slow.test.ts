@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { until } from "../../cluster/harness/wait.js";
-import { descriptorsOf, HOST, limitedNode, NEEDS_LINUX } from "../../config/limited-node.js";
 import { certifyNode, testAuthority, watched } from "../../lib/certificates.js";
+import { descriptorsOf, HOST, limitedNode, NEEDS_LINUX } from "../config/limited-node.js";
 
 /** The node's limit of open files. `withstandsBursts` opens many idle connections, and checks that 10% stays free. */
 const DESCRIPTORS = 320;

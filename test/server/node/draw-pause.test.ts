@@ -1,11 +1,11 @@
 import t, { type Test } from "tap";
-import { DRAWS_PAUSED } from "../../src/lib/restore-rule.js";
-import type { Replica } from "../../src/raft/host.js";
-import type { ReadWaiter } from "../../src/raft/replica/requests/reads.js";
-import { DrawPause } from "../../src/server/node/draw-pause.js";
-import { until } from "../cluster/harness/wait.js";
+import { DRAWS_PAUSED } from "../../../src/lib/restore-rule.js";
+import type { Replica } from "../../../src/raft/host.js";
+import type { ReadWaiter } from "../../../src/raft/replica/requests/reads.js";
+import { DrawPause } from "../../../src/server/node/draw-pause.js";
+import { until } from "../../cluster/harness/wait.js";
+import { draw } from "../../sequence/world.js";
 import { archiveWorld, drawAndStop, PROVENANCE } from "../recovery/archive/archived-node.js";
-import { draw } from "../sequence/world.js";
 
 const DRAW = draw("INV", { provenance: PROVENANCE });
 const PAUSED = { code: "NOT_EXECUTED", message: DRAWS_PAUSED };

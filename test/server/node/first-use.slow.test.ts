@@ -7,10 +7,10 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { RESTORE_RULE } from "../../../src/lib/restore-rule.js";
 import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
 import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { liftPause } from "../../cluster/harness/pause.js";
-import { archiveWorld, drawAndStop, instantBetween } from "../../recovery/archive/archived-node.js";
 import { batch, configure, confirm, draw, NOBODY, NOWHERE, release, reserve, reset } from "../../sequence/world.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { archiveWorld, drawAndStop, instantBetween } from "../recovery/archive/archived-node.js";
 
 // A restore can only advance the counters that it knows. Any other series skips the safety distance at its first use.
 // `world` runs single nodes on named folders with one shared archive, and `drawAndStop` draws from INV on such a node.

@@ -6,10 +6,10 @@ import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { commandOfVersion, hasCommit, programOfVersion } from "../../cluster/harness/earlier-version.js";
 import { HOST } from "../../cluster/harness/real-cluster.js";
-import { type ArchiveWorld, archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { type ArchiveWorld, archiveWorld, drawAndStop } from "../recovery/archive/archived-node.js";
 
 // These tests restore data of feature level 9, where a restore didn't record how far it read each archived history.
 

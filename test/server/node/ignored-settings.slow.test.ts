@@ -5,11 +5,11 @@ import { DEFAULT_SETTINGS, type Settings } from "../../../src/sequence/state/set
 import { ignoredSettings } from "../../../src/server/node/bootstrap/ignored-settings.js";
 import { type RunningNode, startNode } from "../../../src/server/node/node.js";
 import { createLogger } from "../../../src/server/node/telemetry/logger.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
 import { nodeConfig } from "../../support/node-config.js";
 import { fatal } from "../../support/node-logger.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 
 /**
  * Some variables only set a new cluster's settings, and are ignored afterwards. Returns the warnings for a node whose

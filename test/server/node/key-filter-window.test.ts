@@ -1,11 +1,11 @@
 import t from "tap";
-import type { DiskView } from "../../src/raft/storage/disk.js";
-import { LevelDisk } from "../../src/raft/storage/leveldb/disk.js";
-import { KeyFilter } from "../../src/raft/storage/state/key-filter.js";
-import { OverlayStateStore } from "../../src/raft/storage/state/store.js";
-import { documentKey } from "../../src/sequence/machine/codec/row-keys.js";
-import { inProcessCluster } from "../cluster/harness/real-cluster.js";
-import { fetch, until } from "../cluster/harness/wait.js";
+import type { DiskView } from "../../../src/raft/storage/disk.js";
+import { LevelDisk } from "../../../src/raft/storage/leveldb/disk.js";
+import { KeyFilter } from "../../../src/raft/storage/state/key-filter.js";
+import { OverlayStateStore } from "../../../src/raft/storage/state/store.js";
+import { documentKey } from "../../../src/sequence/machine/codec/row-keys.js";
+import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
 
 // The key filter lets a node skip the disk read for a document or idempotency key that it has never seen. It is loaded
 // in the background at startup. Keys that are written during that load must still end up in it.

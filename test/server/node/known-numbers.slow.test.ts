@@ -4,10 +4,10 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import type { Closure } from "../../../src/raft/replica/requests/gate.js";
 import { type ArchivedReplica, Archiver } from "../../../src/server/recovery/archive/archiver.js";
 import type { ArchiveTarget } from "../../../src/server/recovery/archive/layout.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "../../recovery/archive/archived-node.js";
-import { NO_PEERS } from "../../recovery/archive/scripted-node.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { archiveWorld, drawAndStop, instantBetween, shiftClock } from "../recovery/archive/archived-node.js";
+import { NO_PEERS } from "../recovery/archive/scripted-node.js";
 
 // A number that is recorded in the archive is never issued again, however the operator restores or recovers.
 

@@ -1,14 +1,14 @@
 import t from "tap";
-import { freePorts, portVariables } from "../../cluster/free-ports.js";
-import { startNode } from "../../src/server/node/node.js";
-import { createLogger } from "../../src/server/node/telemetry/logger.js";
-import { soloNode } from "../cli/harness/single-node.js";
-import { deployment } from "../cluster/harness/deployment.js";
-import { until } from "../cluster/harness/wait.js";
-import { configure } from "../sequence/world.js";
-import { nodeConfig } from "../support/node-config.js";
-import { fatal } from "../support/node-logger.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
+import { freePorts, portVariables } from "../../../cluster/free-ports.js";
+import { startNode } from "../../../src/server/node/node.js";
+import { createLogger } from "../../../src/server/node/telemetry/logger.js";
+import { deployment } from "../../cluster/harness/deployment.js";
+import { until } from "../../cluster/harness/wait.js";
+import { configure } from "../../sequence/world.js";
+import { nodeConfig } from "../../support/node-config.js";
+import { fatal } from "../../support/node-logger.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { soloNode } from "../../tools/cli/harness/single-node.js";
 
 t.test("a new cluster serves a command that arrives before it is ready, and its start logs no failure", async (t) => {
   const ports = (await freePorts(1, "127.0.0.1"))(1);

@@ -6,8 +6,8 @@ import t, { type Test } from "tap";
 import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
 import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
 import { once } from "../../cluster/harness/wait.js";
-import { FILLED_TERM, type Order, type Report } from "../../recovery/folder-process.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { FILLED_TERM, type Order, type Report } from "../recovery/folder-process.js";
 
 // The other process takes an order: "fill" writes a data directory as a restore does, and "open" opens it as a node
 // does. It reports "holds" while it has the directory locked, and waits there until it is told to "go on".
@@ -21,7 +21,7 @@ class OtherProcess {
   readonly #child: ChildProcess;
 
   constructor(t: Test) {
-    this.#child = fork(fileURLToPath(new URL("../../recovery/folder-process.js", import.meta.url)), {
+    this.#child = fork(fileURLToPath(new URL("../recovery/folder-process.js", import.meta.url)), {
       execArgv: [],
     });
     t.teardown(() => this.#child.kill("SIGKILL"));

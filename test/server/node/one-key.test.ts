@@ -1,12 +1,12 @@
 import { credentials } from "@grpc/grpc-js";
 import fc from "fast-check";
 import t, { type Test } from "tap";
-import { type ChangeStockResponse, StockServiceClient } from "../../src/generated/stock/stock.js";
-import { stockService } from "../../src/shop/api/grpc/stock-rpcs.js";
+import { type ChangeStockResponse, StockServiceClient } from "../../../src/generated/stock/stock.js";
+import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
+import { until } from "../../cluster/harness/wait.js";
+import { startStockServer, stockOf } from "../../shop/api/inventory/stock-edge.js";
+import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
 import { startTestServer } from "../api/harness/grpc.js";
-import { until } from "../cluster/harness/wait.js";
-import { startStockServer, stockOf } from "../shop/api/inventory/stock-edge.js";
-import { centralNodeWith, openStore } from "../shop/backend/lone-store.js";
 
 /**
  * A stock change, and how it is sent: to the inventory port alone ("stock") or in a batch ("list"), over gRPC, or to a

@@ -5,14 +5,14 @@ import { freePorts, portVariables } from "../../../cluster/free-ports.js";
 import { PeerClient } from "../../../src/raft/transport/grpc/client.js";
 import { loadPeerSecurity } from "../../../src/raft/transport/grpc/tls.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { folioProcess } from "../../cli/harness/subprocess.js";
 import { loneProcess } from "../../cluster/harness/lone-process.js";
 import { ADMIN_KEY, HOST } from "../../cluster/harness/real-cluster.js";
 import { fetch, serves, until, WAIT_MS } from "../../cluster/harness/wait.js";
 import { certifyNode, putFiles, testAuthority } from "../../lib/certificates.js";
 import { withoutSecondLoopback } from "../../support/probes.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { folioProcess } from "../../tools/cli/harness/subprocess.js";
 
 /** Stands for another machine: a port on 0.0.0.0 answers here, and one on 127.0.0.1 doesn't. */
 const ELSEWHERE = "127.0.0.2";

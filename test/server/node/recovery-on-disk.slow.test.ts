@@ -15,9 +15,9 @@ import { restoreStores } from "../../../src/server/recovery/rebuild/restore-stor
 import { allMachines } from "../../../src/server/recovery/state-machines.js";
 import { FOUNDERS, LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { failureOf } from "../../raft/storage/fixtures.js";
-import { close, leadAlone, replicatedOf } from "../../recovery/directory.js";
 import { batch, draw } from "../../sequence/world.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { close, leadAlone, replicatedOf } from "../recovery/directory.js";
 
 /** The cluster that a restore creates. Its id, like "decade" below, is just a word made of hexadecimal digits. */
 const CLUSTER: NewCluster = {

@@ -2,8 +2,8 @@ import { writeFile } from "node:fs/promises";
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
 import { configure } from "../../sequence/world.js";
+import { archiveWorld, drawAndStop } from "../recovery/archive/archived-node.js";
 
 const FIRST = { start: 1, maximum: 10, validFrom: "", validUntil: "" };
 const EXPIRED = { start: 101, maximum: 900, validFrom: "", validUntil: "2020-01-01" };

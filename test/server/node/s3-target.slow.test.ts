@@ -12,10 +12,10 @@ import {
   readCatalog,
 } from "../../../src/server/recovery/archive/layout.js";
 import { withRetries } from "../../../src/server/recovery/archive/store.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
-import { DIRECTORY_BUCKET, mockS3, refuse } from "../../recovery/archive/mock-s3.js";
-import { checkTarget } from "../../recovery/archive/target-contract.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { archiveWorld, drawAndStop } from "../recovery/archive/archived-node.js";
+import { DIRECTORY_BUCKET, mockS3, refuse } from "../recovery/archive/mock-s3.js";
+import { checkTarget } from "../recovery/archive/target-contract.js";
 
 /** How long the mock takes to complete a multipart upload. It exceeds the idle timeout of all other S3 requests. */
 const ASSEMBLY_MS = 6500;

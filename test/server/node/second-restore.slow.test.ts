@@ -1,10 +1,10 @@
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import type { Drawn } from "../../../src/sequence/result.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { archiveWorld, drawAndStop, instantBetween } from "../../recovery/archive/archived-node.js";
-import { MemoryCluster, readArchive, restoreBackup } from "../../recovery/memory-cluster.js";
 import { batch, configure, counters, DAY_MS, draw, NOBODY, NOVEMBER, NOWHERE } from "../../sequence/world.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { archiveWorld, drawAndStop, instantBetween } from "../recovery/archive/archived-node.js";
+import { MemoryCluster, readArchive, restoreBackup } from "../recovery/memory-cluster.js";
 
 // Each test restores more than once, and checks that a later restore also skips what earlier ones skipped. `world` runs
 // single nodes on named folders with one shared archive. `later` tells a restore what the archive holds beyond the

@@ -1,10 +1,10 @@
 import { Registry } from "prom-client";
 import t from "tap";
-import { ApiKeys } from "../../src/server/api/auth/api-keys.js";
-import { loadConfig } from "../../src/server/config/config.js";
-import { PLUGINS } from "../../src/server/node/plugins/registry.js";
-import { securityWarnings } from "../../src/server/node/security-warnings.js";
-import { registerSafetyGauge } from "../../src/server/node/telemetry/metrics/scraped.js";
+import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
+import { loadConfig } from "../../../src/server/config/config.js";
+import { PLUGINS } from "../../../src/server/node/plugins/registry.js";
+import { securityWarnings } from "../../../src/server/node/security-warnings.js";
+import { registerSafetyGauge } from "../../../src/server/node/telemetry/metrics/scraped.js";
 
 function notesOf(env: NodeJS.ProcessEnv, hasBackup = true) {
   const config = loadConfig(env);

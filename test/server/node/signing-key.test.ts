@@ -2,13 +2,13 @@ import { createPrivateKey, createPublicKey, generateKeyPairSync } from "node:cry
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import type { AccessProblem } from "../../src/lib/access-problem.js";
-import { CheckpointKey } from "../../src/server/node/signing-key.js";
+import type { AccessProblem } from "../../../src/lib/access-problem.js";
+import { CheckpointKey } from "../../../src/server/node/signing-key.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { draw, soloNode } from "../../tools/cli/harness/single-node.js";
 import { newSigningKey } from "../api/harness/signer.js";
-import { folio } from "../cli/harness/command-line.js";
-import { draw, soloNode } from "../cli/harness/single-node.js";
-import { fetch, until } from "../cluster/harness/wait.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
 
 const { pem, publicKey } = newSigningKey();
 

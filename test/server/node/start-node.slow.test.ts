@@ -6,12 +6,12 @@ import { promisify } from "node:util";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
-import { newSigningKey } from "../../api/harness/signer.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
 import { fetch, once, WAIT_MS, within } from "../../cluster/harness/wait.js";
 import { blocksOf } from "../../docs/page.js";
 import { yearsAgo } from "../../support/clock.js";
+import { newSigningKey } from "../api/harness/signer.js";
 
 const MODULE = JSON.stringify(new URL("../../../src/server/node/embedded/start-node.js", import.meta.url));
 

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { draw, soloNode } from "../cli/harness/single-node.js";
-import { fetch, until } from "../cluster/harness/wait.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
+import { fetch, until } from "../../cluster/harness/wait.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { draw, soloNode } from "../../tools/cli/harness/single-node.js";
 
 const HOUR_MS = 3_600_000;
 const EXPORT = { kind: "export", prefix: "INV", after: 0, until: 0 } as const;

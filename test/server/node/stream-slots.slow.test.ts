@@ -5,10 +5,10 @@ import { FolioClient } from "../../../src/client/index.js";
 import type { Backend } from "../../../src/server/api/backend.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { TestFolio } from "../../../src/server/node/embedded/testing.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { call, startTestServer } from "../../api/harness/rest.js";
 import { fetch, once, within } from "../../cluster/harness/wait.js";
 import { withFurtherCases } from "../../support/further-cases.js";
+import { domainBackend } from "../api/harness/domain-backend.js";
+import { call, startTestServer } from "../api/harness/rest.js";
 
 /** More than one caller may have open. */
 const TIMES = { exports: 20, events: 260 };

@@ -1,18 +1,18 @@
 import { cp, mkdir, readdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 import {
   type ArchiveWorld,
   archiveWorld,
   drawAndStop,
   instantBetween,
   shiftClock,
-} from "../../recovery/archive/archived-node.js";
+} from "../recovery/archive/archived-node.js";
 
 // Archives with several histories (a history is what one cluster id has archived), tested with the real commands. They
-// arise from drills (test restores), copied disks and a changed BACKUP_TO. test/recovery/operators combines such
+// arise from drills (test restores), copied disks and a changed BACKUP_TO. test/server/recovery/operators combines such
 // events at random.
 
 const NO_DISTANCE = ["--safety-distance", "0"];

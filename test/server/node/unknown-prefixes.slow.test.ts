@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
-import { commandEnvironment, runHere } from "../../cli/harness/in-process.js";
-import { soloNode } from "../../cli/harness/single-node.js";
 import { ADMIN_KEY, DEFAULT_CREATION } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { commandEnvironment, runHere } from "../../tools/cli/harness/in-process.js";
+import { soloNode } from "../../tools/cli/harness/single-node.js";
 
 const SITE = "siteId=site-1&partitionId=partition-a&invoiceType=on-cycle";
 

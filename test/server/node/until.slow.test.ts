@@ -5,10 +5,10 @@ import { DAY_MS, HOUR_MS, instantText } from "../../../src/lib/time.js";
 import { readCatalog } from "../../../src/server/recovery/archive/layout.js";
 import { openTarget } from "../../../src/server/recovery/archive/target.js";
 import { findPasses } from "../../../src/server/recovery/rebuild/cut.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop, PROVENANCE, shiftClock } from "../../recovery/archive/archived-node.js";
 import { configure } from "../../sequence/world.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { archiveWorld, drawAndStop, PROVENANCE, shiftClock } from "../recovery/archive/archived-node.js";
 
 // How a restore deals with time: at which entry --until stops, and which safety distance it proposes.
 

@@ -1,9 +1,9 @@
 import { cp, mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { archiveWorld, drawAndStop } from "../recovery/archive/archived-node.js";
 
 // The archive acts as a witness: it shows a starting node how far the log once reached, even if the node's disk was
 // lost or rolled back. `world.start(name)` runs a single node on the folder `name`, with the shared archive.

@@ -1,13 +1,13 @@
-import { RaftCore } from "../../src/raft/core/raft.js";
-import type { Configuration, Entry } from "../../src/raft/core/types.js";
-import type { PlanKeeper, RecoveryPlan } from "../../src/raft/offline/data-folders.js";
-import { type Stores, writeLog } from "../../src/raft/offline/stores.js";
-import { ReplicatedState } from "../../src/raft/state-machine/replicated-state.js";
-import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
-import { MemoryStateDisks, openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
-import { allMachines, mountMachines } from "../../src/server/recovery/state-machines.js";
-import { within } from "../cluster/harness/wait.js";
-import { openMemoryLogStore } from "../simulation/engine/memory-log-store.js";
+import { RaftCore } from "../../../src/raft/core/raft.js";
+import type { Configuration, Entry } from "../../../src/raft/core/types.js";
+import type { PlanKeeper, RecoveryPlan } from "../../../src/raft/offline/data-folders.js";
+import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
+import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
+import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
+import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import { allMachines, mountMachines } from "../../../src/server/recovery/state-machines.js";
+import { within } from "../../cluster/harness/wait.js";
+import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
 
 const NODE_ID = 1;
 

@@ -1,6 +1,6 @@
-import { fillStores } from "../../src/raft/data-dir/fill-stores.js";
-import { closeStores, openStores } from "../../src/raft/data-dir/open-stores.js";
-import { writeLog } from "../../src/raft/offline/stores.js";
+import { fillStores } from "../../../src/raft/data-dir/fill-stores.js";
+import { closeStores, openStores } from "../../../src/raft/data-dir/open-stores.js";
+import { writeLog } from "../../../src/raft/offline/stores.js";
 
 /** Tells another process to fill new stores in a folder, as a restore does, or to open them, as a node does. */
 export interface Order {

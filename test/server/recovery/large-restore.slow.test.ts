@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { MONTHS, type Office, openOffice, pageCommand } from "../../recovery/office.js";
 import { withoutPostgres } from "../../support/postgres.js";
+import { MONTHS, type Office, openOffice, pageCommand } from "./office.js";
 
 // Follows the runbook's export and `folio finish-restore`, with a large sequence beside a quiet one.
 // FOLIO_RESTORE_NUMBERS=2100000 runs the first test at a size that no single `folio reconcile` can have, and prints each

@@ -1,29 +1,29 @@
-import type { Configuration, Position } from "../../src/raft/core/types.js";
-import { blockIdUpTo } from "../../src/raft/offline/entries.js";
-import { type Stores, writeLog } from "../../src/raft/offline/stores.js";
-import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
-import { eachRow } from "../../src/raft/state-machine/row-scan.js";
-import { readSnapshotFile, snapshotFile } from "../../src/raft/storage/snapshot/file.js";
-import { SnapshotEncoder, type SnapshotPart } from "../../src/raft/storage/snapshot/stream.js";
-import type { StateRow } from "../../src/raft/storage/state-store.js";
-import type { Command } from "../../src/sequence/command.js";
-import { readReaches } from "../../src/sequence/machine/restore/reaches.js";
-import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import type { CommandResult } from "../../src/sequence/result.js";
-import { type Archive, markLineage } from "../../src/server/recovery/archive/histories.js";
-import { nameFull, readCatalog } from "../../src/server/recovery/archive/layout.js";
-import { recoverNewCluster } from "../../src/server/recovery/rebuild/force-new-cluster.js";
+import type { Configuration, Position } from "../../../src/raft/core/types.js";
+import { blockIdUpTo } from "../../../src/raft/offline/entries.js";
+import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
+import { eachRow } from "../../../src/raft/state-machine/row-scan.js";
+import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
+import { SnapshotEncoder, type SnapshotPart } from "../../../src/raft/storage/snapshot/stream.js";
+import type { StateRow } from "../../../src/raft/storage/state-store.js";
+import type { Command } from "../../../src/sequence/command.js";
+import { readReaches } from "../../../src/sequence/machine/restore/reaches.js";
+import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import type { CommandResult } from "../../../src/sequence/result.js";
+import { type Archive, markLineage } from "../../../src/server/recovery/archive/histories.js";
+import { nameFull, readCatalog } from "../../../src/server/recovery/archive/layout.js";
+import { recoverNewCluster } from "../../../src/server/recovery/rebuild/force-new-cluster.js";
 import {
   type LaterHistory,
   type ReplacedData,
   type RestorePoint,
   readReachesAfter,
   readSkipping,
-} from "../../src/server/recovery/rebuild/issued.js";
-import { readLater } from "../../src/server/recovery/rebuild/later-history.js";
-import { OfflineNode } from "../../src/server/recovery/rebuild/offline-node.js";
-import { loadState, restoreStores } from "../../src/server/recovery/rebuild/restore-stores.js";
-import { memoryTarget } from "../simulation/engine/memory-target.js";
+} from "../../../src/server/recovery/rebuild/issued.js";
+import { readLater } from "../../../src/server/recovery/rebuild/later-history.js";
+import { OfflineNode } from "../../../src/server/recovery/rebuild/offline-node.js";
+import { loadState, restoreStores } from "../../../src/server/recovery/rebuild/restore-stores.js";
+import { memoryTarget } from "../../simulation/engine/memory-target.js";
 import { close, Directory, leave } from "./directory.js";
 
 // Clusters of one node in memory, and what `folio restore` and `folio recover` do with their backups.

@@ -1,7 +1,7 @@
 import t from "tap";
-import { describeNewCluster } from "../../src/server/recovery/new-cluster.js";
-import type { RecoveryPorts } from "../../src/server/recovery/ports.js";
-import { adaptToContainer } from "../../src/tools/cli/serve/container-env.js";
+import { describeNewCluster } from "../../../src/server/recovery/new-cluster.js";
+import type { RecoveryPorts } from "../../../src/server/recovery/ports.js";
+import { adaptToContainer } from "../../../src/tools/cli/serve/container-env.js";
 
 const REPORT = {
   configuration: { clusterId: "new", members: [] },

@@ -4,14 +4,14 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import pg from "pg";
 import type { Test } from "tap";
-import { freePorts } from "../../cluster/free-ports.js";
-import { numberRenderer } from "../../src/sequence/public/formats.js";
-import { cliEntry } from "../cluster/harness/folio-cluster.js";
-import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
-import { fetch, until, WAIT_MS } from "../cluster/harness/wait.js";
-import { commandBlocksOf, exampleOf } from "../docs/page.js";
-import { draw as drawCommand } from "../sequence/world.js";
-import { environmentOf, postgres } from "../support/postgres.js";
+import { freePorts } from "../../../cluster/free-ports.js";
+import { numberRenderer } from "../../../src/sequence/public/formats.js";
+import { cliEntry } from "../../cluster/harness/folio-cluster.js";
+import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
+import { fetch, until, WAIT_MS } from "../../cluster/harness/wait.js";
+import { commandBlocksOf, exampleOf } from "../../docs/page.js";
+import { draw as drawCommand } from "../../sequence/world.js";
+import { environmentOf, postgres } from "../../support/postgres.js";
 import { archiveWorld, instantBetween, PROVENANCE } from "./archive/archived-node.js";
 
 // A node with an archive, an application's database, and a workstation for the runbook's commands.

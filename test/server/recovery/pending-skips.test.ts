@@ -1,5 +1,5 @@
 import t from "tap";
-import { configure, draw, fullNumbers, NOVEMBER } from "../sequence/world.js";
+import { configure, draw, fullNumbers, NOVEMBER } from "../../sequence/world.js";
 import { MemoryCluster, readArchive, restoreBackup } from "./memory-cluster.js";
 
 async function drawAt(cluster: MemoryCluster, time: number) {

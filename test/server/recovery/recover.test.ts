@@ -1,16 +1,16 @@
 import { createHash } from "node:crypto";
 import t from "tap";
-import { JournalBlock } from "../../src/generated/folio/log/v1/log.js";
-import { RecoveryRefused } from "../../src/lib/recovery-errors.js";
-import { type Configuration, NO_HISTORY } from "../../src/raft/core/types.js";
-import { type Stores, writeLog } from "../../src/raft/offline/stores.js";
-import { survey } from "../../src/raft/offline/survey.js";
-import { journalKey, readJournal } from "../../src/raft/state-machine/journal.js";
-import { type NewCluster, recoverNewCluster } from "../../src/server/recovery/rebuild/force-new-cluster.js";
-import { possibleLoss } from "../../src/server/recovery/recover.js";
-import { allMachines } from "../../src/server/recovery/state-machines.js";
-import { LogWriter } from "../raft/state-machine/sequence-node.js";
-import { batch, configure, draw } from "../sequence/world.js";
+import { JournalBlock } from "../../../src/generated/folio/log/v1/log.js";
+import { RecoveryRefused } from "../../../src/lib/recovery-errors.js";
+import { type Configuration, NO_HISTORY } from "../../../src/raft/core/types.js";
+import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
+import { survey } from "../../../src/raft/offline/survey.js";
+import { journalKey, readJournal } from "../../../src/raft/state-machine/journal.js";
+import { type NewCluster, recoverNewCluster } from "../../../src/server/recovery/rebuild/force-new-cluster.js";
+import { possibleLoss } from "../../../src/server/recovery/recover.js";
+import { allMachines } from "../../../src/server/recovery/state-machines.js";
+import { LogWriter } from "../../raft/state-machine/sequence-node.js";
+import { batch, configure, draw } from "../../sequence/world.js";
 import { close, Directory, leadAlone, leave, replicatedOf } from "./directory.js";
 
 // Tests `folio recover --new-cluster` on in-memory disks. `leave` writes what a surviving node left behind, and

@@ -1,6 +1,6 @@
-import { RecoveryRefused } from "../../src/lib/recovery-errors.js";
-import type { DefinitionChange } from "../../src/sequence/definition/definition.js";
-import type { Drawn } from "../../src/sequence/result.js";
+import { RecoveryRefused } from "../../../src/lib/recovery-errors.js";
+import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
+import type { Drawn } from "../../../src/sequence/result.js";
 import {
   batch,
   configure,
@@ -11,8 +11,8 @@ import {
   NOVEMBER,
   NOWHERE,
   release,
-} from "../sequence/world.js";
-import { Random } from "../simulation/engine/random.js";
+} from "../../sequence/world.js";
+import { Random } from "../../simulation/engine/random.js";
 import { type Backup, MemoryCluster, readArchive, recoverSurvivor, restoreBackup } from "./memory-cluster.js";
 
 // Plays a random chain of restores, and checks that no number is issued twice. The simulated operator follows the

@@ -1,5 +1,5 @@
 import t from "tap";
-import { playChain } from "../../recovery/restore-chain.js";
+import { playChain } from "./restore-chain.js";
 
 /** A chain is a random history in which a cluster is restored repeatedly. `playChain` describes it if it fails. */
 const CHAINS = 200;

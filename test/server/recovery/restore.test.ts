@@ -1,25 +1,25 @@
 import t from "tap";
-import { RecoveryRefused } from "../../src/lib/recovery-errors.js";
-import type { Entry } from "../../src/raft/core/types.js";
-import type { Stores } from "../../src/raft/offline/stores.js";
-import { survey } from "../../src/raft/offline/survey.js";
-import { readJournal } from "../../src/raft/state-machine/journal.js";
-import { readSnapshotFile, snapshotFile } from "../../src/raft/storage/snapshot/file.js";
-import { SnapshotDamaged } from "../../src/raft/storage/snapshot/header.js";
-import { SnapshotEncoder } from "../../src/raft/storage/snapshot/stream.js";
-import type { StateRow, StateStore } from "../../src/raft/storage/state-store.js";
-import type { AuditRecord } from "../../src/sequence/audit-trail.js";
-import type { Command } from "../../src/sequence/command.js";
-import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
-import { SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
-import { readReaches, type SkippedSeries } from "../../src/sequence/public/offline.js";
-import type { CommandResult } from "../../src/sequence/result.js";
-import type { NewCluster } from "../../src/server/recovery/rebuild/force-new-cluster.js";
-import { readReachesAfter } from "../../src/server/recovery/rebuild/issued.js";
-import { restoreStores } from "../../src/server/recovery/rebuild/restore-stores.js";
-import { allMachines } from "../../src/server/recovery/state-machines.js";
-import { FOUNDERS, LogWriter, SequenceNode } from "../raft/state-machine/sequence-node.js";
-import { levelRaise } from "../raft/state-machine/tally-node.js";
+import { RecoveryRefused } from "../../../src/lib/recovery-errors.js";
+import type { Entry } from "../../../src/raft/core/types.js";
+import type { Stores } from "../../../src/raft/offline/stores.js";
+import { survey } from "../../../src/raft/offline/survey.js";
+import { readJournal } from "../../../src/raft/state-machine/journal.js";
+import { readSnapshotFile, snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
+import { SnapshotDamaged } from "../../../src/raft/storage/snapshot/header.js";
+import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
+import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
+import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
+import type { Command } from "../../../src/sequence/command.js";
+import { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
+import { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import { readReaches, type SkippedSeries } from "../../../src/sequence/public/offline.js";
+import type { CommandResult } from "../../../src/sequence/result.js";
+import type { NewCluster } from "../../../src/server/recovery/rebuild/force-new-cluster.js";
+import { readReachesAfter } from "../../../src/server/recovery/rebuild/issued.js";
+import { restoreStores } from "../../../src/server/recovery/rebuild/restore-stores.js";
+import { allMachines } from "../../../src/server/recovery/state-machines.js";
+import { FOUNDERS, LogWriter, SequenceNode } from "../../raft/state-machine/sequence-node.js";
+import { levelRaise } from "../../raft/state-machine/tally-node.js";
 import {
   batch,
   configure,
@@ -32,7 +32,7 @@ import {
   release,
   reset,
   seed,
-} from "../sequence/world.js";
+} from "../../sequence/world.js";
 import { close, Directory, leadAlone, replicatedOf } from "./directory.js";
 
 const NOVEMBER = Date.UTC(2026, 10, 20, 8);

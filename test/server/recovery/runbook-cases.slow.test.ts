@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, instantBetween } from "../../recovery/archive/archived-node.js";
+import { archiveWorld, instantBetween } from "./archive/archived-node.js";
 
 // The less common paths of docs/operations/disasters.md, and the examples of docs/reference/recovery.md, with the
 // pages' own numbers.

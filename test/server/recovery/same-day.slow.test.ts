@@ -2,10 +2,10 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { folio as commandLine } from "../../cli/harness/command-line.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { root } from "../../docs/page.js";
-import { archiveWorld } from "../../recovery/archive/archived-node.js";
+import { folio as commandLine } from "../../tools/cli/harness/command-line.js";
+import { archiveWorld } from "./archive/archived-node.js";
 
 // Runs the commands under "Import a list by hand" in docs/reference/recovery.md, so that the page stays correct.
 

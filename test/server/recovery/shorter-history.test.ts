@@ -1,6 +1,6 @@
 import t from "tap";
-import { currentClusters } from "../../src/server/recovery/archive/histories.js";
-import { draw, NOVEMBER } from "../sequence/world.js";
+import { currentClusters } from "../../../src/server/recovery/archive/histories.js";
+import { draw, NOVEMBER } from "../../sequence/world.js";
 import {
   archiveOf,
   type Backup,

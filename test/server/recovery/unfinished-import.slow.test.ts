@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import { until } from "../../cluster/harness/wait.js";
-import { archiveWorld, drawAndStop } from "../../recovery/archive/archived-node.js";
 import { configure, importing } from "../../sequence/world.js";
+import { archiveWorld, drawAndStop } from "./archive/archived-node.js";
 
 /** The list end that the import's first call announces: more numbers will follow, up to 600. */
 const ENDS = [{ counter: 600, scope: importing("INV", 1).scope, documentDate: "" }];

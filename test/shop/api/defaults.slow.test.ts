@@ -1,6 +1,6 @@
 import t from "tap";
-import { create, type StockServer } from "../../../shop/api/inventory/stock-edge.js";
-import { CART, openShop, SINGLE } from "../../../shop/api/whole-shop.js";
+import { create, type StockServer } from "./inventory/stock-edge.js";
+import { CART, openShop, SINGLE } from "./whole-shop.js";
 
 // Tries the defaults that the shop's OpenAPI documents state.
 

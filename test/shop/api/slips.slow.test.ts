@@ -1,7 +1,7 @@
 import t from "tap";
-import { refused } from "../../../../src/shop/domain/inventory/outcome.js";
-import { CART, openShop, SINGLE } from "../../../shop/api/whole-shop.js";
-import { openStore } from "../../../shop/backend/lone-store.js";
+import { refused } from "../../../src/shop/domain/inventory/outcome.js";
+import { openStore } from "../backend/lone-store.js";
+import { CART, openShop, SINGLE } from "./whole-shop.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Request = { readonly body?: Fields; readonly query?: Fields };

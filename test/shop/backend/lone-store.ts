@@ -7,7 +7,7 @@ import { StockAccess } from "../../../src/shop/api/inventory/access.js";
 import { buildStoreApp, type StoreServerOptions } from "../../../src/shop/api/store/app.js";
 import { SalesJournal } from "../../../src/shop/backend/sales-journal.js";
 import { StoreBackend } from "../../../src/shop/backend/store-backend.js";
-import { recordResponses } from "../../api/harness/documented-responses.js";
+import { recordResponses } from "../../server/api/harness/documented-responses.js";
 import { LoneReplica, stockOf } from "../api/inventory/stock-edge.js";
 
 /** Longer than a store waits before it considers itself offline. */

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import t, { type Test } from "tap";
-import { changeOf } from "../../../../src/shop/api/inventory/routes.js";
-import { until, within } from "../../../cluster/harness/wait.js";
-import type { LoneReplica } from "../../../shop/api/inventory/stock-edge.js";
-import { centralNodeWith, openStore } from "../../../shop/backend/lone-store.js";
+import { changeOf } from "../../../src/shop/api/inventory/routes.js";
+import { until, within } from "../../cluster/harness/wait.js";
+import type { LoneReplica } from "../api/inventory/stock-edge.js";
+import { centralNodeWith, openStore } from "./lone-store.js";
 
 // A store has registered once the cluster knows the id of its `journal`, where it records offline sales.
 

@@ -3,13 +3,13 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import fc from "fast-check";
 import t, { type Test } from "tap";
-import type { ProductResponse } from "../../../../src/shop/domain/inventory/product-fields.js";
-import { type ListOptions, readProductList } from "../../../../src/shop/lists/product-list.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
-import { startStockServer } from "../../../shop/api/inventory/stock-edge.js";
-import { PRESTASHOP, SHOPIFY, WOOCOMMERCE } from "../../../shop/product-exports.js";
-import { temporaryFolder } from "../../../support/temporary-folder.js";
+import type { ProductResponse } from "../../../src/shop/domain/inventory/product-fields.js";
+import { type ListOptions, readProductList } from "../../../src/shop/lists/product-list.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { workbook } from "../../tools/lists/number-lists/workbook.js";
+import { startStockServer } from "../api/inventory/stock-edge.js";
+import { PRESTASHOP, SHOPIFY, WOOCOMMERCE } from "../product-exports.js";
 
 const NO_PRICES = ["--price-column", ""];
 

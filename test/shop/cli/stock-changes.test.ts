@@ -1,9 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio } from "../../cli/harness/command-line.js";
-import { commandEnvironment, runHere } from "../../cli/harness/in-process.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
+import { commandEnvironment, runHere } from "../../tools/cli/harness/in-process.js";
 import { startStockServer } from "../api/inventory/stock-edge.js";
 
 async function start(t: Test) {

@@ -1,9 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { startTestServer } from "../../api/harness/rest.js";
-import { folio } from "../../cli/harness/command-line.js";
+import { startTestServer } from "../../server/api/harness/rest.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../../tools/cli/harness/command-line.js";
 import { startStockServer } from "../api/inventory/stock-edge.js";
 
 async function stockAt(t: Test): Promise<string> {

@@ -1,6 +1,6 @@
 import t from "tap";
 import { loadConfig } from "../../../src/server/config/config.js";
-import { fault } from "../../config/config-fault.js";
+import { fault } from "../../server/config/config-fault.js";
 
 t.test("the stock port's rate limits are configured with the legacy environment variables", async (t) => {
   const preset = {

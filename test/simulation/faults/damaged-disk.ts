@@ -49,7 +49,7 @@ export const DAMAGED_DISK: FaultKind = {
         return end();
       case "wipe":
         // Don't wipe a cluster's only initial member: it would create a new cluster unless another member contacted it
-        // in time. test/long/raft/replica/membership/bootstrap.test.ts covers that case.
+        // in time. test/raft/replica/membership/bootstrap.slow.test.ts covers that case.
         if (world.founders.length === 1 && node.id === 1) return;
         node.crash({ log: "lost", state: "lost" });
         node.wipe();

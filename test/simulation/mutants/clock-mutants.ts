@@ -2,7 +2,7 @@ import type { Mutant } from "./mutant.js";
 
 const WATCHDOGS = "src/raft/replica/health/watchdogs.js";
 
-/** These only show if one clock is far off. test/long/simulated/wrong-clock.test.ts plants them. */
+/** These only show if one clock is far off. test/raft/replica/wrong-clock.slow.test.ts plants them. */
 export const CLOCK_MUTANTS: readonly (Mutant & { readonly failure: RegExp })[] = [
   {
     name: "a candidate's check of the clocks counts for its leadership",

@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.js";
 
-/** These break no invariant, and only show on thin or long links. test/long/simulated/thin-links.test.ts plants them. */
+/** These break no invariant, and only show on thin or long links. test/raft/replica/thin-links.slow.test.ts plants them. */
 export const FLOW_MUTANTS = {
   unpaced: {
     name: "everything is sent at once",

@@ -1,10 +1,10 @@
 import t from "tap";
-import { FolioError, type FolioErrorCode } from "../../src/client/error.js";
-import { type Api, callWith } from "../../src/tools/api-calls/calls.js";
-import { addRange } from "../../src/tools/api-calls/ranges.js";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../api/harness/rest.js";
-import { NumberingWorld } from "../sequence/world.js";
+import { FolioError, type FolioErrorCode } from "../../../src/client/error.js";
+import { type Api, callWith } from "../../../src/tools/api-calls/calls.js";
+import { addRange } from "../../../src/tools/api-calls/ranges.js";
+import { NumberingWorld } from "../../sequence/world.js";
+import { domainBackend } from "../../server/api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../server/api/harness/rest.js";
 
 t.test("ranges that are added at the same time are all kept", async (t) => {
   const world = new NumberingWorld();

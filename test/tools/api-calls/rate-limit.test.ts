@@ -1,7 +1,7 @@
 import t from "tap";
-import { FolioError } from "../../src/client/error.js";
-import { callWith } from "../../src/tools/api-calls/calls.js";
-import { waitingForRateLimit } from "../../src/tools/api-calls/rate-limit.js";
+import { FolioError } from "../../../src/client/error.js";
+import { callWith } from "../../../src/tools/api-calls/calls.js";
+import { waitingForRateLimit } from "../../../src/tools/api-calls/rate-limit.js";
 
 const LIMITED = new FolioError("RATE_LIMIT_EXCEEDED", "too many", { retryAfterMs: 1 });
 

@@ -1,8 +1,8 @@
 import t from "tap";
-import { outcomesOf } from "../../src/tools/cli/base/define-command.js";
+import { outcomesOf } from "../../../src/tools/cli/base/define-command.js";
 import { allCommands, hasOption, STEPS } from "./harness/command-steps.js";
 
-/** These run until they are stopped, or need PostgreSQL. node-output.test.ts and test/long/cli/number-rows cover them. */
+/** These run until they are stopped, or need PostgreSQL. node-output.slow.test.ts and test/tools/cli/number-rows cover them. */
 const ELSEWHERE = ["node", "cluster", "number-rows", "table guard", "table list"];
 
 t.test("every command has an effect and a step, and its advice names real commands and options", async (t) => {

@@ -1,6 +1,6 @@
 import t from "tap";
-import type { MemberView } from "../../src/server/api/backend.js";
-import { definition, drawn, LEADER, resetDone, statusAnswer } from "../api/harness/scripted-backend.js";
+import type { MemberView } from "../../../src/server/api/backend.js";
+import { definition, drawn, LEADER, resetDone, statusAnswer } from "../../server/api/harness/scripted-backend.js";
 import { folio, restNode } from "./harness/command-line.js";
 
 t.test("folio next draws a number and prints the server's response", async (t) => {

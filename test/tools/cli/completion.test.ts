@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
-import { withoutUnixProgram } from "../support/probes.js";
+import { withoutUnixProgram } from "../../support/probes.js";
 import { folio } from "./harness/command-line.js";
 
 /** What is typed, and a word that Tab then offers. */

@@ -1,9 +1,9 @@
 import t from "tap";
-import { AUDIT_FIELDS } from "../../src/sequence/audit-trail.js";
-import { snakeCase } from "../../src/sequence/text.js";
-import { AUDIT_COLUMNS } from "../../src/server/api/audit/export-columns.js";
-import { PUBLIC_NAMES } from "../../src/server/api/schema/setting-names.js";
-import { PRODUCT_FIELDS } from "../../src/shop/domain/inventory/product-fields.js";
+import { AUDIT_FIELDS } from "../../../src/sequence/audit-trail.js";
+import { snakeCase } from "../../../src/sequence/text.js";
+import { AUDIT_COLUMNS } from "../../../src/server/api/audit/export-columns.js";
+import { PUBLIC_NAMES } from "../../../src/server/api/schema/setting-names.js";
+import { PRODUCT_FIELDS } from "../../../src/shop/domain/inventory/product-fields.js";
 import { DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "./harness/csv-headers.js";
 
 t.test("every audit field, setting and product field has a column", async (t) => {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { day, dayOrTime, period, resolveDates } from "../../src/tools/cli/base/dates.js";
+import { day, dayOrTime, period, resolveDates } from "../../../src/tools/cli/base/dates.js";
 
 const from = (text: string) => resolveDates({ from: dayOrTime(text) }, undefined).from;
 const until = (text: string) => resolveDates({ to: dayOrTime(text) }, undefined).to;

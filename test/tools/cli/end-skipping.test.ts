@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { batch, NOBODY, reset } from "../sequence/world.js";
+import { batch, NOBODY, reset } from "../../sequence/world.js";
 import { person } from "./harness/terminal-user.js";
 
 const END = "end-skipping --reason done";

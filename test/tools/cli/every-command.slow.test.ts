@@ -2,12 +2,12 @@ import { existsSync, rmSync } from "node:fs";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { outcomesOf } from "../../../src/tools/cli/base/define-command.js";
-import { folio, restNode } from "../../cli/harness/command-line.js";
-import { allCommands, FILES, hasOption, STEPS } from "../../cli/harness/command-steps.js";
-import { gateway, signOnPage } from "../../cli/harness/gateway.js";
-import { folioProcess } from "../../cli/harness/subprocess.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { withFurtherCases } from "../../support/further-cases.js";
+import { folio, restNode } from "./harness/command-line.js";
+import { allCommands, FILES, hasOption, STEPS } from "./harness/command-steps.js";
+import { gateway, signOnPage } from "./harness/gateway.js";
+import { folioProcess } from "./harness/subprocess.js";
 
 /**
  * All commands share one guard against closed pipes, so most need no process of their own. These print while they work,

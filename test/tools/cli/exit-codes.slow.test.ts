@@ -7,11 +7,11 @@ import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../src/lib/errors.js";
 import type { RefusalCode } from "../../../src/sequence/result.js";
-import { folio, restNode } from "../../cli/harness/command-line.js";
-import { folioProcess } from "../../cli/harness/subprocess.js";
 import { lonelyNode } from "../../client/lonely-node.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { once } from "../../cluster/harness/wait.js";
+import { folio, restNode } from "./harness/command-line.js";
+import { folioProcess } from "./harness/subprocess.js";
 
 // The exit codes: 2 for invalid usage, 3 for not found, 4 for a conflict, 5 for a missing or wrong key, 6 if the call
 // wasn't executed, and 7 if its outcome is unknown.

@@ -10,10 +10,10 @@ import {
   requireUnused,
   setAside,
 } from "../../../src/raft/data-dir/folders.js";
-import { backUp, createDataDir } from "../../cli/harness/single-node.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { once } from "../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { backUp, createDataDir } from "./harness/single-node.js";
 
 /** Under /proc, mkdir fails with ENOENT although the parent exists. */
 const noPlace = "/proc/folio-test/node-1";

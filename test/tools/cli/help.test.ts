@@ -1,5 +1,5 @@
 import t from "tap";
-import { folioProgram } from "../../src/tools/cli/commands.js";
+import { folioProgram } from "../../../src/tools/cli/commands.js";
 import { folio, restNode } from "./harness/command-line.js";
 
 t.test("folio --help fits in 40 lines of 80 columns", async (t) => {

@@ -1,7 +1,7 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { localServers } from "../../src/tools/cli/launcher/control.js";
+import { localServers } from "../../../src/tools/cli/launcher/control.js";
 import { restNode } from "./harness/command-line.js";
 import { folioProcess } from "./harness/subprocess.js";
 

@@ -2,8 +2,8 @@ import t from "tap";
 import { connect } from "../../../src/tools/cli/base/connection.js";
 import { continuationAdvice } from "../../../src/tools/lists/deleted.js";
 import { readDocumentUse } from "../../../src/tools/lists/reconciling/issued-numbers.js";
-import { person } from "../../cli/harness/terminal-user.js";
 import { NOBODY, type NumberingWorld, reset, voided } from "../../sequence/world.js";
+import { person } from "./harness/terminal-user.js";
 
 /** Draws more numbers than a node scans for one page of results, so that a filtered first page comes back empty. */
 function drawMany(world: NumberingWorld, prefix: string): void {

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { commandEnvironment, runHere } from "../../cli/harness/in-process.js";
-import { backUp, createDataDir } from "../../cli/harness/single-node.js";
-import { person } from "../../cli/harness/terminal-user.js";
+import { commandEnvironment, runHere } from "./harness/in-process.js";
+import { backUp, createDataDir } from "./harness/single-node.js";
+import { person } from "./harness/terminal-user.js";
 
 t.test("no answer and no --yes restores a file without a safety distance, except for a drill", async (t) => {
   const folder = t.testdir();

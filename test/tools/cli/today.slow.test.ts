@@ -1,8 +1,8 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { person } from "../../cli/harness/terminal-user.js";
 import { stopClock } from "../../support/clock.js";
+import { person } from "./harness/terminal-user.js";
 
 /** It is 00:30 on 31 December in Pago Pago, and 01:30 on 1 January in Kiritimati. */
 const NOW = Date.UTC(2040, 11, 31, 11, 30);

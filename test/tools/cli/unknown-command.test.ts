@@ -1,5 +1,5 @@
 import t from "tap";
-import { withoutUnsafeSuggestions } from "../../src/tools/cli/base/unknown-command.js";
+import { withoutUnsafeSuggestions } from "../../../src/tools/cli/base/unknown-command.js";
 import { folio } from "./harness/command-line.js";
 
 t.test("a mistyped command never suggests a destructive one", async (t) => {

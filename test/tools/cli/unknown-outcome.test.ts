@@ -1,6 +1,6 @@
 import t from "tap";
-import { OperatingFailure } from "../../src/lib/errors.js";
-import { inProcessCluster } from "../cluster/harness/real-cluster.js";
+import { OperatingFailure } from "../../../src/lib/errors.js";
+import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { folio } from "./harness/command-line.js";
 import { gateway, signOnPage } from "./harness/gateway.js";
 import { tenantOffice } from "./harness/tenant-office.js";

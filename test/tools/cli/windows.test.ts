@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
-import { syncDirectory } from "../../src/lib/atomic-file.js";
-import { lineDescriptor } from "../../src/lib/line-output.js";
-import { openExclusively } from "../../src/raft/storage/leveldb/lock.js";
-import { shellPath, shellQuote } from "../../src/tools/cli/base/program-name.js";
-import { exitWithSignal } from "../../src/tools/cli/base/signals.js";
-import { send } from "../../src/tools/cli/launcher/node-process.js";
+import { syncDirectory } from "../../../src/lib/atomic-file.js";
+import { lineDescriptor } from "../../../src/lib/line-output.js";
+import { openExclusively } from "../../../src/raft/storage/leveldb/lock.js";
+import { shellPath, shellQuote } from "../../../src/tools/cli/base/program-name.js";
+import { exitWithSignal } from "../../../src/tools/cli/base/signals.js";
+import { send } from "../../../src/tools/cli/launcher/node-process.js";
 
 // These tests run on any platform. They fake the errors that system calls return on Windows.
 
@@ -111,7 +111,7 @@ t.test("suggested commands are quoted for the platform's shell", async (t) => {
 });
 
 t.test("start.cmd behaves like npm start, and reports a missing Node.js", async (t) => {
-  const read = (name: string) => readFileSync(new URL(`../../../${name}`, import.meta.url), "utf8");
+  const read = (name: string) => readFileSync(new URL(`../../../../${name}`, import.meta.url), "utf8");
   const { scripts } = JSON.parse(read("package.json")) as { readonly scripts: { readonly start: string } };
   const script = read("start.cmd");
   t.match(script, `\r\n${scripts.start.replaceAll("/", "\\")} %*\r\n`);

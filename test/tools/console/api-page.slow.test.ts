@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
-import { startTestServer } from "../../api/harness/rest.js";
 import { fetch } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { startTestServer } from "../../server/api/harness/rest.js";
 import { nginx, withoutNginx } from "../../support/nginx.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 t.test(
   "the Swagger page has Folio's name, and lists the current API before the legacy calls",

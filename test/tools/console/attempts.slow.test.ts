@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
 import type { Request } from "playwright-core";
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { draw, NOBODY, release } from "../../sequence/world.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 // An attempt is a draw of `FolioTransactions`, whose id the application doesn't store.
 

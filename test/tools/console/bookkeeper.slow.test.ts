@@ -1,9 +1,9 @@
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { noBrowser, openBrowser } from "../../console/browser.js";
-import { requireAccessible } from "../../console/keyboard.js";
 import { draw, voided } from "../../sequence/world.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { folio } from "../cli/harness/command-line.js";
+import { noBrowser, openBrowser } from "./browser.js";
+import { requireAccessible } from "./keyboard.js";
 
 t.test("a bookkeeper's monthly workflow in the console", { skip: noBrowser }, async (t) => {
   const { app, world, make } = await startServerWithKeys(t);

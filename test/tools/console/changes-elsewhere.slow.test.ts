@@ -2,10 +2,10 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { noBrowser } from "../../console/browser.js";
-import { openEveryWrite, WHY } from "../../console/every-write.js";
-import { returnToTab } from "../../console/gestures.js";
 import { yearsAgo } from "../../support/clock.js";
+import { noBrowser } from "./browser.js";
+import { openEveryWrite, WHY } from "./every-write.js";
+import { returnToTab } from "./gestures.js";
 
 const MONTH = `${yearsAgo(2)}-03`;
 

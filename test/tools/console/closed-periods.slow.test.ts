@@ -1,7 +1,7 @@
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { closePeriod, confirm, draw } from "../../sequence/world.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 t.test("the console only offers the changes that a closed period allows", { skip: noBrowser }, async (t) => {
   const { app, world, callRest } = await startServerWithKeys(t);

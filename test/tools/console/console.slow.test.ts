@@ -4,8 +4,8 @@ import t, { type Test } from "tap";
 import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { ADMIN_KEY, agreedLeader, getJson, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 /** The most that the console's first page may download, including the API's responses. */
 const BYTES_MAX = 200_000;

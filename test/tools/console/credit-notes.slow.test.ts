@@ -1,7 +1,7 @@
 import t from "tap";
 import { FolioOrders } from "../../../src/shop/client/folio-orders.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { noBrowser, openBrowser } from "../../console/browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test(
   "an order's page lists its credit notes and only offers a credit for the amount not yet credited",

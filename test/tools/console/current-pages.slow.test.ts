@@ -2,10 +2,10 @@ import { readFile } from "node:fs/promises";
 import { unzipSync } from "fflate";
 import t from "tap";
 import { until } from "../../cluster/harness/wait.js";
-import { camera, noBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { openEveryWrite } from "../../console/every-write.js";
-import { doubleClick, enterTwice, returnToTab } from "../../console/gestures.js";
 import { yearsAgo } from "../../support/clock.js";
+import { camera, noBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { openEveryWrite } from "./every-write.js";
+import { doubleClick, enterTwice, returnToTab } from "./gestures.js";
 
 const MONTH = `${yearsAgo(2)}-03`;
 /** Each page, and a text that it shows last. The Dashboard is left out, because it reads its data all the time. */

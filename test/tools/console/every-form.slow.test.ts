@@ -1,8 +1,8 @@
 import t from "tap";
 import { until } from "../../cluster/harness/wait.js";
-import { noBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { CLICKS, openEveryWrite } from "../../console/every-write.js";
-import { doubleClick, enterTwice } from "../../console/gestures.js";
+import { noBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { CLICKS, openEveryWrite } from "./every-write.js";
+import { doubleClick, enterTwice } from "./gestures.js";
 
 /** The API's response after a concurrent change. */
 const CONFLICT = { status: 412, json: { code: "PRECONDITION_FAILED", detail: "expected version 3" } };

@@ -1,7 +1,7 @@
 import type { Test } from "tap";
-import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
-import { fetch } from "../cluster/harness/wait.js";
-import { yearsAgo } from "../support/clock.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { fetch } from "../../cluster/harness/wait.js";
+import { yearsAgo } from "../../support/clock.js";
 import { openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 import { lossyProxyTo } from "./lossy-proxy.js";
 

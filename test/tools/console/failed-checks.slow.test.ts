@@ -1,7 +1,7 @@
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { noBrowser, openBrowser } from "../../console/browser.js";
+import { folio } from "../cli/harness/command-line.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test("the Cluster page says what it couldn't check", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1 });

@@ -3,9 +3,9 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { forceReset } from "../../console/gestures.js";
-import { requireAccessible } from "../../console/keyboard.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { forceReset } from "./gestures.js";
+import { requireAccessible } from "./keyboard.js";
 
 const HOST = "127.0.0.1";
 const DESK = { width: 1366, height: 768 };

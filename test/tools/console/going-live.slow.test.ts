@@ -1,7 +1,7 @@
 import t from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { noBrowser, openBrowser } from "../../console/browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test("the console asks before it lowers a start or leaves out a near miss", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t);

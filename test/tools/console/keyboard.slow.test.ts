@@ -3,8 +3,8 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { until } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { close, open, press, pressEnter, reach, requireAccessible, write } from "../../console/keyboard.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { close, open, press, pressEnter, reach, requireAccessible, write } from "./keyboard.js";
 
 // `reach` moves the focus to an element with the keyboard, `write` types into a field, and `press` activates a button.
 // `open` and `close` press a button that opens or closes a dialog.

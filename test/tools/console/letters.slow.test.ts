@@ -1,6 +1,6 @@
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 t.test("a counter with letters is previewed, widened, found and typed", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);

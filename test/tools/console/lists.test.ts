@@ -2,11 +2,11 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import t from "tap";
+import { ROOT } from "../../runner/files.js";
 import { importFixture } from "../cli/harness/import-fixture.js";
-import { ROOT } from "../runner/files.js";
 
-type Console = typeof import("../../src/tools/console/api/connection.js") &
-  typeof import("../../src/tools/console/import/lists.js");
+type Console = typeof import("../../../src/tools/console/api/connection.js") &
+  typeof import("../../../src/tools/console/import/lists.js");
 
 // The build only bundles the console for browsers. These two modules also run without a page.
 const outfile = join(ROOT, "dist/console-lists.mjs");

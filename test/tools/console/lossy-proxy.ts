@@ -2,7 +2,7 @@ import { createServer, request as forward, type IncomingMessage } from "node:htt
 import type { AddressInfo, Socket } from "node:net";
 import { buffer } from "node:stream/consumers";
 import type { Test } from "tap";
-import { once } from "../cluster/harness/wait.js";
+import { once } from "../../cluster/harness/wait.js";
 
 export interface LossyProxy {
   readonly origin: string;

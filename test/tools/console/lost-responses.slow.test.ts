@@ -1,10 +1,10 @@
 import type { Route } from "playwright-core";
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { forceReset } from "../../console/gestures.js";
-import { lossyProxyTo } from "../../console/lossy-proxy.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { forceReset } from "./gestures.js";
+import { lossyProxyTo } from "./lossy-proxy.js";
 
 const UNKNOWN = "This may have gone through.";
 

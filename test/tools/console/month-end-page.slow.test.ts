@@ -3,11 +3,11 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { unzipSync } from "fflate";
 import t, { type Test } from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { requireAccessible } from "../../console/keyboard.js";
 import { confirm, DAY_MS, draw, voided } from "../../sequence/world.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { folio } from "../cli/harness/command-line.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { requireAccessible } from "./keyboard.js";
 
 const DESK = { width: 1200, height: 760 };
 const PHONE = { width: 360, height: 740 };

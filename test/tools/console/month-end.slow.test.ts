@@ -1,8 +1,8 @@
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { requireAccessible } from "../../console/keyboard.js";
 import { confirm, draw, reset } from "../../sequence/world.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { requireAccessible } from "./keyboard.js";
 
 // The subtests run in order on one page. `world` applies commands directly to the server's state machine, and `make`
 // creates an API key with a name and a role. A drawn number is "unconfirmed" until its caller confirms that it was

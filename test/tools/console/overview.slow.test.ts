@@ -1,8 +1,8 @@
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
 import { until } from "../../cluster/harness/wait.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { draw } from "../../sequence/world.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 const DESK = { width: 1366, height: 768 };
 const PHONE = { width: 390, height: 844 };

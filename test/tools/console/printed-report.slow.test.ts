@@ -1,8 +1,8 @@
 import t from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { noBrowser, openBrowser } from "../../console/browser.js";
 import { NOWHERE, voided } from "../../sequence/world.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { folio } from "../cli/harness/command-line.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test("the printed report is complete and legible on paper", { skip: noBrowser }, async (t) => {
   const { app, world, make } = await startServerWithKeys(t);

@@ -1,8 +1,8 @@
 import t from "tap";
 import { PROFILE_NAMES } from "../../../src/sequence/definition/definition.js";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { requireAccessible } from "../../console/keyboard.js";
+import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { requireAccessible } from "./keyboard.js";
 
 /** What a user copies from the tax authority's letter, by the input's name. */
 const ANSWERS: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { FolioClient } from "../../../src/client/folio-client.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { noBrowser, openBrowser } from "../../console/browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test(
   "adding a range in the console keeps a range that was added after the page was loaded",

@@ -1,11 +1,11 @@
 import t, { type Test } from "tap";
-import { LEADER } from "../../api/harness/scripted-backend.js";
-import { restNode } from "../../cli/harness/command-line.js";
 import { within } from "../../cluster/harness/wait.js";
-import { noBrowser } from "../../console/browser.js";
-import { CLICKS, type Click, openEveryWrite, WHY } from "../../console/every-write.js";
-import { forceReset } from "../../console/gestures.js";
-import { lossyProxyTo } from "../../console/lossy-proxy.js";
+import { LEADER } from "../../server/api/harness/scripted-backend.js";
+import { restNode } from "../cli/harness/command-line.js";
+import { noBrowser } from "./browser.js";
+import { CLICKS, type Click, openEveryWrite, WHY } from "./every-write.js";
+import { forceReset } from "./gestures.js";
+import { lossyProxyTo } from "./lossy-proxy.js";
 
 // A proxy closes the connection after each write, and Chromium resends the request without telling the page.
 

@@ -1,10 +1,10 @@
 import type { Page, Route } from "playwright-core";
 import t, { type Test } from "tap";
 import { until } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { enterTwice, returnToTab } from "../../console/gestures.js";
-import { reach, requireAccessible } from "../../console/keyboard.js";
-import { openTill } from "../../console/till.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { enterTwice, returnToTab } from "./gestures.js";
+import { reach, requireAccessible } from "./keyboard.js";
+import { openTill } from "./till.js";
 
 const BARCODE = "4006381333931";
 const PRODUCTS = [

@@ -1,8 +1,8 @@
 import t from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
 import { draw, NOWHERE, NumberingWorld, release, voided } from "../../sequence/world.js";
+import { domainBackend } from "../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../server/api/harness/rest.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 t.test("the console's searches find results beyond the API's first page", { skip: noBrowser }, async (t) => {
   const world = new NumberingWorld();

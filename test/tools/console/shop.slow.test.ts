@@ -3,10 +3,10 @@ import t, { type Test } from "tap";
 import { FolioOrders } from "../../../src/shop/client/folio-orders.js";
 import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { lossyProxyTo } from "../../console/lossy-proxy.js";
-import { sellOnPhone } from "../../console/till.js";
 import { WOOCOMMERCE } from "../../shop/product-exports.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { lossyProxyTo } from "./lossy-proxy.js";
+import { sellOnPhone } from "./till.js";
 
 t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t, {

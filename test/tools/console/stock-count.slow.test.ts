@@ -1,11 +1,11 @@
 import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { soloNode } from "../../cli/harness/single-node.js";
 import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { requireAccessible } from "../../console/keyboard.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
+import { folio } from "../cli/harness/command-line.js";
+import { soloNode } from "../cli/harness/single-node.js";
+import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { requireAccessible } from "./keyboard.js";
 
 const HOST = "127.0.0.1";
 

@@ -1,6 +1,6 @@
 import t from "tap";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { folio } from "../cli/harness/command-line.js";
-import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 
 t.test("the console says why draws are refused, and lists what will stop soon", { skip: noBrowser }, async (t) => {

@@ -3,8 +3,8 @@ import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../../console/browser.js";
-import { pressEnter, requireAccessible } from "../../console/keyboard.js";
+import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { pressEnter, requireAccessible } from "./keyboard.js";
 
 const HOST = "127.0.0.1";
 const ADMIN_KEY = "a-key-of-administrators";

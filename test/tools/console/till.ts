@@ -1,10 +1,10 @@
 import type { Locator, Page } from "playwright-core";
 import type { Test } from "tap";
-import type { StockCommand } from "../../src/shop/domain/inventory/command.js";
-import type { Product } from "../../src/shop/domain/inventory/state.js";
-import { until } from "../cluster/harness/wait.js";
-import { stockOf } from "../shop/api/inventory/stock-edge.js";
-import { centralNodeWith, openStore } from "../shop/backend/lone-store.js";
+import type { StockCommand } from "../../../src/shop/domain/inventory/command.js";
+import type { Product } from "../../../src/shop/domain/inventory/state.js";
+import { until } from "../../cluster/harness/wait.js";
+import { stockOf } from "../../shop/api/inventory/stock-edge.js";
+import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
 import { camera } from "./browser.js";
 
 const PHONE = { width: 390, height: 780 };

@@ -1,8 +1,8 @@
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser } from "../../console/browser.js";
+import { folio } from "../cli/harness/command-line.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test("doctor and the console show unfinished imports, and how to give them up", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1 });

@@ -4,10 +4,10 @@ import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
 import { watchDocumentIds } from "../../../src/server/node/tasks/document-ids.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { ADMIN_KEY, realCluster } from "../../cluster/harness/real-cluster.js";
 import { within } from "../../cluster/harness/wait.js";
 import { draw } from "../../sequence/world.js";
+import { folio } from "../cli/harness/command-line.js";
 
 /** Sends a GET request with a body, which `fetch` refuses to do. */
 function get(url: string, body: string): Promise<unknown> {

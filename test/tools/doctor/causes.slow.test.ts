@@ -8,11 +8,11 @@ import { installRaftWording, RAFT_WORDING } from "../../../src/server/recovery/r
 import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { diagnose } from "../../../src/tools/doctor/diagnose.js";
 import { outageVerdict } from "../../../src/tools/doctor/outage.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
 import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
-import type { ArchivedCluster } from "../../recovery/archive/archived-cluster.js";
-import { healthy, rolledBack, started } from "../../recovery/archive/rolled-back.js";
+import { domainBackend } from "../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../server/api/harness/rest.js";
+import type { ArchivedCluster } from "../../server/recovery/archive/archived-cluster.js";
+import { healthy, rolledBack, started } from "../../server/recovery/archive/rolled-back.js";
 
 /** Like real sentences, these differ by kind and by values. */
 const NONSENSE = Object.fromEntries(

@@ -2,13 +2,13 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Registry } from "prom-client";
 import t from "tap";
-import { StateSize } from "../../src/raft/host/state-size.js";
-import { registerStateGauges } from "../../src/server/node/telemetry/metrics/disk.js";
-import { formatStorageReport, storageNotes, storageReport } from "../../src/tools/doctor/disk-room.js";
-import type { NodeReport } from "../../src/tools/doctor/node-report.js";
+import { StateSize } from "../../../src/raft/host/state-size.js";
+import { registerStateGauges } from "../../../src/server/node/telemetry/metrics/disk.js";
+import { formatStorageReport, storageNotes, storageReport } from "../../../src/tools/doctor/disk-room.js";
+import type { NodeReport } from "../../../src/tools/doctor/node-report.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { temporaryFolder } from "../../support/temporary-folder.js";
 import { folio } from "../cli/harness/command-line.js";
-import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
-import { temporaryFolder } from "../support/temporary-folder.js";
 
 /** The report of a node whose gauges have these values, in GiB. It is ready unless it is fetching a snapshot. */
 function node(id: number, gauges: { state?: number; snapshot?: number; disk_free?: number; disk_size?: number }) {

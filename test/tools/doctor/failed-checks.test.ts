@@ -1,6 +1,6 @@
 import t from "tap";
-import { domainBackend } from "../api/harness/domain-backend.js";
-import { startTestServer } from "../api/harness/rest.js";
+import { domainBackend } from "../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../server/api/harness/rest.js";
 import { folio } from "../cli/harness/command-line.js";
 
 t.test("folio doctor names each check that failed", async (t) => {

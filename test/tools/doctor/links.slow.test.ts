@@ -2,10 +2,10 @@ import t, { type Test } from "tap";
 import type { ClusterView } from "../../../src/server/api/backend.js";
 import { NodeBackend } from "../../../src/server/node/backend.js";
 import { lostMajorityAdvice } from "../../../src/server/recovery/lost-majority.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
-import { folio } from "../../cli/harness/command-line.js";
 import { readyCluster } from "../../raft/replica/harness/virtual-cluster.js";
+import { domainBackend } from "../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../server/api/harness/rest.js";
+import { folio } from "../cli/harness/command-line.js";
 
 /** Replicas in simulated time, led by node 1, each with a real REST server for its status. */
 async function start(t: Test, size = 3) {

@@ -1,8 +1,8 @@
 import t from "tap";
-import type { NodeReport } from "../../src/tools/doctor/node-report.js";
-import { runtimeNotes } from "../../src/tools/doctor/runtime.js";
+import type { NodeReport } from "../../../src/tools/doctor/node-report.js";
+import { runtimeNotes } from "../../../src/tools/doctor/runtime.js";
+import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { folio } from "../cli/harness/command-line.js";
-import { ADMIN_KEY, inProcessCluster } from "../cluster/harness/real-cluster.js";
 
 function notesFor(...versions: string[]) {
   const reports = versions.map((version, at) => ({

@@ -1,6 +1,6 @@
 import t from "tap";
-import type { NodeReport } from "../../src/tools/doctor/node-report.js";
-import { signingKeyNotes } from "../../src/tools/doctor/signing-keys.js";
+import type { NodeReport } from "../../../src/tools/doctor/node-report.js";
+import { signingKeyNotes } from "../../../src/tools/doctor/signing-keys.js";
 
 const configured = (key: string | null) => ({ is_configured: true, public_key: key });
 const own = (key: string | null) => ({ is_configured: false, public_key: key });

@@ -1,12 +1,12 @@
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
-import { EMPTY_SCOPE } from "../../src/sequence/definition/template/template.js";
-import { expandZone } from "../../src/server/api/sequences/zone-transitions.js";
-import { watchDraws } from "../../src/server/node/tasks/warnings.js";
+import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
+import { expandZone } from "../../../src/server/api/sequences/zone-transitions.js";
+import { watchDraws } from "../../../src/server/node/tasks/warnings.js";
+import { until } from "../../cluster/harness/wait.js";
+import { draw } from "../../sequence/world.js";
 import { person } from "../cli/harness/terminal-user.js";
-import { until } from "../cluster/harness/wait.js";
-import { draw } from "../sequence/world.js";
 
 const SITES = { scope: "site", template: "{SITE}-{SEQ}" } as const;
 const TWO_SPELLINGS = "site=BER and site=ber of S differ only in letter case, and count separately";

@@ -1,8 +1,8 @@
 import { type AddressInfo, createServer } from "node:net";
 import pg from "pg";
 import t from "tap";
-import { connectWithBinding } from "../../src/tools/number-rows/channel-binding.js";
-import { once, within } from "../cluster/harness/wait.js";
+import { connectWithBinding } from "../../../src/tools/number-rows/channel-binding.js";
+import { once, within } from "../../cluster/harness/wait.js";
 
 /** PostgreSQL's message that asks for one kind of login. */
 function loginRequest(kind: number, details = ""): Buffer {

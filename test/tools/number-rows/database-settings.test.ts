@@ -3,8 +3,8 @@ import os, { userInfo } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
-import { errorText } from "../../src/lib/thrown.js";
-import { readDatabaseSettings } from "../../src/tools/number-rows/database-settings.js";
+import { errorText } from "../../../src/lib/thrown.js";
+import { readDatabaseSettings } from "../../../src/tools/number-rows/database-settings.js";
 
 const fromUrl = (DATABASE_URL: string, env = {}) => readDatabaseSettings({ DATABASE_URL, ...env })[0]?.[0];
 

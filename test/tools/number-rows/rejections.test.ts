@@ -1,7 +1,7 @@
 import t from "tap";
-import { RestError } from "../../src/client/rest/core.js";
-import { isRejection } from "../../src/tools/number-rows/rejections.js";
-import { call, startTestServer } from "../api/harness/rest.js";
+import { RestError } from "../../../src/client/rest/core.js";
+import { isRejection } from "../../../src/tools/number-rows/rejections.js";
+import { call, startTestServer } from "../../server/api/harness/rest.js";
 
 t.test("an unknown route, field or word isn't taken for the rejection of a row", async (t) => {
   const { app } = await startTestServer(t);

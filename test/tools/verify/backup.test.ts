@@ -1,7 +1,7 @@
 import t from "tap";
-import { linksOfBlock } from "../../src/raft/state-machine/journal.js";
-import { BackupCheck } from "../../src/tools/verify/backup.js";
-import { draw, NumberingWorld } from "../sequence/world.js";
+import { linksOfBlock } from "../../../src/raft/state-machine/journal.js";
+import { BackupCheck } from "../../../src/tools/verify/backup.js";
+import { draw, NumberingWorld } from "../../sequence/world.js";
 
 t.test("verify detects an altered, removed, added or moved journal entry", async (t) => {
   const world = new NumberingWorld();

@@ -1,5 +1,5 @@
 import t from "tap";
-import { CompletenessCheck } from "../../src/tools/verify/completeness.js";
+import { CompletenessCheck } from "../../../src/tools/verify/completeness.js";
 
 /** The numbers that are reported as missing if a record of one kind issues 1, and the next record issues 5. */
 function missingBetween(earlierKind: string, laterKind: string, { isPart }: { readonly isPart: boolean }) {

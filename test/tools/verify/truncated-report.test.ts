@@ -1,10 +1,10 @@
 import t from "tap";
-import { daysFromCivil } from "../../src/sequence/definition/civil-date.js";
-import { defaultDefinition } from "../../src/sequence/definition/definition.js";
-import { RecordDays, toCalendar } from "../../src/sequence/report/calendar.js";
-import { LISTED_MAX, PeriodRecords } from "../../src/sequence/report/period-records.js";
-import { type ReportLookups, writeReport } from "../../src/sequence/report/report.js";
-import { ReportCheck } from "../../src/tools/verify/report.js";
+import { daysFromCivil } from "../../../src/sequence/definition/civil-date.js";
+import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
+import { RecordDays, toCalendar } from "../../../src/sequence/report/calendar.js";
+import { LISTED_MAX, PeriodRecords } from "../../../src/sequence/report/period-records.js";
+import { type ReportLookups, writeReport } from "../../../src/sequence/report/report.js";
+import { ReportCheck } from "../../../src/tools/verify/report.js";
 
 // The reports come from the node's own writer, with fake lookups because thousands of real ones are slow. They have no
 // signature, so only the comparison with the records can catch an edit.

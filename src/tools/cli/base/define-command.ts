@@ -5,7 +5,7 @@ import type { ExitCodes } from "../exit-codes.js";
 /** What the program must know about a command besides its options. */
 export interface Outcomes {
   readonly effect: Effect;
-  /** test/cli/harness/in-process.ts fails any test whose command returns a code that isn't listed here. */
+  /** test/tools/cli/harness/in-process.ts fails any test whose command returns a code that isn't listed here. */
   readonly exitCodes: ExitCodes;
 }
 

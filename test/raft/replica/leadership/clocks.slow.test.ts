@@ -1,11 +1,6 @@
 import t from "tap";
-import { ClockOffsets } from "../../../../../src/raft/replica/membership/clock-offsets.js";
-import {
-  type Answer,
-  readyCluster,
-  type VirtualCluster,
-  type VirtualNode,
-} from "../../../../raft/replica/harness/virtual-cluster.js";
+import { ClockOffsets } from "../../../../src/raft/replica/membership/clock-offsets.js";
+import { type Answer, readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 const HOUR_MS = 3_600_000;
 

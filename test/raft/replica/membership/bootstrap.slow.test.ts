@@ -1,12 +1,12 @@
 import t from "tap";
-import { seeded } from "../../../../../bench/lib/random.js";
-import { Bootstrap } from "../../../../../src/raft/replica/membership/bootstrap.js";
-import { Identities } from "../../../../../src/raft/replica/membership/identities.js";
-import type { LogStore } from "../../../../../src/raft/storage/log-store.js";
-import { MemoryDisk } from "../../../../../src/raft/storage/memory/disk.js";
-import type { Hello } from "../../../../../src/raft/transport/transport.js";
-import { readyCluster, VirtualCluster } from "../../../../raft/replica/harness/virtual-cluster.js";
-import { openMemoryLogStore } from "../../../../simulation/engine/memory-log-store.js";
+import { seeded } from "../../../../bench/lib/random.js";
+import { Bootstrap } from "../../../../src/raft/replica/membership/bootstrap.js";
+import { Identities } from "../../../../src/raft/replica/membership/identities.js";
+import type { LogStore } from "../../../../src/raft/storage/log-store.js";
+import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
+import type { Hello } from "../../../../src/raft/transport/transport.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
+import { readyCluster, VirtualCluster } from "../harness/virtual-cluster.js";
 
 const IDS = [1, 2, 3];
 const MAJORITY = 2;

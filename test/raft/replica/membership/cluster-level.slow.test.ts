@@ -1,7 +1,7 @@
 import t from "tap";
-import { NEWEST_LEVEL } from "../../../../../src/raft/state-machine/feature-levels.js";
-import { Load } from "../../../../raft/replica/harness/load.js";
-import { VirtualCluster, type VirtualNode } from "../../../../raft/replica/harness/virtual-cluster.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { Load } from "../harness/load.js";
+import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Tests of clusters with mixed versions. The feature level must not rise until every member supports it.
 

@@ -9,8 +9,8 @@ import {
   start,
   untilUnflagged,
   warningOf,
-} from "../../../../raft/replica/harness/dropped-end.js";
-import { readyCluster, type VirtualNode } from "../../../../raft/replica/harness/virtual-cluster.js";
+} from "../harness/dropped-end.js";
+import { readyCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 t.test("a node that lost its own promotion from its log also waits for missing voters before it votes", async (t) => {
   const cluster = await readyCluster(2);

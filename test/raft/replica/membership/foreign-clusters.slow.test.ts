@@ -1,12 +1,8 @@
 import t from "tap";
-import { type Configuration, NO_HISTORY } from "../../../../../src/raft/core/types.js";
-import { LIMITS } from "../../../../../src/raft/replica/options.js";
-import {
-  readyCluster,
-  type VirtualCluster,
-  type VirtualNode,
-} from "../../../../raft/replica/harness/virtual-cluster.js";
-import { openMemoryLogStore } from "../../../../simulation/engine/memory-log-store.js";
+import { type Configuration, NO_HISTORY } from "../../../../src/raft/core/types.js";
+import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { openMemoryLogStore } from "../../../simulation/engine/memory-log-store.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /**
  * Turns a stopped node into a new single-node cluster, by appending the entry that `folio recover` would. The entry

@@ -1,7 +1,7 @@
 import t from "tap";
-import type { ChangeMembersRequest } from "../../../../../src/raft/transport/transport.js";
-import { SMALL, setApart } from "../../../../raft/replica/harness/lagging-node.js";
-import { readyCluster, VirtualCluster, type VirtualNode } from "../../../../raft/replica/harness/virtual-cluster.js";
+import type { ChangeMembersRequest } from "../../../../src/raft/transport/transport.js";
+import { SMALL, setApart } from "../harness/lagging-node.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /** Marks a request as an administrator's. Without it, the request comes from a node itself. */
 const by = { principal: "admin", requestId: "" };

@@ -1,13 +1,9 @@
 import t from "tap";
-import { freeId } from "../../../../../src/raft/replica/membership/member-changes.js";
-import { LIMITS } from "../../../../../src/raft/replica/options.js";
-import { aFollower } from "../../../../raft/replica/harness/lagging-node.js";
-import { Load } from "../../../../raft/replica/harness/load.js";
-import {
-  readyCluster,
-  type VirtualCluster,
-  type VirtualNode,
-} from "../../../../raft/replica/harness/virtual-cluster.js";
+import { freeId } from "../../../../src/raft/replica/membership/member-changes.js";
+import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { aFollower } from "../harness/lagging-node.js";
+import { Load } from "../harness/load.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Tests of membership changes, and of the replies that callers get.
 // `node.change` sends one request, and `cluster.changed` retries it at the leader until it has committed. Adding node

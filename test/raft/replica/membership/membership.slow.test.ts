@@ -1,6 +1,6 @@
 import t from "tap";
-import { Load } from "../../raft/replica/harness/load.js";
-import { readyCluster, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { Load } from "../harness/load.js";
+import { readyCluster, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Tests adding, promoting and removing members while the cluster serves requests.
 
@@ -272,7 +272,7 @@ t.test("a cluster grows from one node to five and shrinks to three with no faile
   }
 });
 
-// Found by random-membership.test.ts (seed 2282).
+// Found by random-membership.slow.test.ts (seed 2282).
 t.test("an initial member that lost its state but not its log accepts a leader that joined later", async (t) => {
   const cluster = new VirtualCluster(3);
   cluster.options = SMALL;

@@ -1,10 +1,10 @@
 import t from "tap";
-import { reasonWith } from "../../../../../src/raft/causes.js";
-import { LIMITS } from "../../../../../src/raft/replica/options.js";
-import { OLDEST_LIVE_LEVEL } from "../../../../../src/raft/state-machine/feature-levels.js";
-import { MemoryStateDisks } from "../../../../../src/raft/storage/memory/state-store.js";
-import { Load } from "../../../../raft/replica/harness/load.js";
-import { VirtualCluster, type VirtualNode } from "../../../../raft/replica/harness/virtual-cluster.js";
+import { reasonWith } from "../../../../src/raft/causes.js";
+import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { OLDEST_LIVE_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { MemoryStateDisks } from "../../../../src/raft/storage/memory/state-store.js";
+import { Load } from "../harness/load.js";
+import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Tests of clusters below the oldest live level. Their entries are replayed, and they serve once the level has risen.
 

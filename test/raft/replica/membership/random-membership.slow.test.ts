@@ -1,7 +1,7 @@
 import t from "tap";
-import type { ChangeMembersRequest } from "../../../src/raft/transport/transport.js";
-import { Load } from "../../raft/replica/harness/load.js";
-import { VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import type { ChangeMembersRequest } from "../../../../src/raft/transport/transport.js";
+import { Load } from "../harness/load.js";
+import { VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Random histories: members join, leave, crash and are wiped, logs are compacted, and transfers break. Every answered
 // command must appear in the log exactly once, at the position that it reported, and the cluster must recover.

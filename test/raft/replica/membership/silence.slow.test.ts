@@ -1,11 +1,7 @@
 import t from "tap";
-import { LIMITS } from "../../../../../src/raft/replica/options.js";
-import { aFollower, setApart } from "../../../../raft/replica/harness/lagging-node.js";
-import {
-  readyCluster,
-  type VirtualCluster,
-  type VirtualNode,
-} from "../../../../raft/replica/harness/virtual-cluster.js";
+import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { aFollower, setApart } from "../harness/lagging-node.js";
+import { readyCluster, type VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 /** Well beyond the time for which a member must be unreachable before another store may replace it. */
 const LONG_MS = 3 * LIMITS.replaceAfterSilenceMs;

@@ -1,11 +1,11 @@
 import t from "tap";
-import { Dispatcher, SessionKeeper } from "../../../../../src/raft/replica/requests/dispatcher.js";
-import { Gate } from "../../../../../src/raft/replica/requests/gate.js";
-import { Proposals } from "../../../../../src/raft/replica/requests/proposals.js";
-import type { Forward, ForwardRejected, PeerMessage } from "../../../../../src/raft/transport/transport.js";
-import { type Answer, readyCluster, VirtualCluster } from "../../../../raft/replica/harness/virtual-cluster.js";
-import { EventQueue } from "../../../../simulation/engine/event-queue.js";
-import { NodeTime } from "../../../../simulation/engine/node-time.js";
+import { Dispatcher, SessionKeeper } from "../../../../src/raft/replica/requests/dispatcher.js";
+import { Gate } from "../../../../src/raft/replica/requests/gate.js";
+import { Proposals } from "../../../../src/raft/replica/requests/proposals.js";
+import type { Forward, ForwardRejected, PeerMessage } from "../../../../src/raft/transport/transport.js";
+import { EventQueue } from "../../../simulation/engine/event-queue.js";
+import { NodeTime } from "../../../simulation/engine/node-time.js";
+import { type Answer, readyCluster, VirtualCluster } from "../harness/virtual-cluster.js";
 
 // Tests of how commands reach the log, especially when the leader can't accept them.
 

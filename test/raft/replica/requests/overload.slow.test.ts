@@ -1,7 +1,7 @@
 import t from "tap";
-import { aFollower } from "../../../../raft/replica/harness/lagging-node.js";
-import { drawAtOnce, shapedCluster, untilAnswered } from "../../../../raft/replica/harness/thin-links.js";
-import type { Answer } from "../../../../raft/replica/harness/virtual-cluster.js";
+import { aFollower } from "../harness/lagging-node.js";
+import { drawAtOnce, shapedCluster, untilAnswered } from "../harness/thin-links.js";
+import type { Answer } from "../harness/virtual-cluster.js";
 
 /** 32 of these fill an entry. */
 const LARGE_DRAW = "".padEnd(2000);

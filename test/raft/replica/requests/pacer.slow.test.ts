@@ -1,7 +1,7 @@
 import t from "tap";
-import type { CommandPart } from "../../../../../src/raft/state-machine/state-machine.js";
-import { TallyMachine } from "../../../../raft/replica/harness/tally.js";
-import { type Answer, VirtualCluster, type VirtualNode } from "../../../../raft/replica/harness/virtual-cluster.js";
+import type { CommandPart } from "../../../../src/raft/state-machine/state-machine.js";
+import { TallyMachine } from "../harness/tally.js";
+import { type Answer, VirtualCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Under load, the leader paces its entries: it delays one briefly so that more commands share a disk write.
 // `leader.packed` lists the number of commands in each entry, and `loop` and `stream` return each command's latency in

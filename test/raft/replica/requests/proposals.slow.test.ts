@@ -1,8 +1,8 @@
 import t from "tap";
-import { Group } from "../../../../../src/generated/folio/log/v1/log.js";
-import type { FailureCode } from "../../../../../src/lib/errors.js";
-import { LIMITS } from "../../../../../src/raft/replica/options.js";
-import { type PackedGroup, Proposals } from "../../../../../src/raft/replica/requests/proposals.js";
+import { Group } from "../../../../src/generated/folio/log/v1/log.js";
+import type { FailureCode } from "../../../../src/lib/errors.js";
+import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { type PackedGroup, Proposals } from "../../../../src/raft/replica/requests/proposals.js";
 
 // `Proposals` tracks a node's commands until they have a result. `pack` takes the queued ones as one attempt to reach
 // the log, `rejected` queues an attempt's commands again, and `repeatAll` does so for all attempts in flight.

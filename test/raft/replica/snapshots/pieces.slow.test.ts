@@ -1,8 +1,8 @@
 import t from "tap";
-import { ChunkJoiner, cutPiece } from "../../../../../src/raft/replica/snapshots/pieces.js";
-import { aFollower } from "../../../../raft/replica/harness/lagging-node.js";
-import { readyCluster } from "../../../../raft/replica/harness/virtual-cluster.js";
-import { Random } from "../../../../simulation/engine/random.js";
+import { ChunkJoiner, cutPiece } from "../../../../src/raft/replica/snapshots/pieces.js";
+import { Random } from "../../../simulation/engine/random.js";
+import { aFollower } from "../harness/lagging-node.js";
+import { readyCluster } from "../harness/virtual-cluster.js";
 
 t.test("snapshot chunks of any size are split and reassembled without loss", async (t) => {
   const random = new Random(1, "pieces");

@@ -1,7 +1,7 @@
 import t from "tap";
-import { aFollower, fetched, isFetching, SMALL, setApart } from "../../raft/replica/harness/lagging-node.js";
-import { Load } from "../../raft/replica/harness/load.js";
-import { readyCluster } from "../../raft/replica/harness/virtual-cluster.js";
+import { aFollower, fetched, isFetching, SMALL, setApart } from "../harness/lagging-node.js";
+import { Load } from "../harness/load.js";
+import { readyCluster } from "../harness/virtual-cluster.js";
 
 // Tests commands and reads that are pending when their node installs a snapshot. The options `SMALL` compact the log
 // after a few dozen entries. `setApart` disconnects or reconnects a node, and `fetched` counts the snapshots it

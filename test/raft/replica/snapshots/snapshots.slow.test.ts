@@ -1,16 +1,8 @@
 import t from "tap";
-import { LIMITS } from "../../../src/raft/replica/options.js";
-import {
-  aFollower,
-  fetched,
-  isFetching,
-  LARGE_LINES,
-  SLOW,
-  SMALL,
-  setApart,
-} from "../../raft/replica/harness/lagging-node.js";
-import { Load } from "../../raft/replica/harness/load.js";
-import { readyCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import { LIMITS } from "../../../../src/raft/replica/options.js";
+import { aFollower, fetched, isFetching, LARGE_LINES, SLOW, SMALL, setApart } from "../harness/lagging-node.js";
+import { Load } from "../harness/load.js";
+import { readyCluster, type VirtualNode } from "../harness/virtual-cluster.js";
 
 // Tests nodes that need a snapshot, because the leader has compacted the entries that they lack. The options `SMALL`
 // compact the log after a few dozen entries. `SLOW` also throttles snapshots, so that one with a few hundred

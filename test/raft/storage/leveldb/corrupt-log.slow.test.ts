@@ -2,10 +2,12 @@ import { cp, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
 import t from "tap";
-import { openLevelLogStore } from "../../../../../src/raft/storage/leveldb/log-store.js";
-import { encodeRecord, recordKey } from "../../../../../src/raft/storage/log/record.js";
-import type { LogStore } from "../../../../../src/raft/storage/log-store.js";
-import { allocateRow, rowValue, seal } from "../../../../../src/raft/storage/row-checksum.js";
+import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
+import { encodeRecord, recordKey } from "../../../../src/raft/storage/log/record.js";
+import type { LogStore } from "../../../../src/raft/storage/log-store.js";
+import { allocateRow, rowValue, seal } from "../../../../src/raft/storage/row-checksum.js";
+import { onWindows } from "../../../support/probes.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 import {
   command,
   FOUNDING,
@@ -18,7 +20,7 @@ import {
   type Test,
   thrownBy,
   writeLog,
-} from "../../../../raft/storage/fixtures.js";
+} from "../fixtures.js";
 import {
   ALREADY_OPEN,
   copyOpenStore,
@@ -29,9 +31,7 @@ import {
   loseBatch,
   stored,
   tamper,
-} from "../../../../raft/storage/leveldb/raw-level.js";
-import { onWindows } from "../../../../support/probes.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+} from "./raw-level.js";
 
 // The log store has one row per entry, and three others: "head" (the term, the vote and where the last write ended),
 // "base" (where the compacted log begins) and "!identity". `tamper` changes rows of a closed store through LevelDB, and

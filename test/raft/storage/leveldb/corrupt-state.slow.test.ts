@@ -1,27 +1,10 @@
 import { join } from "node:path";
 import t from "tap";
-import { openLevelStateStore } from "../../../../../src/raft/storage/leveldb/state-store.js";
-import type { StateStore } from "../../../../../src/raft/storage/state-store.js";
-import {
-  failureOf,
-  flush,
-  noNotice,
-  page,
-  put,
-  STORE_ID,
-  type Test,
-  thrownBy,
-} from "../../../../raft/storage/fixtures.js";
-import {
-  copyOpenStore,
-  cutWriteAheadLog,
-  damageTables,
-  flipBit,
-  loseBatch,
-  stored,
-  tamper,
-} from "../../../../raft/storage/leveldb/raw-level.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
+import type { StateStore } from "../../../../src/raft/storage/state-store.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { failureOf, flush, noNotice, page, put, STORE_ID, type Test, thrownBy } from "../fixtures.js";
+import { copyOpenStore, cutWriteAheadLog, damageTables, flipBit, loseBatch, stored, tamper } from "./raw-level.js";
 
 // Each flush also writes a numbered marker row, which error messages call a checkpoint. A gap in those numbers reveals
 // a lost flush. `tamper` changes rows of a closed store, and `loseBatch` removes one write from its write-ahead log.

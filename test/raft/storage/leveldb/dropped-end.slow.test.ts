@@ -1,14 +1,14 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { openLevelLogStore } from "../../../../../src/raft/storage/leveldb/log-store.js";
-import { Malformed } from "../../../../../src/raft/storage/leveldb/verify/byte-reader.js";
-import { classifyEnd } from "../../../../../src/raft/storage/leveldb/verify/dropped-end.js";
-import { readRecords } from "../../../../../src/raft/storage/leveldb/verify/wal.js";
-import { recordLog } from "../../../../../src/raft/storage/leveldb/wal-writer.js";
-import { fillLog, STORE_ID, writeLog } from "../../../../raft/storage/fixtures.js";
-import { numbersFrom } from "../../../../raft/storage/leveldb/corrupt-files.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+import { openLevelLogStore } from "../../../../src/raft/storage/leveldb/log-store.js";
+import { Malformed } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
+import { classifyEnd } from "../../../../src/raft/storage/leveldb/verify/dropped-end.js";
+import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
+import { recordLog } from "../../../../src/raft/storage/leveldb/wal-writer.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { fillLog, STORE_ID, writeLog } from "../fixtures.js";
+import { numbersFrom } from "./corrupt-files.js";
 
 // LevelDB's write-ahead log consists of 32 KiB blocks. A record is split into one fragment per block, each with a
 // header of 7 bytes: checksum (4), length (2) and type (1). A power cut can leave the end of any 512-byte sector

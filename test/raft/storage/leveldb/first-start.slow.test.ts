@@ -1,20 +1,12 @@
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { findOwner } from "../../../../../src/raft/data-dir/folders.js";
-import { findStartupError } from "../../../../../src/raft/data-dir/local-folders.js";
-import { closeStores, openStores, type StoresLocation } from "../../../../../src/raft/data-dir/open-stores.js";
-import {
-  FOUNDING,
-  failureOf,
-  fillLog,
-  noNotice,
-  STORE_ID,
-  type Test,
-  writeLog,
-} from "../../../../raft/storage/fixtures.js";
-import { contentOf } from "../../../../raft/storage/leveldb/raw-level.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+import { findOwner } from "../../../../src/raft/data-dir/folders.js";
+import { findStartupError } from "../../../../src/raft/data-dir/local-folders.js";
+import { closeStores, openStores, type StoresLocation } from "../../../../src/raft/data-dir/open-stores.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { FOUNDING, failureOf, fillLog, noNotice, STORE_ID, type Test, writeLog } from "../fixtures.js";
+import { contentOf } from "./raw-level.js";
 
 /** The first MANIFEST of every database. LevelDB points CURRENT at it without syncing it. */
 const MANIFEST = Buffer.concat([

@@ -3,13 +3,13 @@ import { appendFile, mkdir, readdir, readFile, rm, writeFile } from "node:fs/pro
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
-import { findOwner, isInUse } from "../../../../../src/raft/data-dir/folders.js";
-import { findStartupError, localFolders } from "../../../../../src/raft/data-dir/local-folders.js";
-import { closeStores, openStores } from "../../../../../src/raft/data-dir/open-stores.js";
-import { FLAG_FILE } from "../../../../../src/raft/storage/leveldb/flag.js";
-import { failureOf, fillLog, flush, noNotice, put, type Test } from "../../../../raft/storage/fixtures.js";
-import { contentOf, cutWriteAheadLog, flipInLastRecord, tamper } from "../../../../raft/storage/leveldb/raw-level.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+import { findOwner, isInUse } from "../../../../src/raft/data-dir/folders.js";
+import { findStartupError, localFolders } from "../../../../src/raft/data-dir/local-folders.js";
+import { closeStores, openStores } from "../../../../src/raft/data-dir/open-stores.js";
+import { FLAG_FILE } from "../../../../src/raft/storage/leveldb/flag.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { failureOf, fillLog, flush, noNotice, put, type Test } from "../fixtures.js";
+import { contentOf, cutWriteAheadLog, flipInLastRecord, tamper } from "./raw-level.js";
 
 // When a log store drops an invalid last record on opening, it writes a flag file that says "torn" or "damaged". The
 // flag must survive, because it tells the node that it may have lost something that it had acknowledged.
@@ -113,8 +113,7 @@ t.test("another process doesn't mistake a running node's write in flight for a d
   // Append the first 20 bytes of a record, which looks like a write in flight.
   await appendFile(path, (await readFile(path)).subarray(0, 20));
   const before = await readdir(log);
-  const module = (name: string) =>
-    JSON.stringify(new URL(`../../../../../src/raft/data-dir/${name}.js`, import.meta.url));
+  const module = (name: string) => JSON.stringify(new URL(`../../../../src/raft/data-dir/${name}.js`, import.meta.url));
   const program = `
     const dataDir = ${JSON.stringify(dataDir)};
     await (await import(${module("folders")})).findOwner(dataDir, ["log"]);

@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import t from "tap";
-import { openLevelStateStore } from "../../../../../src/raft/storage/leveldb/state-store.js";
-import { allocateRow, seal } from "../../../../../src/raft/storage/row-checksum.js";
-import { MARKER_RANGE } from "../../../../../src/raft/storage/state/flush-markers.js";
-import type { StateRow, StateStore, StateView } from "../../../../../src/raft/storage/state-store.js";
-import { flush, noNotice, STORE_ID, type Test } from "../../../../raft/storage/fixtures.js";
-import { tamper } from "../../../../raft/storage/leveldb/raw-level.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
+import { allocateRow, seal } from "../../../../src/raft/storage/row-checksum.js";
+import { MARKER_RANGE } from "../../../../src/raft/storage/state/flush-markers.js";
+import type { StateRow, StateStore, StateView } from "../../../../src/raft/storage/state-store.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { flush, noNotice, STORE_ID, type Test } from "../fixtures.js";
+import { tamper } from "./raw-level.js";
 
 /**
  * LevelDB compacts its level 0 once that has four tables. Reopening a store turns its earlier writes into one table.

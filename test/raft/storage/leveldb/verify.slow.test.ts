@@ -3,15 +3,15 @@ import { join } from "node:path";
 import { ClassicLevel } from "classic-level";
 import fc from "fast-check";
 import t from "tap";
-import { Malformed, maskedCrc } from "../../../../../src/raft/storage/leveldb/verify/byte-reader.js";
-import { readManifest } from "../../../../../src/raft/storage/leveldb/verify/manifest.js";
-import { checkTable, decompressSnappy } from "../../../../../src/raft/storage/leveldb/verify/sstable.js";
-import { verifyLevel, verifyTables } from "../../../../../src/raft/storage/leveldb/verify/verify.js";
-import { readRecords } from "../../../../../src/raft/storage/leveldb/verify/wal.js";
-import { recordLog } from "../../../../../src/raft/storage/leveldb/wal-writer.js";
-import { failureOf, type Test } from "../../../../raft/storage/fixtures.js";
-import { damageTables } from "../../../../raft/storage/leveldb/raw-level.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+import { Malformed, maskedCrc } from "../../../../src/raft/storage/leveldb/verify/byte-reader.js";
+import { readManifest } from "../../../../src/raft/storage/leveldb/verify/manifest.js";
+import { checkTable, decompressSnappy } from "../../../../src/raft/storage/leveldb/verify/sstable.js";
+import { verifyLevel, verifyTables } from "../../../../src/raft/storage/leveldb/verify/verify.js";
+import { readRecords } from "../../../../src/raft/storage/leveldb/verify/wal.js";
+import { recordLog } from "../../../../src/raft/storage/leveldb/wal-writer.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { failureOf, type Test } from "../fixtures.js";
+import { damageTables } from "./raw-level.js";
 
 type Level = ClassicLevel<string, Buffer>;
 

@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
 import { promisify } from "node:util";
 import t from "tap";
-import { LevelDisk } from "../../../../../src/raft/storage/leveldb/disk.js";
-import { filterLimits } from "../../../../../src/raft/storage/leveldb/filter-limits.js";
-import { allocateRow, seal } from "../../../../../src/raft/storage/row-checksum.js";
-import { estimateKeys, type KeyEstimate } from "../../../../../src/raft/storage/state/key-estimate.js";
+import { LevelDisk } from "../../../../src/raft/storage/leveldb/disk.js";
+import { filterLimits } from "../../../../src/raft/storage/leveldb/filter-limits.js";
+import { allocateRow, seal } from "../../../../src/raft/storage/row-checksum.js";
+import { estimateKeys, type KeyEstimate } from "../../../../src/raft/storage/state/key-estimate.js";
 
 /** About as many rows as one of a state's tables has. */
 const TABLE_ROWS = 110_000;

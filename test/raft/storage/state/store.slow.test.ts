@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import t from "tap";
-import { openLevelStateStore } from "../../../../../src/raft/storage/leveldb/state-store.js";
-import { MemoryDisk } from "../../../../../src/raft/storage/memory/disk.js";
-import { openMemoryStateStore } from "../../../../../src/raft/storage/memory/state-store.js";
-import { noNotice, STORE_ID } from "../../../../raft/storage/fixtures.js";
-import { stateStoreContract } from "../../../../raft/storage/state/contract.js";
-import { temporaryFolder } from "../../../../support/temporary-folder.js";
+import { openLevelStateStore } from "../../../../src/raft/storage/leveldb/state-store.js";
+import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
+import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { noNotice, STORE_ID } from "../fixtures.js";
+import { stateStoreContract } from "./contract.js";
 
 const OWN = { nodeId: 1, storeId: STORE_ID };
 

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { zipSync } from "fflate";
 import { ROOT } from "../../../runner/files.js";
 
-const SAMPLES = join(ROOT, "test/lists/number-lists/samples");
-const EXPORT = readFileSync(join(ROOT, "test/verify/unsealed/INV.ndjson"));
+const SAMPLES = join(ROOT, "test/tools/lists/number-lists/samples");
+const EXPORT = readFileSync(join(ROOT, "test/tools/verify/unsealed/INV.ndjson"));
 const EDITED_EXPORT = Buffer.from(EXPORT.toString().replace('"kind":"drawn"', '"kind":"voided"'));
 
 const list = (...dates: string[]) => `Invoice,Date\n${dates.map((date, at) => `RE-${at + 1},${date}\n`).join("")}`;

@@ -1,7 +1,7 @@
 import type { Test } from "tap";
 import type { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
-import { folio } from "../../../cli/harness/command-line.js";
 import { fetch } from "../../../cluster/harness/wait.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
 import { asAdministrator, getAsAdministrator, LOAD_PREFIX, post, send } from "../requests.js";
 import type { Stored } from "./stored.js";
 

@@ -1,20 +1,20 @@
 import fc from "fast-check";
 import t from "tap";
-import { readingOf } from "../../../../../src/sequence/definition/template/ambiguity.js";
+import { readingOf } from "../../../../src/sequence/definition/template/ambiguity.js";
 import {
   cellsOf,
   commonText,
   mayCoincide,
   type Writings,
-} from "../../../../../src/sequence/definition/template/overlap.js";
-import { mergeLiterals } from "../../../../../src/sequence/definition/template/parser.js";
+} from "../../../../src/sequence/definition/template/overlap.js";
+import { mergeLiterals } from "../../../../src/sequence/definition/template/parser.js";
 import {
   type DateToken,
   fixedWidth,
   type ScopeField,
   type TemplateItem,
-} from "../../../../../src/sequence/definition/template/template.js";
-import { holds } from "../../../../sequence/holds.js";
+} from "../../../../src/sequence/definition/template/template.js";
+import { holds } from "../../holds.js";
 
 // A template is ambiguous if different values can render as the same number: "{SITE}{SEQ}" gives "A11" for site A1 with
 // counter 1, and for site A with counter 11. `readingOf` returns either that problem, or the delimiters: for each scope

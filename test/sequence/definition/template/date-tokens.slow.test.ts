@@ -1,28 +1,28 @@
 import fc from "fast-check";
 import t from "tap";
-import { renderMessage } from "../../../../../src/lib/messages.js";
+import { renderMessage } from "../../../../src/lib/messages.js";
 import {
   type CivilDate,
   civilFromDays,
   daysFromCivil,
   formatCivilDate,
-} from "../../../../../src/sequence/definition/civil-date.js";
-import type { Definition, DefinitionChange, ResetRule } from "../../../../../src/sequence/definition/definition.js";
-import { periodOf } from "../../../../../src/sequence/definition/period.js";
-import { dateText, dateTextRefusal } from "../../../../../src/sequence/definition/template/date-tokens.js";
+} from "../../../../src/sequence/definition/civil-date.js";
+import type { Definition, DefinitionChange, ResetRule } from "../../../../src/sequence/definition/definition.js";
+import { periodOf } from "../../../../src/sequence/definition/period.js";
+import { dateText, dateTextRefusal } from "../../../../src/sequence/definition/template/date-tokens.js";
 import {
   assembleTemplate,
   DATE_WIDTHS,
   type DateToken,
-} from "../../../../../src/sequence/definition/template/template.js";
-import { changeDefinition } from "../../../../../src/sequence/definition-checks/validate.js";
-import { readNumber } from "../../../../../src/sequence/format/parse.js";
-import { numberRenderer } from "../../../../../src/sequence/format/render.js";
-import { MESSAGES } from "../../../../../src/sequence/messages.js";
-import { isRefused } from "../../../../../src/sequence/refusal.js";
-import { seriesRefusal } from "../../../../../src/sequence/state/series-identity.js";
-import { holds } from "../../../../sequence/holds.js";
-import { NOWHERE } from "../../../../sequence/world.js";
+} from "../../../../src/sequence/definition/template/template.js";
+import { changeDefinition } from "../../../../src/sequence/definition-checks/validate.js";
+import { readNumber } from "../../../../src/sequence/format/parse.js";
+import { numberRenderer } from "../../../../src/sequence/format/render.js";
+import { MESSAGES } from "../../../../src/sequence/messages.js";
+import { isRefused } from "../../../../src/sequence/refusal.js";
+import { seriesRefusal } from "../../../../src/sequence/state/series-identity.js";
+import { holds } from "../../holds.js";
+import { NOWHERE } from "../../world.js";
 
 const APRIL_6 = { fiscalYearStart: 4, fiscalYearStartDay: 6 };
 

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import t from "tap";
-import { slotsOfNumber } from "../../../../../src/sequence/format/parse.js";
-import { scopeKeyOf } from "../../../../../src/sequence/state/series-identity.js";
-import { holds } from "../../../../sequence/holds.js";
-import { configure, draw, fullNumbers, NOWHERE, NumberingWorld } from "../../../../sequence/world.js";
+import { slotsOfNumber } from "../../../../src/sequence/format/parse.js";
+import { scopeKeyOf } from "../../../../src/sequence/state/series-identity.js";
+import { holds } from "../../holds.js";
+import { configure, draw, fullNumbers, NOWHERE, NumberingWorld } from "../../world.js";
 
 /**
  * Parses a full number with the sequence's current and earlier formats, and returns each possible series and counter.

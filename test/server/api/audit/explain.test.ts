@@ -1,8 +1,8 @@
 import t from "tap";
-import { positionOf } from "../../../src/sequence/report/records.js";
-import { firstLevelOf } from "../../sequence/model/first-level.js";
-import { batch, draw, NOBODY, NumberingWorld, release } from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+import { positionOf } from "../../../../src/sequence/report/records.js";
+import { firstLevelOf } from "../../../sequence/model/first-level.js";
+import { batch, draw, NOBODY, NumberingWorld, release } from "../../../sequence/world.js";
+import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";

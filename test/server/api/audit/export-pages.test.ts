@@ -1,9 +1,9 @@
 import t from "tap";
-import { RecordExports } from "../../../src/server/api/audit/export-pages.js";
-import { primeStream } from "../../../src/server/api/rest/primed-stream.js";
-import { until } from "../../cluster/harness/wait.js";
-import { batch, configure, NumberingWorld } from "../../sequence/world.js";
-import { garbageCollector } from "../../support/garbage-collector.js";
+import { RecordExports } from "../../../../src/server/api/audit/export-pages.js";
+import { primeStream } from "../../../../src/server/api/rest/primed-stream.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { batch, configure, NumberingWorld } from "../../../sequence/world.js";
+import { garbageCollector } from "../../../support/garbage-collector.js";
 import { domainBackend } from "../harness/domain-backend.js";
 
 function invoices(): NumberingWorld {

@@ -1,10 +1,10 @@
 import { createPublicKey, verify } from "node:crypto";
 import t from "tap";
-import type { ExportOptions } from "../../../src/client/index.js";
-import type { ExportRecordsResponse } from "../../../src/generated/sequentialid/sequential_id.js";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { configure, draw, NOBODY, NumberingWorld } from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+import type { ExportOptions } from "../../../../src/client/index.js";
+import type { ExportRecordsResponse } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { configure, draw, NOBODY, NumberingWorld } from "../../../sequence/world.js";
+import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { startTestServer } from "../harness/rest.js";

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { configure, draw, voided } from "../../../sequence/world.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 // A pattern selects several sequences: "a:*" those of tenant a, "*:INV" every tenant's INV, and "*" those without a
 // tenant. A page's cursor starts with a sequence's prefix and "~", followed by the position in that sequence.

@@ -1,5 +1,5 @@
 import t from "tap";
-import { NOWHERE } from "../../sequence/world.js";
+import { NOWHERE } from "../../../sequence/world.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("with_numbers names the number and document that each record was about at its time", async (t) => {

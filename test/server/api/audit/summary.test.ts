@@ -1,5 +1,5 @@
 import t from "tap";
-import { batch, configure, draw, NumberingWorld, release, reserve, voided } from "../../sequence/world.js";
+import { batch, configure, draw, NumberingWorld, release, reserve, voided } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 

@@ -10,7 +10,7 @@ import {
   release,
   reserve,
   voided,
-} from "../../sequence/world.js";
+} from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 

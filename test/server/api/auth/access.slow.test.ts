@@ -2,7 +2,7 @@ import type { InjectOptions } from "fastify";
 import t from "tap";
 import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import { RateLimiter } from "../../../../src/server/api/auth/rate-limit.js";
-import { call, definition, startTestServer } from "../../../api/harness/rest.js";
+import { call, definition, startTestServer } from "../harness/rest.js";
 
 const CLIENT_CALLS: readonly InjectOptions[] = [
   { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } },

@@ -1,6 +1,6 @@
 import t from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { describeKeyRequirements } from "../../../src/server/api/auth/startup-summary.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { describeKeyRequirements } from "../../../../src/server/api/auth/startup-summary.js";
 
 t.test("a key's name is stable and doesn't contain the key", async (t) => {
   const access = new ApiKeys({ clients: ["client-key", "other-key"], admins: ["admin-key"] });

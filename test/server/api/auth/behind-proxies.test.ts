@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import t, { type Test } from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { LOOPBACK_ONLY } from "../../../src/server/api/auth/keyless.js";
-import { RateLimiter } from "../../../src/server/api/auth/rate-limit.js";
-import { TrustedProxies } from "../../../src/server/api/auth/trusted-proxies.js";
-import type { RestApp } from "../../../src/server/api/rest/types.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { LOOPBACK_ONLY } from "../../../../src/server/api/auth/keyless.js";
+import { RateLimiter } from "../../../../src/server/api/auth/rate-limit.js";
+import { TrustedProxies } from "../../../../src/server/api/auth/trusted-proxies.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
 import { call, startTestServer } from "../harness/rest.js";
 
 const PROXY = "10.0.0.5";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { CallerLimit } from "../../../src/server/api/auth/caller-limit.js";
+import { CallerLimit } from "../../../../src/server/api/auth/caller-limit.js";
 
 /** Takes slots until one is refused. Here a slot is one running export. A limit of 16 per caller means 32 in total. */
 function takeAll(limit: CallerLimit, caller: string): (() => void)[] {

@@ -3,10 +3,10 @@ import t from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { decodeKeyRing } from "../../../../src/sequence/machine/codec/rows.js";
 import { type KeyHolder, KeyRing, keyIdOf, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
-import { call } from "../../../api/harness/rest.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { fetch } from "../../../cluster/harness/wait.js";
 import { draw, NOBODY } from "../../../sequence/world.js";
+import { call } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 t.test("each role can make the calls it is allowed to, and permission errors name the missing role", async (t) => {
   const { callRest: request, make, app } = await startServerWithKeys(t);

@@ -7,9 +7,9 @@ import { GetNextRequest } from "../../../../src/generated/sequentialid/sequentia
 import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import { Tokens } from "../../../../src/server/api/auth/jwt.js";
 import { ROLES } from "../../../../src/server/api/auth/roles.js";
-import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
-import { call, startTestServer } from "../../../api/harness/rest.js";
 import { once } from "../../../cluster/harness/wait.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 const ISSUER = "https://login.example";
 const AUDIENCE = "folio";

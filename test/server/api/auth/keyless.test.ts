@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import t from "tap";
-import { NO_LIMITS } from "../../../src/sequence/state/api-keys.js";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { keylessRefusal, LOOPBACK_ONLY } from "../../../src/server/api/auth/keyless.js";
-import { holds } from "../../sequence/holds.js";
+import { NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { keylessRefusal, LOOPBACK_ONLY } from "../../../../src/server/api/auth/keyless.js";
+import { holds } from "../../../sequence/holds.js";
 import { call, startTestServer } from "../harness/rest.js";
 
 const EXPOSED = { host: "0.0.0.0", advertiseAddress: "Folio-0.peers", allowAnonymous: false };

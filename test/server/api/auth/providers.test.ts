@@ -1,11 +1,11 @@
 // The providers are mocks. Their settings come from the manual's table, which links to the sources of these tokens.
 import { readFileSync } from "node:fs";
 import t from "tap";
-import { Tokens } from "../../../src/server/api/auth/jwt.js";
-import { callerOf, type TokenSettings } from "../../../src/server/api/auth/token-claims.js";
-import { loadConfig } from "../../../src/server/config/config.js";
-import { until } from "../../cluster/harness/wait.js";
-import { MANY_GROUPS, mockProvider, OWN_ROLE_NAMES } from "../../support/identity-provider.js";
+import { Tokens } from "../../../../src/server/api/auth/jwt.js";
+import { callerOf, type TokenSettings } from "../../../../src/server/api/auth/token-claims.js";
+import { loadConfig } from "../../../../src/server/config/config.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { MANY_GROUPS, mockProvider, OWN_ROLE_NAMES } from "../../../support/identity-provider.js";
 
 const TOKENS: Readonly<Record<string, object>> = {
   Keycloak: {

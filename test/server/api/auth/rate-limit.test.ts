@@ -1,6 +1,6 @@
 import t from "tap";
-import { RateLimiter } from "../../../src/server/api/auth/rate-limit.js";
-import { budgetKey } from "../../../src/server/api/auth/rate-limit-key.js";
+import { RateLimiter } from "../../../../src/server/api/auth/rate-limit.js";
+import { budgetKey } from "../../../../src/server/api/auth/rate-limit-key.js";
 
 t.test("each caller gets `limit` calls per window, and the window resets for all callers", async (t) => {
   let time = 10_500;

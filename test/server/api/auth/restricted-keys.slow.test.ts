@@ -4,10 +4,10 @@ import { localName, tenantOf } from "../../../../src/sequence/tenants.js";
 import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import type { MemberView } from "../../../../src/server/api/backend.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
-import { type Answer, call } from "../../../api/harness/rest.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { stockOf } from "../../../shop/api/inventory/stock-edge.js";
 import { startServices } from "../../../shop/api/orders/services.js";
+import { type Answer, call } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 interface Parameter {
   readonly name: string;

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { FolioTransactions } from "../../../src/client/transactions/folio-transactions.js";
-import { NOBODY, NOWHERE, release } from "../../sequence/world.js";
+import { FolioClient } from "../../../../src/client/folio-client.js";
+import { FolioTransactions } from "../../../../src/client/transactions/folio-transactions.js";
+import { NOBODY, NOWHERE, release } from "../../../sequence/world.js";
 import { startTestServer as startGrpcServer } from "../harness/grpc.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
 

@@ -1,8 +1,8 @@
 import t from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { KeyTokens } from "../../../src/server/api/auth/token-issuer.js";
-import { ReplicatedKeys } from "../../../src/server/node/cluster-keys.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { KeyTokens } from "../../../../src/server/api/auth/token-issuer.js";
+import { ReplicatedKeys } from "../../../../src/server/node/cluster-keys.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";

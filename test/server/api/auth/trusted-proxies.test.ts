@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
-import { TrustedProxies } from "../../../src/server/api/auth/trusted-proxies.js";
-import { holds } from "../../sequence/holds.js";
+import { TrustedProxies } from "../../../../src/server/api/auth/trusted-proxies.js";
+import { holds } from "../../../sequence/holds.js";
 
 const proxies = new TrustedProxies(["10.0.0.0/8", "192.0.2.1", "::1", "fd00::/8"]);
 

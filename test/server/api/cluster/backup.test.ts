@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { request } from "node:http";
 import t from "tap";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 

@@ -1,6 +1,6 @@
 import t from "tap";
-import { folio } from "../../cli/harness/command-line.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { NumberingWorld } from "../../../sequence/world.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 

@@ -1,9 +1,9 @@
 import t from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { LOOPBACK_ONLY } from "../../../src/server/api/auth/keyless.js";
-import { ClusterCallers } from "../../../src/server/api/rest/hooks/cluster-auth.js";
-import { createMetrics } from "../../../src/server/node/telemetry/metrics/registry.js";
-import { buildMetricsApp } from "../../../src/shop/api/inventory/base-app.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { LOOPBACK_ONLY } from "../../../../src/server/api/auth/keyless.js";
+import { ClusterCallers } from "../../../../src/server/api/rest/hooks/cluster-auth.js";
+import { createMetrics } from "../../../../src/server/node/telemetry/metrics/registry.js";
+import { buildMetricsApp } from "../../../../src/shop/api/inventory/base-app.js";
 import { call, startTestServer } from "../harness/rest.js";
 
 t.test("a serving node reports live, ready and healthy", async (t) => {

@@ -1,5 +1,5 @@
 import t from "tap";
-import { OperatingFailure } from "../../../src/lib/errors.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { ADMIN, type Answer, call, startTestServer } from "../harness/rest.js";
 
 const members = "/api/v1/cluster/members";

@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { DAY_MS } from "../../../src/lib/time.js";
-import { changeSettings, NumberingWorld, seed } from "../../sequence/world.js";
+import { DAY_MS } from "../../../../src/lib/time.js";
+import { changeSettings, NumberingWorld, seed } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 

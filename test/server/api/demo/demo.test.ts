@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
-import type { Command, CommandResult, Drawn } from "../../../src/sequence/public/requests.js";
-import type { Backend } from "../../../src/server/api/backend.js";
-import { NumberCheck, verdictText } from "../../../src/server/api/demo/verdict.js";
-import { batch, configure, draw, NOBODY, NumberingWorld, release, reset, voided } from "../../sequence/world.js";
+import type { Command, CommandResult, Drawn } from "../../../../src/sequence/public/requests.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
+import { NumberCheck, verdictText } from "../../../../src/server/api/demo/verdict.js";
+import { batch, configure, draw, NOBODY, NumberingWorld, release, reset, voided } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 

@@ -1,12 +1,12 @@
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import t from "tap";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
-import type { Found, Query } from "../../../src/sequence/query.js";
-import { EventFeed } from "../../../src/server/api/events/feed.js";
-import { until } from "../../cluster/harness/wait.js";
-import { garbageCollector } from "../../support/garbage-collector.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
+import type { Found, Query } from "../../../../src/sequence/query.js";
+import { EventFeed } from "../../../../src/server/api/events/feed.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { garbageCollector } from "../../../support/garbage-collector.js";
 import { call, ScriptedBackend, startTestServer } from "../harness/rest.js";
 
 const query: Query<"events"> = { kind: "events", after: "", limit: 100, filter: {} };

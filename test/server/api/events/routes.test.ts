@@ -1,9 +1,9 @@
 import type { AddressInfo } from "node:net";
 import t, { type Test } from "tap";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import { EventTickets } from "../../../src/server/api/auth/event-tickets.js";
-import { until } from "../../cluster/harness/wait.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { EventTickets } from "../../../../src/server/api/auth/event-tickets.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";

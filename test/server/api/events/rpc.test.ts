@@ -1,18 +1,18 @@
 import { connect } from "node:http2";
 import { status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { type EventsOptions, FolioClient, type FolioEvent } from "../../../src/client/index.js";
+import { type EventsOptions, FolioClient, type FolioEvent } from "../../../../src/client/index.js";
 import {
   ExportRecordsRequest,
   SequentialIDServiceService,
   WatchRequest,
-} from "../../../src/generated/sequentialid/sequential_id.js";
-import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import type { ProposeOptions } from "../../../src/server/api/backend.js";
-import { until } from "../../cluster/harness/wait.js";
-import { NumberingWorld } from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+} from "../../../../src/generated/sequentialid/sequential_id.js";
+import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { ProposeOptions } from "../../../../src/server/api/backend.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { NumberingWorld } from "../../../sequence/world.js";
+import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { detailsOf, responseOf, startTestServer } from "../harness/grpc.js";
 

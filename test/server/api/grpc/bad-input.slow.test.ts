@@ -18,7 +18,7 @@ import {
   sendBytes,
   startTestServer,
   type TestServer,
-} from "../../../api/harness/grpc.js";
+} from "../harness/grpc.js";
 
 const admin = new Metadata();
 admin.set("x-api-key", "admin-key");

@@ -2,9 +2,9 @@ import { createServer, type IncomingHttpHeaders } from "node:http2";
 import { PassThrough } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import t from "tap";
-import { GetNextRequest, type GetNextResponse } from "../../../src/generated/sequentialid/sequential_id.js";
-import { CALLS_PER_TURN, paceCalls } from "../../../src/server/api/grpc/call-pacing.js";
-import { shortenTimeout } from "../../../src/server/api/grpc/timeout-header.js";
+import { GetNextRequest, type GetNextResponse } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { CALLS_PER_TURN, paceCalls } from "../../../../src/server/api/grpc/call-pacing.js";
+import { shortenTimeout } from "../../../../src/server/api/grpc/timeout-header.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { responseOf, startTestServer } from "../harness/grpc.js";
 

@@ -4,11 +4,11 @@ import { connect, constants } from "node:http2";
 import type { Socket } from "node:net";
 import { credentials } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { HealthRequest, SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
-import { Listener } from "../../../src/server/api/grpc/listener.js";
-import { until } from "../../cluster/harness/wait.js";
-import { withoutSecondLoopback } from "../../support/probes.js";
-import { silentConnection, stayingConnections, takesTwoConnections } from "../../support/silent-connection.js";
+import { HealthRequest, SequentialIDServiceClient } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { Listener } from "../../../../src/server/api/grpc/listener.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { withoutSecondLoopback } from "../../../support/probes.js";
+import { silentConnection, stayingConnections, takesTwoConnections } from "../../../support/silent-connection.js";
 import { responseOf, startTestServer } from "../harness/grpc.js";
 
 /** The HTTP/2 connection preface and an empty SETTINGS frame: all that a client sends before its first call. */

@@ -4,12 +4,12 @@ import {
   GetNextRequest,
   GetStatusRequest,
   ResetCounterRequest,
-} from "../../../src/generated/sequentialid/sequential_id.js";
-import { InvariantViolation } from "../../../src/lib/assert.js";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import type { RefusalCode } from "../../../src/sequence/result.js";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { RateLimiter } from "../../../src/server/api/auth/rate-limit.js";
+} from "../../../../src/generated/sequentialid/sequential_id.js";
+import { InvariantViolation } from "../../../../src/lib/assert.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import type { RefusalCode } from "../../../../src/sequence/result.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { RateLimiter } from "../../../../src/server/api/auth/rate-limit.js";
 import { type Callback, detailsOf, errorOf, responseOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 

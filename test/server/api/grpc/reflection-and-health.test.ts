@@ -2,11 +2,11 @@ import { once } from "node:events";
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { type Client, status } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
-import { runProgram } from "../../../bench/lib/child.js";
-import { fileDescriptor } from "../../../src/generated/sequentialid/sequential_id.descriptor.js";
-import { GetNextRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { withoutUnixProgram } from "../../support/probes.js";
+import { runProgram } from "../../../../bench/lib/child.js";
+import { fileDescriptor } from "../../../../src/generated/sequentialid/sequential_id.descriptor.js";
+import { GetNextRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { WAIT_MS } from "../../../cluster/harness/wait.js";
+import { withoutUnixProgram } from "../../../support/probes.js";
 import { errorOf, responseOf, sendBytes, startTestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 

@@ -1,7 +1,7 @@
 import { Registry } from "prom-client";
 import t from "tap";
-import { GetNextRequest, ResetCounterRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { RequestMetrics } from "../../../src/server/api/observability/request-metrics.js";
+import { GetNextRequest, ResetCounterRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { RequestMetrics } from "../../../../src/server/api/observability/request-metrics.js";
 import { errorOf, responseOf, startTestServer } from "../harness/grpc.js";
 
 t.test("RPCs are counted by outcome, and logged if request logging is on", async (t) => {

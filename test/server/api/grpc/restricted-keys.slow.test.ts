@@ -4,10 +4,10 @@ import { localName } from "../../../../src/sequence/tenants.js";
 import { EventFeed } from "../../../../src/server/api/events/feed.js";
 import { services } from "../../../../src/server/node/grpc-server.js";
 import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
-import { startTestServer } from "../../../api/harness/grpc.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
-import { ownSigner } from "../../../api/harness/signer.js";
 import { LoneReplica, stockOf } from "../../../shop/api/inventory/stock-edge.js";
+import { startTestServer } from "../harness/grpc.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
+import { ownSigner } from "../harness/signer.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 

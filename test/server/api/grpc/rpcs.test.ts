@@ -1,6 +1,6 @@
 import { Metadata } from "@grpc/grpc-js";
 import t from "tap";
-import type * as wire from "../../../src/generated/sequentialid/sequential_id.js";
+import type * as wire from "../../../../src/generated/sequentialid/sequential_id.js";
 import {
   ConfigInfo,
   GetNextBatchRequest,
@@ -8,8 +8,8 @@ import {
   GetStatusRequest,
   HealthResponse_Status,
   ResetCounterRequest,
-} from "../../../src/generated/sequentialid/sequential_id.js";
-import type { Command } from "../../../src/sequence/command.js";
+} from "../../../../src/generated/sequentialid/sequential_id.js";
+import type { Command } from "../../../../src/sequence/command.js";
 import { responseOf, startTestServer } from "../harness/grpc.js";
 import { definition, drawn, resetDone, statusAnswer } from "../harness/scripted-backend.js";
 

@@ -1,13 +1,13 @@
 import t from "tap";
 import { Type } from "typebox";
-import { createDependencies } from "../../../src/server/api/endpoint/context.js";
-import type { Endpoint } from "../../../src/server/api/endpoint/endpoint.js";
-import { endpointRpc } from "../../../src/server/api/grpc/endpoint-rpc.js";
-import { sequenceRpcs } from "../../../src/server/api/grpc-service.js";
-import { NUMBER_DOCUMENTS_RPC } from "../../../src/server/api/numbers/documents.js";
-import { DRAW_RPC_REQUESTS } from "../../../src/server/api/numbers/draw.js";
-import { drawProperties } from "../../../src/server/api/numbers/draw-schemas.js";
-import { LIST_CLOSINGS } from "../../../src/server/api/periods/list.js";
+import { createDependencies } from "../../../../src/server/api/endpoint/context.js";
+import type { Endpoint } from "../../../../src/server/api/endpoint/endpoint.js";
+import { endpointRpc } from "../../../../src/server/api/grpc/endpoint-rpc.js";
+import { sequenceRpcs } from "../../../../src/server/api/grpc-service.js";
+import { NUMBER_DOCUMENTS_RPC } from "../../../../src/server/api/numbers/documents.js";
+import { DRAW_RPC_REQUESTS } from "../../../../src/server/api/numbers/draw.js";
+import { drawProperties } from "../../../../src/server/api/numbers/draw-schemas.js";
+import { LIST_CLOSINGS } from "../../../../src/server/api/periods/list.js";
 import { ScriptedBackend } from "../harness/rest.js";
 
 const dependencies = createDependencies(new ScriptedBackend(), Object());

@@ -1,8 +1,8 @@
 import { Metadata } from "@grpc/grpc-js";
 import fc from "fast-check";
 import t from "tap";
-import { GetNextRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { dropEndlessTimeout } from "../../../src/server/api/grpc/timeout-header.js";
+import { GetNextRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { dropEndlessTimeout } from "../../../../src/server/api/grpc/timeout-header.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { responseOf, startTestServer } from "../harness/grpc.js";
 

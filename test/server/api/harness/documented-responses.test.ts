@@ -1,6 +1,6 @@
 import t from "tap";
 import { Type } from "typebox";
-import { createPluginApp, describe } from "../../../src/server/api/plugin-app.js";
+import { createPluginApp, describe } from "../../../../src/server/api/plugin-app.js";
 import { recordResponses } from "./documented-responses.js";
 
 const JSON_TYPE = "application/json";

@@ -1,8 +1,8 @@
 import { deepEqual } from "node:assert/strict";
 import { Compile } from "typebox/schema";
-import { propertiesOf } from "../../../src/lib/properties.js";
-import { withOlderErrors } from "../../../src/server/api/openapi/older-errors.js";
-import type { RestApp } from "../../../src/server/api/rest/types.js";
+import { propertiesOf } from "../../../../src/lib/properties.js";
+import { withOlderErrors } from "../../../../src/server/api/openapi/older-errors.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
 
 // Holds the responses of a test's server against that server's OpenAPI document.
 

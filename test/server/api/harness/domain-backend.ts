@@ -1,9 +1,9 @@
 import type { Test } from "tap";
-import { levelOf } from "../../../src/sequence/command.js";
-import type { Backend } from "../../../src/server/api/backend.js";
-import { isLive, requireLevel } from "../../../src/server/node/replica-calls.js";
-import { firstLevelOf } from "../../sequence/model/first-level.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { levelOf } from "../../../../src/sequence/command.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
+import { isLive, requireLevel } from "../../../../src/server/node/replica-calls.js";
+import { firstLevelOf } from "../../../sequence/model/first-level.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { ScriptedBackend } from "./rest.js";
 
 const NOW = Date.UTC(2026, 10, 20, 8, 30);

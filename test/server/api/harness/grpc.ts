@@ -1,16 +1,16 @@
 import { Client, credentials, type Metadata, type ServiceError } from "@grpc/grpc-js";
 import { pino } from "pino";
 import type { Test } from "tap";
-import { readStatusDetails, type StatusDetails } from "../../../src/client/grpc/errors.js";
-import { SequentialIDServiceClient } from "../../../src/generated/sequentialid/sequential_id.js";
-import type { InvariantViolation } from "../../../src/lib/assert.js";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import type { GrpcServer } from "../../../src/server/api/grpc/server.js";
-import { buildGrpcServer, type GrpcServerOptions } from "../../../src/server/node/grpc-server.js";
-import { stockService } from "../../../src/shop/api/grpc/stock-rpcs.js";
-import { within } from "../../cluster/harness/wait.js";
-import { LoneReplica, stockOf } from "../../shop/api/inventory/stock-edge.js";
+import { readStatusDetails, type StatusDetails } from "../../../../src/client/grpc/errors.js";
+import { SequentialIDServiceClient } from "../../../../src/generated/sequentialid/sequential_id.js";
+import type { InvariantViolation } from "../../../../src/lib/assert.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { GrpcServer } from "../../../../src/server/api/grpc/server.js";
+import { buildGrpcServer, type GrpcServerOptions } from "../../../../src/server/node/grpc-server.js";
+import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
+import { within } from "../../../cluster/harness/wait.js";
+import { LoneReplica, stockOf } from "../../../shop/api/inventory/stock-edge.js";
 import { ScriptedBackend } from "./scripted-backend.js";
 import { ownSigner } from "./signer.js";
 

@@ -1,4 +1,4 @@
-import type { RestApp } from "../../../src/server/api/rest/types.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
 
 const SCHEMAS = "#/components/schemas/";
 

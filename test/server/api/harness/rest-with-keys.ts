@@ -1,8 +1,8 @@
 import type { Test } from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import type { RestOptions } from "../../../src/server/api/rest/types.js";
-import { ReplicatedKeys } from "../../../src/server/node/cluster-keys.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { RestOptions } from "../../../../src/server/api/rest/types.js";
+import { ReplicatedKeys } from "../../../../src/server/node/cluster-keys.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "./domain-backend.js";
 import { ADMIN, call, startTestServer } from "./rest.js";
 

@@ -1,4 +1,4 @@
-import type { Administration, MembershipChange, MembershipOutcome } from "../../../src/lib/administration.js";
+import type { Administration, MembershipChange, MembershipOutcome } from "../../../../src/lib/administration.js";
 
 /** Records its calls, and returns what the test has scripted. */
 export class ScriptedAdministration implements Administration {

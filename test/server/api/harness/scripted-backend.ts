@@ -1,11 +1,17 @@
-import type { Consistency } from "../../../src/lib/administration.js";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import type { Command } from "../../../src/sequence/command.js";
-import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import type { Found, Query, QueryAnswer, QueryKind } from "../../../src/sequence/query.js";
-import type { CommandResult, Drawn, ResetDone } from "../../../src/sequence/result.js";
-import type { Backend, ClusterView, MemberView, ProposeOptions, QueryResult } from "../../../src/server/api/backend.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import type { Consistency } from "../../../../src/lib/administration.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { Command } from "../../../../src/sequence/command.js";
+import { type Definition, defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import type { Found, Query, QueryAnswer, QueryKind } from "../../../../src/sequence/query.js";
+import type { CommandResult, Drawn, ResetDone } from "../../../../src/sequence/result.js";
+import type {
+  Backend,
+  ClusterView,
+  MemberView,
+  ProposeOptions,
+  QueryResult,
+} from "../../../../src/server/api/backend.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 
 export const definition: Definition = {
   ...defaultDefinition("SG", 0),

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from "node:crypto";
-import type { CheckpointSigner } from "../../../src/server/api/backend.js";
-import { signedWith } from "../../../src/server/node/signing-key.js";
+import type { CheckpointSigner } from "../../../../src/server/api/backend.js";
+import { signedWith } from "../../../../src/server/node/signing-key.js";
 
 /** A signer with a throwaway key. */
 export function ownSigner(): CheckpointSigner {

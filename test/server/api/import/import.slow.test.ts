@@ -4,10 +4,10 @@ import { FolioClient } from "../../../../src/client/folio-client.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { configure, NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const yearly = configure("INV", { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" });
 

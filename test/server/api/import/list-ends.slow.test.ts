@@ -1,8 +1,8 @@
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { reset } from "../../../sequence/world.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 /**
  * Starts a server with the yearly sequence INV. `send` imports rows such as "2026-1 a": a number and, optionally, its

@@ -2,9 +2,9 @@ import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Command } from "../../../../src/sequence/command.js";
 import { STATUS_SERIES_MAX } from "../../../../src/server/api/import/unfinished.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { reset } from "../../../sequence/world.js";
 import { stopClock } from "../../../support/clock.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 /**
  * Starts a server with the yearly sequence INV. `send` imports rows such as "2026-1 a": a number and, optionally, its

@@ -2,10 +2,10 @@ import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
 import { POOL_RANGES_MAX } from "../../../../src/sequence/slots/pool.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { addDays } from "../../../sequence/model/reference/calendar.js";
 import { batch, configure, importing, NumberingWorld, release, reserve } from "../../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const [OCTOBER, MONDAY, TUESDAY, WEDNESDAY] = ["2026-10-31", "2026-11-16", "2026-11-17", "2026-11-18"];
 

@@ -3,11 +3,11 @@ import type { FolioError } from "../../../../src/client/error.js";
 import { FolioClient } from "../../../../src/client/folio-client.js";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { startTestServer as startGrpcServer } from "../../../api/harness/grpc.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startTestServer as startGrpcServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const UUID = "0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b10";
 const documents = (length: number) => Array.from({ length }, (_, index) => ({ document_ref: `d${index}` }));

@@ -1,7 +1,7 @@
 import { request } from "node:http";
 import t, { type Test } from "tap";
-import { GetNextRequest, StreamNextRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { until } from "../../cluster/harness/wait.js";
+import { GetNextRequest, StreamNextRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { until } from "../../../cluster/harness/wait.js";
 import { startTestServer as startGrpcServer } from "../harness/grpc.js";
 import { startTestServer as startRestServer } from "../harness/rest.js";
 import { drawn, type ScriptedBackend } from "../harness/scripted-backend.js";

@@ -5,13 +5,13 @@ import {
   type StreamedAnswer,
   StreamNextRequest,
   type StreamNextResponse,
-} from "../../../src/generated/sequentialid/sequential_id.js";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import type { Command } from "../../../src/sequence/command.js";
-import type { CommandResult } from "../../../src/sequence/result.js";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { RateLimiter } from "../../../src/server/api/auth/rate-limit.js";
-import { until as untilPolled } from "../../cluster/harness/wait.js";
+} from "../../../../src/generated/sequentialid/sequential_id.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import type { Command } from "../../../../src/sequence/command.js";
+import type { CommandResult } from "../../../../src/sequence/result.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { RateLimiter } from "../../../../src/server/api/auth/rate-limit.js";
+import { until as untilPolled } from "../../../cluster/harness/wait.js";
 import { detailsOf, startTestServer, type TestServer } from "../harness/grpc.js";
 import { drawn } from "../harness/scripted-backend.js";
 

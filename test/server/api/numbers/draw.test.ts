@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Draw } from "../../../src/sequence/command.js";
+import type { Draw } from "../../../../src/sequence/command.js";
 import { call, definition, drawn, startTestServer } from "../harness/rest.js";
 
 t.test("POST /next draws one number and returns every documented field", async (t) => {

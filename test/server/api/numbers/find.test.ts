@@ -1,5 +1,5 @@
 import t from "tap";
-import { draw, reset } from "../../sequence/world.js";
+import { draw, reset } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";

@@ -5,8 +5,8 @@ import {
   type GetNextBatchResponse,
   GetNextRequest,
   type GetNextResponse,
-} from "../../../src/generated/sequentialid/sequential_id.js";
-import { NumberingWorld } from "../../sequence/world.js";
+} from "../../../../src/generated/sequentialid/sequential_id.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { type Answer, call, startTestServer } from "../harness/rest.js";

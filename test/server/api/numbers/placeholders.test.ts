@@ -1,13 +1,13 @@
 import t from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import type { Draw, Reserve } from "../../../src/sequence/command.js";
-import { EMPTY_SCOPE } from "../../../src/sequence/definition/template/template.js";
-import { hasPlaceholder, placeholderRefusal } from "../../../src/server/api/numbers/placeholders.js";
-import { TestFolio } from "../../../src/server/node/embedded/testing.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
-import { confirm, draw, NumberingWorld, reserve } from "../../sequence/world.js";
+import { FolioClient } from "../../../../src/client/folio-client.js";
+import type { Draw, Reserve } from "../../../../src/sequence/command.js";
+import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
+import { hasPlaceholder, placeholderRefusal } from "../../../../src/server/api/numbers/placeholders.js";
+import { TestFolio } from "../../../../src/server/node/embedded/testing.js";
+import { inProcessCluster } from "../../../cluster/harness/real-cluster.js";
+import { fetch } from "../../../cluster/harness/wait.js";
+import { confirm, draw, NumberingWorld, reserve } from "../../../sequence/world.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
 import { domainBackend } from "../harness/domain-backend.js";
 
 const ZERO_UUID = "00000000-0000-0000-0000-000000000000";

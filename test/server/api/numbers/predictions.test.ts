@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { batch, closePeriod, draw, importing, NOWHERE, NumberingWorld, release } from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+import { batch, closePeriod, draw, importing, NOWHERE, NumberingWorld, release } from "../../../sequence/world.js";
+import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

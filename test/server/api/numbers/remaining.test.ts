@@ -1,12 +1,12 @@
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
-import { rangeUse } from "../../../src/sequence/draws/remaining.js";
-import { DrawMetrics } from "../../../src/server/api/observability/draw-metrics.js";
-import { MeasuredBackend } from "../../../src/server/api/observability/measured-backend.js";
-import { watchRanges } from "../../../src/server/node/tasks/warnings.js";
-import { draw, NumberingWorld } from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+import { rangeUse } from "../../../../src/sequence/draws/remaining.js";
+import { DrawMetrics } from "../../../../src/server/api/observability/draw-metrics.js";
+import { MeasuredBackend } from "../../../../src/server/api/observability/measured-backend.js";
+import { watchRanges } from "../../../../src/server/node/tasks/warnings.js";
+import { draw, NumberingWorld } from "../../../sequence/world.js";
+import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";

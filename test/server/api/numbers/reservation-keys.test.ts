@@ -1,8 +1,8 @@
 import t from "tap";
-import { FolioClient } from "../../../src/client/fetch.js";
-import { FolioRestClient } from "../../../src/client/rest/client.js";
-import { inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { FolioClient } from "../../../../src/client/fetch.js";
+import { FolioRestClient } from "../../../../src/client/rest/client.js";
+import { inProcessCluster } from "../../../cluster/harness/real-cluster.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 

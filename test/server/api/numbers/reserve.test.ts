@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { confirm, NumberingWorld, release, reserve } from "../../sequence/world.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { confirm, NumberingWorld, release, reserve } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 

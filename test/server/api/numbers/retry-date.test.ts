@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import t, { type Test } from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { StreamNextRequest, type StreamNextResponse } from "../../../src/generated/sequentialid/sequential_id.js";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { FolioClient } from "../../../../src/client/folio-client.js";
+import { StreamNextRequest, type StreamNextResponse } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpc } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

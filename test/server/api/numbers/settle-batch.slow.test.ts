@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const invoice = (counter: number) => ({ prefix: "INV", full_number: `INV${String(counter).padStart(6, "0")}` });
 const invoices = (length: number) => Array.from({ length }, (_, index) => invoice(index + 1));

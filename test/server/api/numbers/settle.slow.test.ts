@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
-import { folio } from "../../../cli/harness/command-line.js";
 import { DAY_MS, draw, NumberingWorld } from "../../../sequence/world.js";
 import { openClient } from "../../../support/client.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 async function startServer(t: Test) {
   const world = new NumberingWorld();

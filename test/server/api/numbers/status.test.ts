@@ -1,8 +1,8 @@
 import t from "tap";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import type { AuditRecord } from "../../../src/sequence/audit-trail.js";
-import { until } from "../../cluster/harness/wait.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import type { AuditRecord } from "../../../../src/sequence/audit-trail.js";
+import { until } from "../../../cluster/harness/wait.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, definition, startTestServer } from "../harness/rest.js";
 import { LEADER } from "../harness/scripted-backend.js";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { FolioClient } from "../../../src/client/folio-client.js";
-import { folio } from "../../cli/harness/command-line.js";
+import { FolioClient } from "../../../../src/client/folio-client.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

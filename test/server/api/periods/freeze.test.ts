@@ -1,6 +1,5 @@
 import t, { type Test } from "tap";
-import type { PeriodReport } from "../../../src/server/api/periods/report-schema.js";
-import { folio } from "../../cli/harness/command-line.js";
+import type { PeriodReport } from "../../../../src/server/api/periods/report-schema.js";
 import {
   batch,
   closePeriod,
@@ -13,8 +12,9 @@ import {
   reserve,
   reset,
   voided,
-} from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+} from "../../../sequence/world.js";
+import { openClient } from "../../../support/client.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { RateLimiter } from "../../../src/server/api/auth/rate-limit.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { RateLimiter } from "../../../../src/server/api/auth/rate-limit.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const HOST = "folio.example:8080";

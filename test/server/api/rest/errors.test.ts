@@ -1,9 +1,9 @@
 import { connect } from "node:net";
 import t from "tap";
-import { InvariantViolation } from "../../../src/lib/assert.js";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import type { RefusalCode } from "../../../src/sequence/result.js";
-import { PROBLEM_CODES, Problem, toProblem } from "../../../src/server/api/schema/problem.js";
+import { InvariantViolation } from "../../../../src/lib/assert.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import type { RefusalCode } from "../../../../src/sequence/result.js";
+import { PROBLEM_CODES, Problem, toProblem } from "../../../../src/server/api/schema/problem.js";
 import { call, startTestServer } from "../harness/rest.js";
 
 const NEXT = { method: "POST", url: "/api/v1/next", payload: { prefix: "SG" } } as const;

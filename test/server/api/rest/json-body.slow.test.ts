@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { findDuplicateKey } from "../../../../src/server/api/rest/json-body.js";
-import { ADMIN, call, postText, startTestServer } from "../../../api/harness/rest.js";
+import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 
 const NEXT = "/api/v1/next";
 

@@ -1,9 +1,9 @@
 import { fastify } from "fastify";
 import t from "tap";
 import { Type } from "typebox";
-import { respondToLongRead } from "../../../src/server/api/rest/long-read.js";
-import { responseSerializer } from "../../../src/server/api/rest/serializer.js";
-import { nullableText } from "../../../src/server/api/schema/responses.js";
+import { respondToLongRead } from "../../../../src/server/api/rest/long-read.js";
+import { responseSerializer } from "../../../../src/server/api/rest/serializer.js";
+import { nullableText } from "../../../../src/server/api/schema/responses.js";
 import { ScriptedBackend } from "../harness/rest.js";
 
 t.test("long lists are serialized over several turns, and give the same response as in one piece", async (t) => {

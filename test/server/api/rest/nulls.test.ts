@@ -1,7 +1,7 @@
 import t from "tap";
-import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import type { FoundNumber } from "../../../src/sequence/query-types/numbers.js";
-import { NOBODY } from "../../sequence/world.js";
+import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import type { FoundNumber } from "../../../../src/sequence/query-types/numbers.js";
+import { NOBODY } from "../../../sequence/world.js";
 import { inlinedOpenApi } from "../harness/openapi.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";
@@ -76,7 +76,7 @@ t.test("null is treated as omitted for every optional body field", async (t) => 
   const body = await inlinedOpenApi(app);
   const paths = body["paths"] as Readonly<Record<string, { readonly post?: Operation }>>;
   const routes = Object.entries(paths).filter(([path, { post }]) => {
-    // Skip the legacy multi-site routes, which report every rejection as a 400 (test/long/legacy/site-routes.test.ts).
+    // Skip the legacy multi-site routes, which report every rejection as a 400 (test/server/legacy/site-routes.slow.test.ts).
     if (path.startsWith("/api/v1/sequence/")) return false;
     const { properties = {}, required = [] } = post?.requestBody?.content["application/json"].schema ?? {};
     return Object.keys(properties).length > required.length;

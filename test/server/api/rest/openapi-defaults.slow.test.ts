@@ -1,10 +1,10 @@
 import type { Test } from "tap";
 import t from "tap";
 import type { Backend } from "../../../../src/server/api/backend.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { ADMIN, startTestServer } from "../../../api/harness/rest.js";
 import { NumberingWorld } from "../../../sequence/world.js";
 import { stopClock } from "../../../support/clock.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, startTestServer } from "../harness/rest.js";
 
 // Tries the defaults that the OpenAPI document states. openapi-fields.test.ts has those of periods and batches.
 

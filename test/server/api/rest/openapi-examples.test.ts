@@ -1,8 +1,8 @@
 import t from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import type { Backend } from "../../../src/server/api/backend.js";
-import type { RestApp } from "../../../src/server/api/rest/types.js";
-import { seed } from "../../sequence/world.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
+import { seed } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { inlinedOpenApi } from "../harness/openapi.js";
 import { ADMIN, call, postText, startTestServer } from "../harness/rest.js";

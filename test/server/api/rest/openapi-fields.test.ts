@@ -1,10 +1,10 @@
 import type { Test } from "tap";
 import t from "tap";
-import type { RestApp } from "../../../src/server/api/rest/types.js";
-import { shopRoutes } from "../../../src/shop/api/rest-scope.js";
-import { stockOf } from "../../shop/api/inventory/stock-edge.js";
-import { startServices } from "../../shop/api/orders/services.js";
-import { stopClock } from "../../support/clock.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
+import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
+import { stockOf } from "../../../shop/api/inventory/stock-edge.js";
+import { startServices } from "../../../shop/api/orders/services.js";
+import { stopClock } from "../../../support/clock.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { inlinedOpenApi } from "../harness/openapi.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

@@ -2,8 +2,8 @@ import { createConfig, lintFromString } from "@redocly/openapi-core";
 import type { HTTPMethods } from "fastify";
 import t, { type Test } from "tap";
 import { responseSerializer } from "../../../../src/server/api/rest/serializer.js";
-import { inlinedOpenApi } from "../../../api/harness/openapi.js";
-import { call, startTestServer } from "../../../api/harness/rest.js";
+import { inlinedOpenApi } from "../harness/openapi.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 interface Body {
   readonly content?: Readonly<Record<string, { readonly example?: unknown; readonly schema?: object }>>;

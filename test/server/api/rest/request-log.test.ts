@@ -2,13 +2,13 @@ import { setTimeout as pause } from "node:timers/promises";
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import { DenialLog } from "../../../src/server/api/observability/denial-log.js";
-import { RequestLog } from "../../../src/server/api/observability/request-log.js";
-import { RequestMetrics } from "../../../src/server/api/observability/request-metrics.js";
-import { serviceLimiter } from "../../../src/shop/api/orders/app.js";
-import { startStockServer } from "../../shop/api/inventory/stock-edge.js";
-import { startServices } from "../../shop/api/orders/services.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { DenialLog } from "../../../../src/server/api/observability/denial-log.js";
+import { RequestLog } from "../../../../src/server/api/observability/request-log.js";
+import { RequestMetrics } from "../../../../src/server/api/observability/request-metrics.js";
+import { serviceLimiter } from "../../../../src/shop/api/orders/app.js";
+import { startStockServer } from "../../../shop/api/inventory/stock-edge.js";
+import { startServices } from "../../../shop/api/orders/services.js";
 import { call, definition, startTestServer } from "../harness/rest.js";
 
 /** The sample lines of the request metrics, in Prometheus's text format. */

@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
 import t from "tap";
-import { yieldToEventLoop } from "../../../src/server/api/rest/scheduler.js";
+import { yieldToEventLoop } from "../../../../src/server/api/rest/scheduler.js";
 
 t.test("long-running work is split into slices that run in order and yield to other work in between", async (t) => {
   const done: string[] = [];

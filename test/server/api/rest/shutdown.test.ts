@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import t, { type Test } from "tap";
-import type { RestApp } from "../../../src/server/api/rest/types.js";
-import { until } from "../../cluster/harness/wait.js";
-import { withoutSecondLoopback } from "../../support/probes.js";
+import type { RestApp } from "../../../../src/server/api/rest/types.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { withoutSecondLoopback } from "../../../support/probes.js";
 import { ADMIN, drawn, startTestServer } from "../harness/rest.js";
 import type { ScriptedBackend } from "../harness/scripted-backend.js";
 

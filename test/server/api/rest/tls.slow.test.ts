@@ -7,11 +7,11 @@ import { credentials } from "@grpc/grpc-js";
 import t, { type Test } from "tap";
 import { FolioRestClient } from "../../../../src/client/rest/client.js";
 import { GetNextRequest, SequentialIDServiceClient } from "../../../../src/generated/sequentialid/sequential_id.js";
-import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
-import { startTestServer } from "../../../api/harness/rest.js";
-import { folio } from "../../../cli/harness/command-line.js";
 import { fetch, once } from "../../../cluster/harness/wait.js";
 import { certifyNode, testAuthority, watched } from "../../../lib/certificates.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { startTestServer } from "../harness/rest.js";
 
 const { authority, cert: ca } = await testAuthority();
 

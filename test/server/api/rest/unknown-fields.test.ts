@@ -5,7 +5,7 @@ import {
   lostChanges,
   unknownFieldCheck,
   withUnknownFields,
-} from "../../../src/server/api/schema/unknown-fields.js";
+} from "../../../../src/server/api/schema/unknown-fields.js";
 
 /**
  * The legacy routes ignore unknown fields, unless they look like mistakes. `older` has the hints for those routes:

@@ -1,5 +1,5 @@
 import t from "tap";
-import { DrawTally } from "../../../src/server/api/sequences/activity-counter.js";
+import { DrawTally } from "../../../../src/server/api/sequences/activity-counter.js";
 
 const HOUR = 3_600_000;
 const NOON = Date.UTC(2026, 11, 18, 12, 10);

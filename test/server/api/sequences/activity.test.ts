@@ -1,5 +1,5 @@
 import t from "tap";
-import { NumberingWorld } from "../../sequence/world.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { call, startTestServer } from "../harness/rest.js";
 

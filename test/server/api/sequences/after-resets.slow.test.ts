@@ -4,10 +4,10 @@ import { ResetCounterRequest } from "../../../../src/generated/sequentialid/sequ
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
 import { ExportCheck } from "../../../../src/tools/verify/export.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { NumberingWorld, reset as resetCommand } from "../../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const [YEARLY, MONTHLY] = [{ reset_rule: "yearly" }, { reset_rule: "monthly" }];
 const FORMAT = { format_template: "{PREFIX}/{SITE}/{YYYY}{MM}-{SEQ:4}" };

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { NOBODY, NumberingWorld, reset } from "../../sequence/world.js";
+import { NOBODY, NumberingWorld, reset } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 

@@ -1,10 +1,10 @@
 import t, { type Test } from "tap";
-import { applyCommand } from "../../../src/sequence/command.js";
-import type { Delete } from "../../../src/sequence/commands/delete.js";
-import { rulesAt } from "../../../src/sequence/levels.js";
-import { folio } from "../../cli/harness/command-line.js";
-import { configure, draw, fullNumbers, NOBODY, NumberingWorld, voided } from "../../sequence/world.js";
-import { openClient } from "../../support/client.js";
+import { applyCommand } from "../../../../src/sequence/command.js";
+import type { Delete } from "../../../../src/sequence/commands/delete.js";
+import { rulesAt } from "../../../../src/sequence/levels.js";
+import { configure, draw, fullNumbers, NOBODY, NumberingWorld, voided } from "../../../sequence/world.js";
+import { openClient } from "../../../support/client.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

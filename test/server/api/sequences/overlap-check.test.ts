@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { openClient } from "../../support/client.js";
+import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { call, startTestServer } from "../harness/rest.js";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const PLAN = { method: "POST", url: "/api/v1/sequences/plan", headers: ADMIN } as const;
 

@@ -2,10 +2,10 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { EMPTY_SCOPE } from "../../../../src/sequence/definition/template/template.js";
 import { readInitialSequences } from "../../../../src/server/node/bootstrap/initial-sequences.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { soloNode } from "../../../cli/harness/single-node.js";
-import { person } from "../../../cli/harness/terminal-user.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
+import { soloNode } from "../../../tools/cli/harness/single-node.js";
+import { person } from "../../../tools/cli/harness/terminal-user.js";
 
 // A tax portal rejects or merges some numbers that its country's profile allows. Folio only warns about those.
 

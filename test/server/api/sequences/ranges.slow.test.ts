@@ -5,10 +5,10 @@ import {
   type UpdateConfigResponse,
 } from "../../../../src/generated/sequentialid/sequential_id.js";
 import { parseSequences } from "../../../../src/server/node/bootstrap/sequences-file.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { responseOf, startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
 import { NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
 const FIRST = { start: 101, maximum: 102, valid_from: "", valid_until: "" };
 const SECOND = { start: 501, maximum: 600, valid_from: "2020-01-01", valid_until: "2099-12-31" };

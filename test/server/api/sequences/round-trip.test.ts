@@ -5,9 +5,9 @@ import {
   type GetConfigResponse,
   UpdateConfigRequest,
   type UpdateConfigResponse,
-} from "../../../src/generated/sequentialid/sequential_id.js";
-import { FIRST_LEVEL, NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { NumberingWorld } from "../../sequence/world.js";
+} from "../../../../src/generated/sequentialid/sequential_id.js";
+import { FIRST_LEVEL, NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

@@ -1,7 +1,7 @@
 import { Metadata } from "@grpc/grpc-js";
 import t from "tap";
-import { UpdateConfigRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { UpdateConfigRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { responseOf, startTestServer as startGrpcTestServer } from "../harness/grpc.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";

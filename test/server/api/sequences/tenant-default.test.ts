@@ -1,9 +1,9 @@
 import t, { type Test } from "tap";
-import type { Backend } from "../../../src/server/api/backend.js";
-import { readInitialSequences } from "../../../src/server/node/bootstrap/initial-sequences.js";
-import { TestFolio } from "../../../src/server/node/embedded/testing.js";
-import { fileKeeper } from "../../cli/harness/sequences-file.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import type { Backend } from "../../../../src/server/api/backend.js";
+import { readInitialSequences } from "../../../../src/server/node/bootstrap/initial-sequences.js";
+import { TestFolio } from "../../../../src/server/node/embedded/testing.js";
+import { NumberingWorld } from "../../../sequence/world.js";
+import { fileKeeper } from "../../../tools/cli/harness/sequences-file.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 import { startServerWithKeys } from "../harness/rest-with-keys.js";

@@ -7,11 +7,11 @@ import { budgetKey } from "../../../../src/server/api/auth/rate-limit-key.js";
 import { DrawMetrics } from "../../../../src/server/api/observability/draw-metrics.js";
 import { MeasuredBackend } from "../../../../src/server/api/observability/measured-backend.js";
 import { watchTenants } from "../../../../src/server/node/tasks/warnings.js";
-import { startTestServer as startGrpcTestServer } from "../../../api/harness/grpc.js";
-import { startServerWithKeys } from "../../../api/harness/rest-with-keys.js";
 import { until } from "../../../cluster/harness/wait.js";
 import { configure, draw, importing, NOBODY, NumberingWorld, reset } from "../../../sequence/world.js";
 import { openClient } from "../../../support/client.js";
+import { startTestServer as startGrpcTestServer } from "../harness/grpc.js";
+import { startServerWithKeys } from "../harness/rest-with-keys.js";
 
 const SHARED = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
 const WHY = { reason: "the old system" };

@@ -8,10 +8,10 @@ import { typosAmong } from "../../../../src/sequence/prefix-typos.js";
 import { fileStem, intersect, selects } from "../../../../src/sequence/tenants.js";
 import { DrawMetrics } from "../../../../src/server/api/observability/draw-metrics.js";
 import { watchDraws } from "../../../../src/server/node/tasks/warnings.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { person } from "../../../cli/harness/terminal-user.js";
 import { holds } from "../../../sequence/holds.js";
 import { draw, NOBODY, NumberingWorld } from "../../../sequence/world.js";
+import { person } from "../../../tools/cli/harness/terminal-user.js";
+import { domainBackend } from "../harness/domain-backend.js";
 
 const TEMPLATE = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly", perTenant: true };
 

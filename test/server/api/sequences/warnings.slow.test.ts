@@ -1,9 +1,9 @@
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
 import { RangeMetrics } from "../../../../src/server/node/telemetry/metrics/ranges.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { call, startTestServer } from "../../../api/harness/rest.js";
 import { batch, configure, DAY_MS, draw, NOBODY, NOWHERE, NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../harness/domain-backend.js";
+import { call, startTestServer } from "../harness/rest.js";
 
 const at = (site: string) => ({ scope: { ...NOWHERE, site } });
 

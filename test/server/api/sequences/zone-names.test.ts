@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { expandZone } from "../../../src/server/api/sequences/zone-transitions.js";
-import { person } from "../../cli/harness/terminal-user.js";
+import { expandZone } from "../../../../src/server/api/sequences/zone-transitions.js";
+import { person } from "../../../tools/cli/harness/terminal-user.js";
 
 t.test("a new time zone must be UTC or have a slash in its name", async (t) => {
   const { callRest, script } = await person(t);

@@ -1,6 +1,6 @@
 import t from "tap";
-import type { ZoneTransition } from "../../../src/sequence/definition/definition.js";
-import { expandZone } from "../../../src/server/api/sequences/zone-transitions.js";
+import type { ZoneTransition } from "../../../../src/sequence/definition/definition.js";
+import { expandZone } from "../../../../src/server/api/sequences/zone-transitions.js";
 
 function offsetAt(transitions: readonly ZoneTransition[], time: number): number {
   return transitions.findLast((transition) => transition.from <= time)?.offsetSeconds ?? 0;

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { readInitialSequences } from "../../../src/server/node/bootstrap/initial-sequences.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { readInitialSequences } from "../../../../src/server/node/bootstrap/initial-sequences.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 async function seed(t: Test, content: string) {
   const sequencesFile = join(temporaryFolder(t), "sequences.yaml");

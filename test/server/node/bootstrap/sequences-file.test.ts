@@ -2,8 +2,8 @@ import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { parseSequences, readSequencesFile } from "../../../src/server/node/bootstrap/sequences-file.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { parseSequences, readSequencesFile } from "../../../../src/server/node/bootstrap/sequences-file.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 async function fileOf(t: Test, content: string | Uint8Array): Promise<string> {
   const folder = temporaryFolder(t);

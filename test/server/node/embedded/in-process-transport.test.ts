@@ -1,7 +1,7 @@
 import { getEventListeners } from "node:events";
 import t from "tap";
-import { ExportRecordsRequest } from "../../../src/generated/sequentialid/sequential_id.js";
-import { InProcessTransport } from "../../../src/server/node/embedded/in-process-transport.js";
+import { ExportRecordsRequest } from "../../../../src/generated/sequentialid/sequential_id.js";
+import { InProcessTransport } from "../../../../src/server/node/embedded/in-process-transport.js";
 
 const REQUEST = ExportRecordsRequest.fromPartial({ prefix: "INV" });
 

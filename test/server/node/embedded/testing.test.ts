@@ -1,6 +1,6 @@
 import { mock } from "node:test";
 import t from "tap";
-import { TestFolio } from "../../../src/server/node/embedded/testing.js";
+import { TestFolio } from "../../../../src/server/node/embedded/testing.js";
 
 t.test("a test can simulate the year rollover in one line", async (t) => {
   const folio = new TestFolio({ now: "2026-12-31T23:59:59Z" });

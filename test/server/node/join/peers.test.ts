@@ -1,6 +1,6 @@
 import t from "tap";
-import { loadConfig } from "../../../src/server/config/config.js";
-import { ownPeerAddress } from "../../../src/server/node/join/membership.js";
+import { loadConfig } from "../../../../src/server/config/config.js";
+import { ownPeerAddress } from "../../../../src/server/node/join/membership.js";
 
 t.test("a node advertises its PEERS address, even behind a mapped port", (t) => {
   const advertised = (env: NodeJS.ProcessEnv) => ownPeerAddress(loadConfig(env));

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import t from "tap";
-import { StartupServer } from "../../../src/server/node/join/startup-server.js";
-import { certify, testAuthority, watched } from "../../lib/certificates.js";
+import { StartupServer } from "../../../../src/server/node/join/startup-server.js";
+import { certify, testAuthority, watched } from "../../../lib/certificates.js";
 
 t.test("closing the startup server frees its port, even during a TLS handshake", async (t) => {
   const { authority, cert } = await testAuthority();

@@ -1,10 +1,10 @@
 import { pino } from "pino";
 import t from "tap";
-import { JOINER_NAME } from "../../../src/lib/tls/node-names.js";
-import { SecurePeers } from "../../../src/raft/transport/grpc/tls.js";
-import { loadConfig } from "../../../src/server/config/config.js";
-import { openSecurity, plainPeersWarning } from "../../../src/server/node/join/tls.js";
-import { certify, certifyNode, putFiles, testAuthority, watched } from "../../lib/certificates.js";
+import { JOINER_NAME } from "../../../../src/lib/tls/node-names.js";
+import { SecurePeers } from "../../../../src/raft/transport/grpc/tls.js";
+import { loadConfig } from "../../../../src/server/config/config.js";
+import { openSecurity, plainPeersWarning } from "../../../../src/server/node/join/tls.js";
+import { certify, certifyNode, putFiles, testAuthority, watched } from "../../../lib/certificates.js";
 
 const logger = pino({ level: "silent" });
 

@@ -1,7 +1,7 @@
 import t from "tap";
-import { soloNode } from "../../cli/harness/single-node.js";
-import { until } from "../../cluster/harness/wait.js";
-import { configure, draw } from "../../sequence/world.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { configure, draw } from "../../../sequence/world.js";
+import { soloNode } from "../../../tools/cli/harness/single-node.js";
 
 t.test("a node that restarts still reports an exhausted sequence", async (t) => {
   const dataDir = t.testdir();

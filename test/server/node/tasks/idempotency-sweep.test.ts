@@ -1,6 +1,6 @@
 import { pino } from "pino";
 import t from "tap";
-import { startKeySweep } from "../../../src/server/node/tasks/idempotency-sweep.js";
+import { startKeySweep } from "../../../../src/server/node/tasks/idempotency-sweep.js";
 
 t.test("the cleanup of expired idempotency keys only runs when it is due", async (t) => {
   let checks = 0;

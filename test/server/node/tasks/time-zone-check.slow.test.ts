@@ -3,10 +3,10 @@ import t, { type Test } from "tap";
 import type { Backend } from "../../../../src/server/api/backend.js";
 import { expandZone, expandZoneInSteps } from "../../../../src/server/api/sequences/zone-transitions.js";
 import { compareZones } from "../../../../src/server/node/tasks/time-zone-check.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { startTestServer } from "../../../api/harness/rest.js";
-import { folio } from "../../../cli/harness/command-line.js";
 import { configure, NumberingWorld } from "../../../sequence/world.js";
+import { folio } from "../../../tools/cli/harness/command-line.js";
+import { domainBackend } from "../../api/harness/domain-backend.js";
+import { startTestServer } from "../../api/harness/rest.js";
 
 const BERLIN = expandZone("Europe/Berlin");
 /** A definition from before a change of the zone's rules. */

@@ -1,9 +1,9 @@
 import { pino } from "pino";
 import t from "tap";
-import { watchTypos } from "../../../src/server/node/tasks/warnings.js";
+import { watchTypos } from "../../../../src/server/node/tasks/warnings.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { draw, NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
-import { until } from "../../cluster/harness/wait.js";
-import { draw, NumberingWorld } from "../../sequence/world.js";
 
 t.test(
   "a new prefix that looks like a typo is logged once, but similar prefixes such as TILL1 and TILL2 aren't",

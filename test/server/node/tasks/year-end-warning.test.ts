@@ -1,12 +1,12 @@
 import { pino } from "pino";
 import t from "tap";
-import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { zoneWarning } from "../../../src/sequence/definition/warnings.js";
-import { expandZone } from "../../../src/server/api/sequences/zone-transitions.js";
-import { warnOfYearEnd } from "../../../src/server/node/tasks/warnings.js";
+import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
+import { zoneWarning } from "../../../../src/sequence/definition/warnings.js";
+import { expandZone } from "../../../../src/server/api/sequences/zone-transitions.js";
+import { warnOfYearEnd } from "../../../../src/server/node/tasks/warnings.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { domainBackend } from "../../api/harness/domain-backend.js";
 import { call, startTestServer } from "../../api/harness/rest.js";
-import { NumberingWorld } from "../../sequence/world.js";
 
 const YEARLY = { template: "{PREFIX}{YYYY}-{SEQ:4}", resetRule: "yearly" } as const;
 

@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Test } from "tap";
-import { once } from "../../cluster/harness/wait.js";
+import { once } from "../../../cluster/harness/wait.js";
 
 interface Attribute {
   readonly key: string;

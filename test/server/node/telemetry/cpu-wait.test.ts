@@ -1,9 +1,9 @@
 import { Registry } from "prom-client";
 import t from "tap";
-import { readCpuWaitMs, watchCpuWait } from "../../../src/server/node/telemetry/metrics/cpu-wait.js";
-import { slowdowns } from "../../../src/tools/doctor/diagnose.js";
-import type { NodeReport } from "../../../src/tools/doctor/node-report.js";
-import { withoutFile } from "../../support/probes.js";
+import { readCpuWaitMs, watchCpuWait } from "../../../../src/server/node/telemetry/metrics/cpu-wait.js";
+import { slowdowns } from "../../../../src/tools/doctor/diagnose.js";
+import type { NodeReport } from "../../../../src/tools/doctor/node-report.js";
+import { withoutFile } from "../../../support/probes.js";
 
 const cluster = { cluster_id: "c", node_id: 1, leader_id: null, nodes: [] };
 

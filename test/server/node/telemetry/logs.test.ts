@@ -1,9 +1,9 @@
 import { Registry } from "prom-client";
 import t from "tap";
-import type { Transition } from "../../../src/raft/core/types.js";
-import { LoggingObserver } from "../../../src/raft/host/logging-observer.js";
-import { createLogger } from "../../../src/server/node/telemetry/logger.js";
-import { replicaMetrics } from "../../../src/server/node/telemetry/metrics/replica.js";
+import type { Transition } from "../../../../src/raft/core/types.js";
+import { LoggingObserver } from "../../../../src/raft/host/logging-observer.js";
+import { createLogger } from "../../../../src/server/node/telemetry/logger.js";
+import { replicaMetrics } from "../../../../src/server/node/telemetry/metrics/replica.js";
 
 function collecting(level: string) {
   const lines: Record<string, unknown>[] = [];

@@ -1,16 +1,16 @@
 import { Registry } from "prom-client";
 import t from "tap";
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import type { Draw } from "../../../src/sequence/command.js";
-import type { CommandResult } from "../../../src/sequence/result.js";
-import type { Backend, ClusterView } from "../../../src/server/api/backend.js";
-import { DrawMetrics } from "../../../src/server/api/observability/draw-metrics.js";
-import { DrawOrigins } from "../../../src/server/api/observability/draw-origins.js";
-import { MeasuredBackend } from "../../../src/server/api/observability/measured-backend.js";
-import { registerClusterGauges } from "../../../src/server/node/telemetry/metrics/cluster.js";
-import { createMetrics } from "../../../src/server/node/telemetry/metrics/registry.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import type { Draw } from "../../../../src/sequence/command.js";
+import type { CommandResult } from "../../../../src/sequence/result.js";
+import type { Backend, ClusterView } from "../../../../src/server/api/backend.js";
+import { DrawMetrics } from "../../../../src/server/api/observability/draw-metrics.js";
+import { DrawOrigins } from "../../../../src/server/api/observability/draw-origins.js";
+import { MeasuredBackend } from "../../../../src/server/api/observability/measured-backend.js";
+import { registerClusterGauges } from "../../../../src/server/node/telemetry/metrics/cluster.js";
+import { createMetrics } from "../../../../src/server/node/telemetry/metrics/registry.js";
+import { draw as drawCommand } from "../../../sequence/world.js";
 import { definition, drawn, ScriptedBackend } from "../../api/harness/rest.js";
-import { draw as drawCommand } from "../../sequence/world.js";
 
 const draw: Draw = drawCommand("SG");
 

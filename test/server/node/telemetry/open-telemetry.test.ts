@@ -2,12 +2,12 @@ import { setTimeout as pause } from "node:timers/promises";
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { RequestLog } from "../../../src/server/api/observability/request-log.js";
-import { loadConfig } from "../../../src/server/config/config.js";
-import { startOpenTelemetry } from "../../../src/server/node/telemetry/open-telemetry.js";
-import { openTelemetrySettings } from "../../../src/server/node/telemetry/open-telemetry-settings.js";
-import { until } from "../../cluster/harness/wait.js";
+import { freePorts } from "../../../../cluster/free-ports.js";
+import { RequestLog } from "../../../../src/server/api/observability/request-log.js";
+import { loadConfig } from "../../../../src/server/config/config.js";
+import { startOpenTelemetry } from "../../../../src/server/node/telemetry/open-telemetry.js";
+import { openTelemetrySettings } from "../../../../src/server/node/telemetry/open-telemetry-settings.js";
+import { until } from "../../../cluster/harness/wait.js";
 import { collector } from "./collector.js";
 
 /** Starts tracing with these variables in the environment, where OpenTelemetry's libraries read them. */

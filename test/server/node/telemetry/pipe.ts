@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
+import { WAIT_MS } from "../../../cluster/harness/wait.js";
 
 /** A named pipe with a reader that reads only when it is told to. */
 export interface Pipe {

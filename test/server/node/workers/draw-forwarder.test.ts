@@ -1,15 +1,15 @@
 import fc from "fast-check";
 import { pino } from "pino";
 import t from "tap";
-import type { Draw } from "../../../src/sequence/command.js";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import type { DrawBackend } from "../../../src/server/api/backend.js";
-import { drawCommand } from "../../../src/server/api/numbers/draw.js";
-import { Admission } from "../../../src/server/node/workers/admission.js";
-import { SealedCredentials } from "../../../src/server/node/workers/credentials.js";
-import { DrawForwarder } from "../../../src/server/node/workers/draw-forwarder.js";
-import type { ToNode } from "../../../src/server/node/workers/messages.js";
-import { holds } from "../../sequence/holds.js";
+import type { Draw } from "../../../../src/sequence/command.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { DrawBackend } from "../../../../src/server/api/backend.js";
+import { drawCommand } from "../../../../src/server/api/numbers/draw.js";
+import { Admission } from "../../../../src/server/node/workers/admission.js";
+import { SealedCredentials } from "../../../../src/server/node/workers/credentials.js";
+import { DrawForwarder } from "../../../../src/server/node/workers/draw-forwarder.js";
+import type { ToNode } from "../../../../src/server/node/workers/messages.js";
+import { holds } from "../../../sequence/holds.js";
 
 // A worker process parses draws and forwards them to its node, but can't check API keys. `SealedCredentials` therefore
 // encrypts the caller's key or token and passes it on as the principal. The node's `Admission` then authenticates it.

@@ -1,8 +1,8 @@
 import { setImmediate as drainMicrotasks } from "node:timers/promises";
-import { Archiver } from "../../../src/server/recovery/archive/archiver.js";
-import { sourceOf } from "../../cluster/harness/wait.js";
-import { type Answer, VirtualCluster, type VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
-import { type Delivery, memoryTarget, type Objects } from "../../simulation/engine/memory-target.js";
+import { Archiver } from "../../../../src/server/recovery/archive/archiver.js";
+import { sourceOf } from "../../../cluster/harness/wait.js";
+import { type Answer, VirtualCluster, type VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
+import { type Delivery, memoryTarget, type Objects } from "../../../simulation/engine/memory-target.js";
 
 const STEP_MS = 10;
 /** How often a node checks its archive. It is short, so that idle nodes do so within a test. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { ID, ScriptedNode, Site } from "../../../recovery/archive/scripted-node.js";
+import { ID, ScriptedNode, Site } from "./scripted-node.js";
 
 // `site` is an in-memory archive with a simulated clock, and `site.before` runs before each call to it, to inject
 // faults. `node` runs the real archiver: `work` draws for that many seconds, and `closure` is set while it rejects

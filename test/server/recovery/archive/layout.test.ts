@@ -3,9 +3,9 @@ import { readdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
-import { DAY_MS } from "../../../src/lib/time.js";
-import type { Entry } from "../../../src/raft/core/types.js";
-import { loadConfig } from "../../../src/server/config/config.js";
+import { DAY_MS } from "../../../../src/lib/time.js";
+import type { Entry } from "../../../../src/raft/core/types.js";
+import { loadConfig } from "../../../../src/server/config/config.js";
 import {
   type ArchiveTarget,
   describeFailure,
@@ -16,9 +16,9 @@ import {
   prune,
   readCatalog,
   readSegment,
-} from "../../../src/server/recovery/archive/layout.js";
-import { openTarget } from "../../../src/server/recovery/archive/target.js";
-import { addStrayFiles } from "../../support/stray-files.js";
+} from "../../../../src/server/recovery/archive/layout.js";
+import { openTarget } from "../../../../src/server/recovery/archive/target.js";
+import { addStrayFiles } from "../../../support/stray-files.js";
 import { archiveWorld } from "./archived-node.js";
 import { checkTarget } from "./target-contract.js";
 

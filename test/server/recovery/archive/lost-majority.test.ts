@@ -1,5 +1,5 @@
 import t from "tap";
-import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import type { VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
 import { healthy } from "./rolled-back.js";
 
 t.test("a survivor that kept running reads the archive again before it gives advice", async (t) => {

@@ -3,9 +3,9 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import type { Test } from "tap";
-import { parseArchive } from "../../../src/server/config/parsers.js";
-import { openTarget } from "../../../src/server/recovery/archive/target.js";
-import { once } from "../../cluster/harness/wait.js";
+import { parseArchive } from "../../../../src/server/config/parsers.js";
+import { openTarget } from "../../../../src/server/recovery/archive/target.js";
+import { once } from "../../../cluster/harness/wait.js";
 
 export interface S3Request {
   readonly method: string;

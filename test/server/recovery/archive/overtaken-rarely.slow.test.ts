@@ -4,7 +4,7 @@
  * archive's network share unmounted, and `mountAt` reveals the lost entries to them.
  */
 import t from "tap";
-import type { VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
+import type { VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
 import { mount } from "../../recovery/archive/archived-cluster.js";
 import {
   alarmed,

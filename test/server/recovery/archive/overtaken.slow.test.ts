@@ -1,9 +1,9 @@
 // A cluster is "overtaken" if its archive has entries that it lacks, as after its disks were rolled back. It must then
-// stop issuing numbers. test/long/simulated has rarer cases (overtaken.test.ts), and cases that must not stop the other
-// nodes (false-alarms.test.ts).
+// stop issuing numbers. overtaken-rarely.slow.test.ts has rarer cases, and test/raft/replica/false-alarms.slow.test.ts
+// those that must not stop the other nodes.
 import t from "tap";
-import { mount } from "../../../recovery/archive/archived-cluster.js";
-import { ALARMED, archiveOf, issuesNothing, LOST, rolledBack } from "../../../recovery/archive/rolled-back.js";
+import { mount } from "./archived-cluster.js";
+import { ALARMED, archiveOf, issuesNothing, LOST, rolledBack } from "./rolled-back.js";
 
 for (const size of [3, 5]) {
   for (const mounted of ["every node", "only the leader"]) {

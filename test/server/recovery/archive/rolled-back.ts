@@ -1,6 +1,6 @@
 import type { Test } from "tap";
-import type { Answer, VirtualNode } from "../../raft/replica/harness/virtual-cluster.js";
-import type { Objects } from "../../simulation/engine/memory-target.js";
+import type { Answer, VirtualNode } from "../../../raft/replica/harness/virtual-cluster.js";
+import type { Objects } from "../../../simulation/engine/memory-target.js";
 import { ArchivedCluster, type Mount, mount, UPKEEP_MS } from "./archived-cluster.js";
 
 export const ALARMED = /found entries in its archive that the cluster lacks/;

@@ -1,22 +1,22 @@
 import { setImmediate as drainMicrotasks } from "node:timers/promises";
-import { JournalBlock } from "../../../src/generated/folio/log/v1/log.js";
-import type { Entry } from "../../../src/raft/core/types.js";
-import { blockIdAt } from "../../../src/raft/offline/entries.js";
-import type { Closure } from "../../../src/raft/replica/requests/gate.js";
-import { journalKey } from "../../../src/raft/state-machine/journal.js";
-import { SnapshotEncoder } from "../../../src/raft/storage/snapshot/stream.js";
-import { type ArchivedReplica, Archiver } from "../../../src/server/recovery/archive/archiver.js";
-import { listSegments, readCatalog, restorableRanges } from "../../../src/server/recovery/archive/layout.js";
-import type { ArchiveLimits } from "../../../src/server/recovery/archive/limits.js";
-import type { Store } from "../../../src/server/recovery/archive/store.js";
-import { memoryTarget, type Objects } from "../../simulation/engine/memory-target.js";
+import { JournalBlock } from "../../../../src/generated/folio/log/v1/log.js";
+import type { Entry } from "../../../../src/raft/core/types.js";
+import { blockIdAt } from "../../../../src/raft/offline/entries.js";
+import type { Closure } from "../../../../src/raft/replica/requests/gate.js";
+import { journalKey } from "../../../../src/raft/state-machine/journal.js";
+import { SnapshotEncoder } from "../../../../src/raft/storage/snapshot/stream.js";
+import { type ArchivedReplica, Archiver } from "../../../../src/server/recovery/archive/archiver.js";
+import { listSegments, readCatalog, restorableRanges } from "../../../../src/server/recovery/archive/layout.js";
+import type { ArchiveLimits } from "../../../../src/server/recovery/archive/limits.js";
+import type { Store } from "../../../../src/server/recovery/archive/store.js";
+import { memoryTarget, type Objects } from "../../../simulation/engine/memory-target.js";
 
 export const ID = "c".repeat(32);
 type Call = "list" | "size" | "read" | "write" | "remove";
 /** A node's journal blocks, by row key. */
 export type Journal = Map<string, Uint8Array>;
 
-/** A stub for the alarm with which a rolled-back leader stops its peers. overtaken.test.ts tests the real one. */
+/** A stub for the alarm with which a rolled-back leader stops its peers. overtaken.slow.test.ts tests the real one. */
 export const NO_PEERS: ArchivedReplica["alarm"] = {
   heardAt: undefined,
   testify: () => undefined,

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { Test } from "tap";
-import type { Store } from "../../../src/server/recovery/archive/store.js";
+import type { Store } from "../../../../src/server/recovery/archive/store.js";
 
 /** Checks the behaviour that every archive target (folder, S3) must have. @param target must be empty */
 export async function checkTarget(t: Test, target: Store): Promise<void> {

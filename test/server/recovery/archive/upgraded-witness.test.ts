@@ -1,7 +1,7 @@
 import t from "tap";
-import type { History, RestoreRecord } from "../../../src/server/recovery/archive/histories.js";
-import type { ArchivedCluster } from "../../../src/server/recovery/archive/layout.js";
-import { judge } from "../../../src/server/recovery/archive/witness.js";
+import type { History, RestoreRecord } from "../../../../src/server/recovery/archive/histories.js";
+import type { ArchivedCluster } from "../../../../src/server/recovery/archive/layout.js";
+import { judge } from "../../../../src/server/recovery/archive/witness.js";
 
 // A restored node checks whether the old cluster kept writing to the archive after the restore. The verdict is "agrees"
 // if it didn't, and "foreign" if the archive has entries that the restore never saw.

@@ -1,5 +1,5 @@
 import t from "tap";
-import { DAY_MS } from "../../../src/lib/time.js";
+import { DAY_MS } from "../../../../src/lib/time.js";
 import { ScriptedNode, Site } from "./scripted-node.js";
 
 // A `Site` is an in-memory archive with a simulated clock; `wallOffsetMs` makes that clock wrong. A `ScriptedNode` runs

@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
-import { endSkipping, finishRestore, importWhatFits, WRITE } from "../../../recovery/operators/after-restore.js";
-import { type Form, type Invoice, Office } from "../../../recovery/operators/office.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { endSkipping, finishRestore, importWhatFits, WRITE } from "./after-restore.js";
+import { type Form, type Invoice, Office } from "./office.js";
 
 // Follows the manual's advice for each kind of loss to the end. Most cases restore one backup several times, to show
 // what happens without the advice too.

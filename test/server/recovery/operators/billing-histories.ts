@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import { Random } from "../../simulation/engine/random.js";
+import { Random } from "../../../simulation/engine/random.js";
 import { endSkipping, finishRestore } from "./after-restore.js";
 import { type Form, type Invoice, Office } from "./office.js";
 import { Violation } from "./oracle.js";

@@ -1,6 +1,6 @@
-import type { Command } from "../../../src/sequence/command.js";
-import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { batch, configure, counters, fullNumbers, NOWHERE, reset } from "../../sequence/world.js";
+import type { Command } from "../../../../src/sequence/command.js";
+import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
+import { batch, configure, counters, fullNumbers, NOWHERE, reset } from "../../../sequence/world.js";
 import type { Block, Change, Series } from "./blocks.js";
 import type { Cluster } from "./cluster.js";
 

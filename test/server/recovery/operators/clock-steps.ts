@@ -1,6 +1,6 @@
-import { HOUR_MS } from "../../../src/lib/time.js";
-import { DAY_MS } from "../../sequence/world.js";
-import type { Random } from "../../simulation/engine/random.js";
+import { HOUR_MS } from "../../../../src/lib/time.js";
+import { DAY_MS } from "../../../sequence/world.js";
+import type { Random } from "../../../simulation/engine/random.js";
 import { contains } from "./blocks.js";
 import { setClockBack } from "./callers.js";
 import type { Company } from "./company.js";

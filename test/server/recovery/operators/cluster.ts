@@ -1,7 +1,7 @@
-import type { Command } from "../../../src/sequence/command.js";
-import type { SequenceTables } from "../../../src/sequence/machine/tables/tables.js";
-import type { CommandResult } from "../../../src/sequence/result.js";
-import type { Random } from "../../simulation/engine/random.js";
+import type { Command } from "../../../../src/sequence/command.js";
+import type { SequenceTables } from "../../../../src/sequence/machine/tables/tables.js";
+import type { CommandResult } from "../../../../src/sequence/result.js";
+import type { Random } from "../../../simulation/engine/random.js";
 import { Directory } from "../directory.js";
 import type { Block, Exception, Facts } from "./blocks.js";
 import type { Folder, Location } from "./location.js";

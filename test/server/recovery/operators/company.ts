@@ -1,4 +1,4 @@
-import { Random } from "../../simulation/engine/random.js";
+import { Random } from "../../../simulation/engine/random.js";
 import { type Block, contains, protects } from "./blocks.js";
 import { draw, SERIES } from "./callers.js";
 import { type Cluster, Disks, type Settings, type Site } from "./cluster.js";

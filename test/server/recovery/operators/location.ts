@@ -1,5 +1,5 @@
-import type { ArchiveTarget } from "../../../src/server/recovery/archive/layout.js";
-import { type Delivery, memoryTarget, type Objects } from "../../simulation/engine/memory-target.js";
+import type { ArchiveTarget } from "../../../../src/server/recovery/archive/layout.js";
+import { type Delivery, memoryTarget, type Objects } from "../../../simulation/engine/memory-target.js";
 import { type Block, lineOf } from "./blocks.js";
 
 const FULL = /^(\w{32})\/full\/.*-(\w{32})-\w{16}\.backup$/;

@@ -1,5 +1,5 @@
-import { batch, fullNumbers, importing, NOWHERE } from "../../sequence/world.js";
-import type { Random } from "../../simulation/engine/random.js";
+import { batch, fullNumbers, importing, NOWHERE } from "../../../sequence/world.js";
+import type { Random } from "../../../simulation/engine/random.js";
 import { type Block, contains, type Draw, lineOf, protects } from "./blocks.js";
 import { draw, SERIES } from "./callers.js";
 import type { Cluster } from "./cluster.js";

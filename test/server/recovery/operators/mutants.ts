@@ -1,4 +1,4 @@
-import type { Mutant } from "../../simulation/mutants/mutant.js";
+import type { Mutant } from "../../../simulation/mutants/mutant.js";
 
 function mutant(bug: string, name: string, file: string, find: string, replace: string): Mutant {
   return { bug, name, patches: [{ file: `src/server/recovery/${file}.js`, find, replace }] };

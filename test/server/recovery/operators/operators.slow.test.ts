@@ -1,9 +1,9 @@
 import t from "tap";
-import { playHistory, type Script, shrinkHistory } from "../../../recovery/operators/run.js";
+import { playHistory, type Script, shrinkHistory } from "./run.js";
 
 /**
  * Each seed generates a history: a random series of draws, failures and operator commands such as restores. A history
- * that fails is shrunk to the steps that matter. test/long/simulated/operators.test.ts runs many more.
+ * that fails is shrunk to the steps that matter. test/server/recovery/operators/many-histories.slow.test.ts runs many more.
  */
 const SCRIPTS: readonly Script[] = [
   ...[1, 2, 3, 5, 8].map((seed) => ({ seed, nodes: 1 }) as const),

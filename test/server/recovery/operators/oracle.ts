@@ -1,5 +1,5 @@
-import { blockIdAt } from "../../../src/raft/offline/entries.js";
-import type { StateStore } from "../../../src/raft/storage/state-store.js";
+import { blockIdAt } from "../../../../src/raft/offline/entries.js";
+import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import {
   areRelated,
   type Block,

@@ -1,4 +1,4 @@
-import type { Patch } from "../../simulation/mutants/mutant.js";
+import type { Patch } from "../../../simulation/mutants/mutant.js";
 import type { Script } from "./run.js";
 
 /** A history that once failed, and that is too rare to search for in a test. */
@@ -10,7 +10,7 @@ interface RareHistory {
 }
 
 const REBUILD = "src/server/recovery/rebuild";
-const WAYS_OUT = "test/recovery/operators/ways-out.js";
+const WAYS_OUT = "test/server/recovery/operators/ways-out.js";
 
 const plain = (seed: number): Script => ({ seed, nodes: 1, isPlain: true });
 
@@ -41,7 +41,7 @@ export const RARE_HISTORIES: readonly RareHistory[] = [
   {
     title: "a restored node waits for a history whose objects don't say whom it continues",
     script: plain(30703),
-    patches: [{ file: "test/recovery/operators/oracle.js", find: " && isNamed(clusterId)", replace: "" }],
+    patches: [{ file: "test/server/recovery/operators/oracle.js", find: " && isNamed(clusterId)", replace: "" }],
   },
   {
     title: "a node whose archive is suddenly empty serves again after the restart that its message offers",

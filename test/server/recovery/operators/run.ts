@@ -1,4 +1,4 @@
-import { Random } from "../../simulation/engine/random.js";
+import { Random } from "../../../simulation/engine/random.js";
 import type { Exception } from "./blocks.js";
 import { draw, meetOldNumbers, SERIES } from "./callers.js";
 import { CLOCK_STEPS, NODE_STEPS } from "./clock-steps.js";

@@ -1,8 +1,8 @@
-import { ChoiceNeeded } from "../../../src/lib/recovery-errors.js";
-import type { DataFolders } from "../../../src/raft/offline/data-folders.js";
-import type { Stores } from "../../../src/raft/offline/stores.js";
-import { snapshotFile } from "../../../src/raft/storage/snapshot/file.js";
-import type { Files, RecoveryPorts } from "../../../src/server/recovery/ports.js";
+import { ChoiceNeeded } from "../../../../src/lib/recovery-errors.js";
+import type { DataFolders } from "../../../../src/raft/offline/data-folders.js";
+import type { Stores } from "../../../../src/raft/offline/stores.js";
+import { snapshotFile } from "../../../../src/raft/storage/snapshot/file.js";
+import type { Files, RecoveryPorts } from "../../../../src/server/recovery/ports.js";
 import { Directory } from "../directory.js";
 import type { Site } from "./cluster.js";
 import type { Location } from "./location.js";

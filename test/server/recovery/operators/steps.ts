@@ -1,5 +1,5 @@
-import { DAY_MS, NOVEMBER } from "../../sequence/world.js";
-import type { Random } from "../../simulation/engine/random.js";
+import { DAY_MS, NOVEMBER } from "../../../sequence/world.js";
+import type { Random } from "../../../simulation/engine/random.js";
 import { changeFormat, counterOf, draw, FORMATS, resetTo, SERIES } from "./callers.js";
 import { type Cluster, Disks } from "./cluster.js";
 import type { Company, Plan } from "./company.js";

@@ -1,25 +1,25 @@
-import { OperatingFailure } from "../../../src/lib/errors.js";
-import { blockIdAt } from "../../../src/raft/offline/entries.js";
-import type { ReplicaObserver } from "../../../src/raft/replica/ports.js";
-import { Replica } from "../../../src/raft/replica/replica.js";
-import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
-import { readJournal } from "../../../src/raft/state-machine/journal.js";
-import type { StateStore } from "../../../src/raft/storage/state-store.js";
+import { OperatingFailure } from "../../../../src/lib/errors.js";
+import { blockIdAt } from "../../../../src/raft/offline/entries.js";
+import type { ReplicaObserver } from "../../../../src/raft/replica/ports.js";
+import { Replica } from "../../../../src/raft/replica/replica.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
+import { readJournal } from "../../../../src/raft/state-machine/journal.js";
+import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import {
   type ChangeMembersReply,
   type ChangeMembersRequest,
   chunksOf,
   type PeerAddress,
   type SnapshotResponse,
-} from "../../../src/raft/transport/transport.js";
-import type { Command } from "../../../src/sequence/command.js";
-import { encodeCommand } from "../../../src/sequence/machine/codec/commands.js";
-import { SEQUENCE_MACHINE_ID } from "../../../src/sequence/machine/sequence-machine.js";
-import type { SequenceTables } from "../../../src/sequence/machine/tables/tables.js";
-import type { CommandResult } from "../../../src/sequence/result.js";
-import { mountMachines } from "../../../src/server/recovery/state-machines.js";
-import { SimulatedNetwork, steadyWeather } from "../../simulation/engine/network.js";
-import type { NodeTime } from "../../simulation/engine/node-time.js";
+} from "../../../../src/raft/transport/transport.js";
+import type { Command } from "../../../../src/sequence/command.js";
+import { encodeCommand } from "../../../../src/sequence/machine/codec/commands.js";
+import { SEQUENCE_MACHINE_ID } from "../../../../src/sequence/machine/sequence-machine.js";
+import type { SequenceTables } from "../../../../src/sequence/machine/tables/tables.js";
+import type { CommandResult } from "../../../../src/sequence/result.js";
+import { mountMachines } from "../../../../src/server/recovery/state-machines.js";
+import { SimulatedNetwork, steadyWeather } from "../../../simulation/engine/network.js";
+import type { NodeTime } from "../../../simulation/engine/node-time.js";
 import type { Facts } from "./blocks.js";
 import { addressOf, type Cluster, type Disks, type Settings, type Site, Unavailable } from "./cluster.js";
 import { Violation } from "./oracle.js";

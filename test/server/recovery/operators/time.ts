@@ -1,8 +1,8 @@
 import { setImmediate as drainMicrotasks } from "node:timers/promises";
-import type { Clock, Timer } from "../../../src/lib/clock.js";
-import { NOVEMBER } from "../../sequence/world.js";
-import { EventQueue } from "../../simulation/engine/event-queue.js";
-import { NodeTime } from "../../simulation/engine/node-time.js";
+import type { Clock, Timer } from "../../../../src/lib/clock.js";
+import { NOVEMBER } from "../../../sequence/world.js";
+import { EventQueue } from "../../../simulation/engine/event-queue.js";
+import { NodeTime } from "../../../simulation/engine/node-time.js";
 
 const POLL_MS = 10;
 

@@ -1,6 +1,6 @@
-import { Archiver, type ArchiverOptions } from "../../../src/server/recovery/archive/archiver.js";
-import type { ArchiveTarget } from "../../../src/server/recovery/archive/layout.js";
-import { DAY_MS } from "../../sequence/world.js";
+import { Archiver, type ArchiverOptions } from "../../../../src/server/recovery/archive/archiver.js";
+import type { ArchiveTarget } from "../../../../src/server/recovery/archive/layout.js";
+import { DAY_MS } from "../../../sequence/world.js";
 import { type Block, type Exception, isHidden, protects } from "./blocks.js";
 import type { Cluster, Site } from "./cluster.js";
 import type { Location } from "./location.js";

@@ -1,5 +1,5 @@
-import { ARCHIVE_LIMITS } from "../../../src/server/recovery/archive/limits.js";
-import type { Random } from "../../simulation/engine/random.js";
+import { ARCHIVE_LIMITS } from "../../../../src/server/recovery/archive/limits.js";
+import type { Random } from "../../../simulation/engine/random.js";
 import { contains, lineOf } from "./blocks.js";
 import type { Company } from "./company.js";
 import type { Location } from "./location.js";

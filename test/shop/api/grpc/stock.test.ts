@@ -10,7 +10,7 @@ import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.
 import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
 import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import { stockService } from "../../../../src/shop/api/grpc/stock-rpcs.js";
-import { detailsOf, errorOf, responseOf, startTestServer } from "../../../api/harness/grpc.js";
+import { detailsOf, errorOf, responseOf, startTestServer } from "../../../server/api/harness/grpc.js";
 import { LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
 const ADMIN = new Metadata();

@@ -3,7 +3,7 @@ import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.
 import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
 import type { ShopDependencies } from "../../../../src/shop/api/rest-scope.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
-import { call, startTestServer } from "../../../api/harness/rest.js";
+import { call, startTestServer } from "../../../server/api/harness/rest.js";
 import { create, LoneReplica, startStockServer, stockOf } from "./stock-edge.js";
 
 const LAMP = { product_id: "SKU-1", name: "Lamp", available: 10, price: 39.9 };

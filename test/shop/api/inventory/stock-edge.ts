@@ -15,7 +15,7 @@ import type { InventoryMachine } from "../../../../src/shop/domain/inventory/mac
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
 import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
 import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
-import { recordResponses } from "../../../api/harness/documented-responses.js";
+import { recordResponses } from "../../../server/api/harness/documented-responses.js";
 
 export type AppliedState = Pick<
   MemoryReplica<ReturnType<typeof mountMachines>>,

@@ -3,7 +3,7 @@ import { KeyRing, NO_LIMITS } from "../../../../src/sequence/state/api-keys.js";
 import { ApiKeys, type KeyLag } from "../../../../src/server/api/auth/api-keys.js";
 import { ClusterCallers } from "../../../../src/server/api/rest/hooks/cluster-auth.js";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
-import { startTestServer } from "../../../api/harness/rest.js";
+import { startTestServer } from "../../../server/api/harness/rest.js";
 import { stockOf } from "../inventory/stock-edge.js";
 import { openShop } from "../whole-shop.js";
 import { callsOf, startServices } from "./services.js";

@@ -1,14 +1,14 @@
 import { createHash } from "node:crypto";
 import { createConfig, lintFromString } from "@redocly/openapi-core";
 import t, { type Test } from "tap";
-import { KeyRing } from "../../../../../src/sequence/state/api-keys.js";
-import { ApiKeys, type ClusterKeys } from "../../../../../src/server/api/auth/api-keys.js";
-import type { ShopDependencies } from "../../../../../src/shop/api/rest-scope.js";
-import { shopRoutes } from "../../../../../src/shop/api/rest-scope.js";
-import { FolioOrders } from "../../../../../src/shop/client/folio-orders.js";
-import { call, startTestServer } from "../../../../api/harness/rest.js";
-import { stockOf } from "../../../../shop/api/inventory/stock-edge.js";
-import { type Services, startServices } from "../../../../shop/api/orders/services.js";
+import { KeyRing } from "../../../../src/sequence/state/api-keys.js";
+import { ApiKeys, type ClusterKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { ShopDependencies } from "../../../../src/shop/api/rest-scope.js";
+import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
+import { FolioOrders } from "../../../../src/shop/client/folio-orders.js";
+import { call, startTestServer } from "../../../server/api/harness/rest.js";
+import { stockOf } from "../inventory/stock-edge.js";
+import { type Services, startServices } from "./services.js";
 
 // Tests the user, order and product routes on the node's own REST port, as opposed to the legacy services' ports.
 

@@ -1,10 +1,10 @@
 import t from "tap";
-import { encodeCommand } from "../../../../../src/sequence/machine/codec/commands.js";
-import { SEQUENCE_MACHINE_ID } from "../../../../../src/sequence/machine/sequence-machine.js";
-import { ApiKeys } from "../../../../../src/server/api/auth/api-keys.js";
-import { serviceLimiter } from "../../../../../src/shop/api/orders/app.js";
-import { reset } from "../../../../sequence/world.js";
-import { type Services, startServices, stockUp } from "../../../../shop/api/orders/services.js";
+import { encodeCommand } from "../../../../src/sequence/machine/codec/commands.js";
+import { SEQUENCE_MACHINE_ID } from "../../../../src/sequence/machine/sequence-machine.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import { serviceLimiter } from "../../../../src/shop/api/orders/app.js";
+import { reset } from "../../../sequence/world.js";
+import { type Services, startServices, stockUp } from "./services.js";
 
 const USER = { email: "ada@example.com", name: "Ada Lovelace", age: 36 };
 const ORDER = { user_id: 1, product_id: "PROD-001", quantity: 2, total_price: 99.98 };

@@ -8,7 +8,7 @@ import { buildServiceApp, type ServiceName, type ServiceOptions } from "../../..
 import { SHOP_DOCUMENTS } from "../../../../src/shop/backend/order-parts.js";
 import { OrdersBackend } from "../../../../src/shop/backend/orders-backend.js";
 import { AuditTrail } from "../../../../src/shop/domain/orders/machine/audit-trail.js";
-import { recordResponses } from "../../../api/harness/documented-responses.js";
+import { recordResponses } from "../../../server/api/harness/documented-responses.js";
 import { admitDraw, LoneReplica, stockOf } from "../inventory/stock-edge.js";
 
 interface Answer {

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t, { type Test } from "tap";
 import { shopRoutes } from "../../../../src/shop/api/rest-scope.js";
-import { startTestServer } from "../../../api/harness/rest.js";
+import { startTestServer } from "../../../server/api/harness/rest.js";
 import { stockOf } from "../inventory/stock-edge.js";
 import { callsOf, startServices } from "./services.js";
 

@@ -1,8 +1,8 @@
 import { deepEqual, equal } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { StockCommand } from "../../../../../src/shop/domain/inventory/command.js";
-import { MemoryInventory } from "../../../../shop/domain/inventory/memory-inventory.js";
+import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
+import { MemoryInventory } from "./memory-inventory.js";
 
 const PRODUCTS = ["A", "B"] as const;
 const STORES = ["s1", "s2"] as const;

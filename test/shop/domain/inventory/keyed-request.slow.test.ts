@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
-import type { Change, Outcome } from "../../../../../src/generated/folio/inventory/v1/inventory.js";
-import { MemoryInventory } from "../../../../shop/domain/inventory/memory-inventory.js";
+import type { Change, Outcome } from "../../../../src/generated/folio/inventory/v1/inventory.js";
+import { MemoryInventory } from "./memory-inventory.js";
 
 const MINUTE_MS = 60_000;
 /** The refusal for an idempotency key that belongs to another request. An empty `refusal` means success. */

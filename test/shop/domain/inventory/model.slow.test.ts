@@ -1,9 +1,9 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { Allotment, Outcome, Sale, Settle } from "../../../../../src/generated/folio/inventory/v1/inventory.js";
-import type { StockCommand } from "../../../../../src/shop/domain/inventory/command.js";
-import { MemoryInventory } from "../../../../shop/domain/inventory/memory-inventory.js";
+import type { Allotment, Outcome, Sale, Settle } from "../../../../src/generated/folio/inventory/v1/inventory.js";
+import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
+import { MemoryInventory } from "./memory-inventory.js";
 
 // The model and the real machine describe each outcome as a text: "5 2" is success with 5 units left at version 2, and
 // anything that doesn't start with a digit is a refusal.

@@ -1,7 +1,7 @@
 import { deepStrictEqual as deepEqual, ok } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { Cart, CreditedLine, CreditNote } from "../../../../../src/generated/folio/orders/v1/orders.js";
+import type { Cart, CreditedLine, CreditNote } from "../../../../src/generated/folio/orders/v1/orders.js";
 import {
   AMOUNT_MAX,
   amountOf,
@@ -10,9 +10,9 @@ import {
   lineAmount,
   type Totals,
   totalsOf,
-} from "../../../../../src/shop/domain/orders/money.js";
-import { priceNotes, priceRefund, type Refund } from "../../../../../src/shop/domain/orders/refunds.js";
-import { holds } from "../../../../sequence/holds.js";
+} from "../../../../src/shop/domain/orders/money.js";
+import { priceNotes, priceRefund, type Refund } from "../../../../src/shop/domain/orders/refunds.js";
+import { holds } from "../../../sequence/holds.js";
 
 /** Currencies with 2, 0, 3 and 4 decimal places. Amounts are integers in the currency's smallest unit. */
 const currency = fc.constantFrom("EUR", "JPY", "KWD", "CLF");

@@ -4,10 +4,10 @@ import t from "tap";
 import { verifyAuditorFile } from "../../../../src/tools/verify/auditor-file.js";
 import { parseCheckpoints } from "../../../../src/tools/verify/checkpoint.js";
 import { ReportCheck } from "../../../../src/tools/verify/report.js";
-import { ownSigner } from "../../../api/harness/signer.js";
-import { folioProcess } from "../../../cli/harness/subprocess.js";
-import { person } from "../../../cli/harness/terminal-user.js";
 import { batch, DAY_MS, draw, NOBODY, release, reserve, voided } from "../../../sequence/world.js";
+import { ownSigner } from "../../../server/api/harness/signer.js";
+import { folioProcess } from "../harness/subprocess.js";
+import { person } from "../harness/terminal-user.js";
 
 type Path = readonly string[];
 
@@ -154,7 +154,7 @@ t.test("the auditor's file saved by `folio close`", async (t) => {
 
 t.test("a report from an earlier version can still be verified against an export", async (t) => {
   const { atTerminal } = await person(t);
-  const [saved, exported] = ["INV-2020-11.json", "INV.ndjson"].map((name) => join("test/verify/unsealed", name));
+  const [saved, exported] = ["INV-2020-11.json", "INV.ndjson"].map((name) => join("test/tools/verify/unsealed", name));
   const text = readFileSync(String(saved), "utf8");
   t.match(await atTerminal(`verify ${exported} --checkpoint ${saved}`), { code: 0, stdout: /match the records/ });
   t.match(await atTerminal(`verify ${saved}`), { code: 2, stderr: /doesn't include its records.*folio export INV/ });

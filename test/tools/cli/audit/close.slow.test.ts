@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Zippable, zipSync } from "fflate";
 import t from "tap";
-import { person } from "../../../cli/harness/terminal-user.js";
 import { batch, confirm, draw, voided } from "../../../sequence/world.js";
+import { person } from "../harness/terminal-user.js";
 
 t.test("a bookkeeper can review and close a month, then save a report for verifying exports", async (t) => {
   const { world, atTerminal, script, callRest } = await person(t);

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
-import { until } from "../../cluster/harness/wait.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { until } from "../../../cluster/harness/wait.js";
+import { NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../../server/api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
 async function journalNode(t: Test) {

@@ -1,12 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { newSigningKey } from "../../../api/harness/signer.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { draw, soloNode } from "../../../cli/harness/single-node.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { within } from "../../../cluster/harness/wait.js";
+import { newSigningKey } from "../../../server/api/harness/signer.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { folio } from "../harness/command-line.js";
+import { draw, soloNode } from "../harness/single-node.js";
 
 t.test("`report` and `close` name a mistyped key file long before their deadline", async (t) => {
   const folder = temporaryFolder(t);

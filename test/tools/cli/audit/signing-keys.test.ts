@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import type { MemberView } from "../../../src/server/api/backend.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { freePorts } from "../../../../cluster/free-ports.js";
+import type { MemberView } from "../../../../src/server/api/backend.js";
+import { NumberingWorld } from "../../../sequence/world.js";
 import { folio, restNode } from "../harness/command-line.js";
 import { person } from "../harness/terminal-user.js";
 

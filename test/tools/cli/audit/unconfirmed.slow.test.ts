@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import t, { type Test } from "tap";
-import { person } from "../../../cli/harness/terminal-user.js";
 import { confirm, draw, NOBODY, release } from "../../../sequence/world.js";
+import { person } from "../harness/terminal-user.js";
 
 // An attempt is a draw of `FolioTransactions`, whose id the application doesn't store. An application that numbers its
 // invoices after the commit sends their stored ids, and never confirms.

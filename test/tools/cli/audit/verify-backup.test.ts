@@ -1,9 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { ownSigner } from "../../api/harness/signer.js";
-import { isPrivateFile } from "../../support/private-file.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { ownSigner } from "../../../server/api/harness/signer.js";
+import { isPrivateFile } from "../../../support/private-file.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { folio } from "../harness/command-line.js";
 import { draw, soloNode } from "../harness/single-node.js";
 

@@ -6,9 +6,9 @@ import fc from "fast-check";
 import { zipSync } from "fflate";
 import t, { type Test } from "tap";
 import { asUtf8 } from "../../../../src/tools/cli/audit/verify-sources.js";
-import { ownSigner } from "../../../api/harness/signer.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { person } from "../../../cli/harness/terminal-user.js";
+import { ownSigner } from "../../../server/api/harness/signer.js";
+import { folio } from "../harness/command-line.js";
+import { person } from "../harness/terminal-user.js";
 
 /** A closed month's files, an export and a checkpoint of INV, and a checkpoint of another sequence. */
 async function auditFiles(t: Test) {

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../../server/api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
 t.test("an export is verified offline, and every kind of tampering is detected", async (t) => {

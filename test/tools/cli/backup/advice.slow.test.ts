@@ -4,12 +4,12 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts } from "../../../../cluster/free-ports.js";
 import { shellWord } from "../../../../src/lib/shell-word.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { commandEnvironment } from "../../../cli/harness/in-process.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { endPause } from "../../../cluster/harness/pause.js";
 import { fetch, once, until } from "../../../cluster/harness/wait.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { folio } from "../harness/command-line.js";
+import { commandEnvironment } from "../harness/in-process.js";
 
 // Every command here is copied from what Folio printed, and pasted into a shell.
 

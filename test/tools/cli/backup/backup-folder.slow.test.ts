@@ -1,9 +1,9 @@
 import { copyFileSync, createReadStream, mkdirSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import t, { type Test } from "tap";
-import { folio, restNode } from "../../../cli/harness/command-line.js";
-import { backUp, createDataDir } from "../../../cli/harness/single-node.js";
 import { addStrayFiles } from "../../../support/stray-files.js";
+import { folio, restNode } from "../harness/command-line.js";
+import { backUp, createDataDir } from "../harness/single-node.js";
 
 /** Three states of one cluster, oldest first, and one of a cluster that started empty. */
 const STATES = ["early", "middle", "late", "empty"] as const;

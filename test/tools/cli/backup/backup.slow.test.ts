@@ -5,11 +5,11 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
-import { folio, restNode } from "../../../cli/harness/command-line.js";
-import { backUp, createDataDir } from "../../../cli/harness/single-node.js";
-import { folioProcess } from "../../../cli/harness/subprocess.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { once, until } from "../../../cluster/harness/wait.js";
+import { folio, restNode } from "../harness/command-line.js";
+import { backUp, createDataDir } from "../harness/single-node.js";
+import { folioProcess } from "../harness/subprocess.js";
 
 /** A node that streams a real backup, in pieces. */
 async function backedUp(t: Test) {

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { folio } from "../harness/command-line.js";
 import { backUp, createDataDir } from "../harness/single-node.js";
 

@@ -5,13 +5,13 @@ import { closeStores, openStores } from "../../../../src/raft/data-dir/open-stor
 import { writeLog } from "../../../../src/raft/offline/stores.js";
 import { survey } from "../../../../src/raft/offline/survey.js";
 import { allMachines } from "../../../../src/server/recovery/state-machines.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { createDataDir, draw, endSkipping, soloNode } from "../../../cli/harness/single-node.js";
-import { folioProcess } from "../../../cli/harness/subprocess.js";
+import { folio } from "../harness/command-line.js";
+import { createDataDir, draw, endSkipping, soloNode } from "../harness/single-node.js";
+import { folioProcess } from "../harness/subprocess.js";
 
 /** Environment variables that make a command kill itself with SIGKILL after this many LevelDB batch writes. */
 function killedAfter(writes: number): Readonly<Record<string, string>> {
-  const preload = new URL("../../../cli/harness/killed-after-writes.js", import.meta.url);
+  const preload = new URL("../harness/killed-after-writes.js", import.meta.url);
   return { NODE_OPTIONS: `--import=${preload.href}`, FOLIO_TEST_WRITES: String(writes) };
 }
 

@@ -1,10 +1,10 @@
 import { mkdirSync } from "node:fs";
 import t from "tap";
-import type { Member } from "../../../src/raft/core/types.js";
-import { writeClaim } from "../../../src/raft/data-dir/identity.js";
-import { type LostMember, requireLost } from "../../../src/raft/host/lost-member.js";
-import { type Description, PeerCallFailure, type PeerCalls } from "../../../src/raft/transport/transport.js";
-import { rejoinSteps, roomWarning } from "../../../src/server/recovery/repair.js";
+import type { Member } from "../../../../src/raft/core/types.js";
+import { writeClaim } from "../../../../src/raft/data-dir/identity.js";
+import { type LostMember, requireLost } from "../../../../src/raft/host/lost-member.js";
+import { type Description, PeerCallFailure, type PeerCalls } from "../../../../src/raft/transport/transport.js";
+import { rejoinSteps, roomWarning } from "../../../../src/server/recovery/repair.js";
 import { folio } from "../harness/command-line.js";
 
 // `folio repair --rejoin` sets a node's damaged data aside, and prints how to join the cluster again. Here, node 4 is

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { RESTORE_RULE } from "../../../../src/lib/restore-rule.js";
 import { shellWord } from "../../../../src/lib/shell-word.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { backUp, createDataDir, draw, endSkipping, soloNode } from "../../../cli/harness/single-node.js";
-import { folioProcess } from "../../../cli/harness/subprocess.js";
 import { liftPause } from "../../../cluster/harness/pause.js";
+import { folio } from "../harness/command-line.js";
+import { backUp, createDataDir, draw, endSkipping, soloNode } from "../harness/single-node.js";
+import { folioProcess } from "../harness/subprocess.js";
 
 /**
  * Creates a backup of a node that has made these draws. @param caller the name of an API key to create, or "" for none

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { isPrivateFile } from "../../support/private-file.js";
+import { isPrivateFile } from "../../../support/private-file.js";
 import { folio } from "../harness/command-line.js";
 
 t.test("folio certs reuses its CA across runs and issues new node and host certificates each time", async (t) => {

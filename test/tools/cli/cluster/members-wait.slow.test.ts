@@ -1,8 +1,8 @@
 import t from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
 import { deployment } from "../../../cluster/harness/deployment.js";
 import { ADMIN_KEY } from "../../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../../cluster/harness/wait.js";
+import { folio } from "../harness/command-line.js";
 
 // Real nodes decide whether they are joining. Node 1 is the cluster, and node 2 comes and goes.
 

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import type { ClusterView, MemberView } from "../../../src/server/api/backend.js";
+import type { ClusterView, MemberView } from "../../../../src/server/api/backend.js";
 import { folio, restNode } from "../harness/command-line.js";
 
 function member(id: number, url: string): MemberView {

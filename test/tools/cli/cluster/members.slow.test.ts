@@ -1,7 +1,7 @@
 import t from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
-import { folio, restNode } from "../../../cli/harness/command-line.js";
 import { lonelyNode } from "../../../client/lonely-node.js";
+import { folio, restNode } from "../harness/command-line.js";
 
 t.test("members add, promote, remove and transfer send the matching requests", async (t) => {
   const { administration, url } = await restNode(t);

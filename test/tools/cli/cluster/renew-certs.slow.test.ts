@@ -2,12 +2,12 @@ import { X509Certificate } from "node:crypto";
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { Terminal } from "../../../deploy/terminal.js";
 import { root } from "../../../docs/page.js";
 import { withoutUnixProgram } from "../../../support/probes.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { folio } from "../harness/command-line.js";
 
 const FIRST = "--peers 1=10.0.0.1:7070,7=[fd00::7]:7070 --hosts folio.example,10.0.0.100 --joiners";
 

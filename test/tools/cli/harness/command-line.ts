@@ -1,12 +1,12 @@
 import { pino } from "pino";
 import { Registry } from "prom-client";
 import type { Test } from "tap";
-import { ApiKeys } from "../../../src/server/api/auth/api-keys.js";
-import type { SecurityWarning } from "../../../src/server/api/backend.js";
-import { buildRestApp } from "../../../src/server/node/rest-app.js";
-import { ScriptedAdministration } from "../../api/harness/scripted-administration.js";
-import { ScriptedBackend } from "../../api/harness/scripted-backend.js";
-import { ownSigner } from "../../api/harness/signer.js";
+import { ApiKeys } from "../../../../src/server/api/auth/api-keys.js";
+import type { SecurityWarning } from "../../../../src/server/api/backend.js";
+import { buildRestApp } from "../../../../src/server/node/rest-app.js";
+import { ScriptedAdministration } from "../../../server/api/harness/scripted-administration.js";
+import { ScriptedBackend } from "../../../server/api/harness/scripted-backend.js";
+import { ownSigner } from "../../../server/api/harness/signer.js";
 import { commandEnvironment, type Outcome, runHere, wordsOf } from "./in-process.js";
 
 /**

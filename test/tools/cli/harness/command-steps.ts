@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import type { CommandUnknownOpts as Command } from "@commander-js/extra-typings";
-import { folioProgram } from "../../../src/tools/cli/commands.js";
+import { folioProgram } from "../../../../src/tools/cli/commands.js";
 import { commandsBelow, fullName } from "./command-tree.js";
 
-// One use of each command, for test/long/cli/every-command.test.ts.
+// One use of each command, for test/tools/cli/every-command.slow.test.ts.
 
 interface Step {
   /** What follows the command's name. PEER stands for the node's peer address. */

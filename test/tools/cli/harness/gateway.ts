@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import type { Test } from "tap";
-import { fetch, once } from "../../cluster/harness/wait.js";
+import { fetch, once } from "../../../cluster/harness/wait.js";
 
 type Decide = (
   request: IncomingMessage,

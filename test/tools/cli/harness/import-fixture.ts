@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
-import { NumberingWorld } from "../../sequence/world.js";
+import { NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../../server/api/harness/rest.js";
 import { folio } from "./command-line.js";
 import { commandEnvironment, runHere } from "./in-process.js";
 

@@ -2,10 +2,10 @@ import { ok } from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { readFileSync } from "node:fs";
 import { Readable } from "node:stream";
-import { outcomesOf } from "../../../src/tools/cli/base/define-command.js";
-import { folioProgram, runFolio } from "../../../src/tools/cli/commands.js";
-import { GENERAL_CODES } from "../../../src/tools/cli/exit-codes.js";
-import { within } from "../../cluster/harness/wait.js";
+import { outcomesOf } from "../../../../src/tools/cli/base/define-command.js";
+import { folioProgram, runFolio } from "../../../../src/tools/cli/commands.js";
+import { GENERAL_CODES } from "../../../../src/tools/cli/exit-codes.js";
+import { within } from "../../../cluster/harness/wait.js";
 import { commandsBelow, fullName } from "./command-tree.js";
 
 export interface Outcome {
@@ -23,7 +23,7 @@ interface Written {
   readonly stderr: string[];
 }
 
-const packagePath = new URL("../../../../package.json", import.meta.url);
+const packagePath = new URL("../../../../../package.json", import.meta.url);
 const { version } = JSON.parse(readFileSync(packagePath, "utf8")) as { readonly version: string };
 
 const running = new AsyncLocalStorage<Written>();

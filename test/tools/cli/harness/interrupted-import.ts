@@ -1,8 +1,8 @@
 import type { Test } from "tap";
-import type { Command } from "../../../src/sequence/command.js";
-import { Problem } from "../../../src/server/api/schema/problem.js";
-import { WAIT_MS } from "../../cluster/harness/wait.js";
-import { Random } from "../../simulation/engine/random.js";
+import type { Command } from "../../../../src/sequence/command.js";
+import { Problem } from "../../../../src/server/api/schema/problem.js";
+import { WAIT_MS } from "../../../cluster/harness/wait.js";
+import { Random } from "../../../simulation/engine/random.js";
 import { WRITE } from "./import-fixture.js";
 import { BY_COMPANY, tenantOffice } from "./tenant-office.js";
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { NOBODY } from "../../sequence/world.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { NOBODY } from "../../../sequence/world.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { person } from "./terminal-user.js";
 
 export const HEADER = "full_number,document_date,document_ref,status,sequence,tenant";

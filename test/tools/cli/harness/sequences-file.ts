@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { startServerWithKeys } from "../../../server/api/harness/rest-with-keys.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 import { commandEnvironment, runHere, wordsOf } from "./in-process.js";
 
 /** An empty node in memory, and an administrator who keeps its sequences in a file. With an answer, they use a terminal. */

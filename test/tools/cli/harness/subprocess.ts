@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
-import { cliEntry } from "../../cluster/harness/folio-cluster.js";
-import { within } from "../../cluster/harness/wait.js";
+import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
+import { within } from "../../../cluster/harness/wait.js";
 import { commandEnvironment, type Outcome, wordsOf } from "./in-process.js";
 
 interface ProcessOptions {

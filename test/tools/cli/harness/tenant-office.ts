@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import type { Command } from "../../../src/sequence/command.js";
+import type { Command } from "../../../../src/sequence/command.js";
 import { person } from "./terminal-user.js";
 
 /** Reads each row's tenant from the column Company. */

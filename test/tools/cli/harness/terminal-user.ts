@@ -1,5 +1,5 @@
 import type { Test } from "tap";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { startServerWithKeys } from "../../../server/api/harness/rest-with-keys.js";
 import { commandEnvironment, runHere, wordsOf } from "./in-process.js";
 
 /** Starts an in-memory node with the yearly sequence INV, for an administrator who uses the command line. */

@@ -1,6 +1,6 @@
 import t from "tap";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
+import { workbook } from "../../lists/number-lists/workbook.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 // Made-up data in the export formats of real accounting programs.
 

@@ -1,7 +1,7 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { importFixture } from "../../../cli/harness/import-fixture.js";
+import { importFixture } from "../harness/import-fixture.js";
 
 const TENANTS = ["acme", "globex", "initech"];
 const MONTHS = ["2026-09", "2026-10", "2026-11"];

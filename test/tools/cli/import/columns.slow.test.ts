@@ -1,5 +1,5 @@
 import t from "tap";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 t.test("import asks the user about ambiguous columns", async (t) => {
   const { world, file, run, type, define, imported } = await importFixture(t);

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
 import { ServerProcess } from "../../../../bench/systems/server-process.js";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 import { postgres, withoutPostgres } from "../../../support/postgres.js";
 import { withoutFile, withoutUnixProgram } from "../../../support/probes.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 // One table, exported by the real psql and mariadb in each of their usual forms.
 

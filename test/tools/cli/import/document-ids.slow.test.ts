@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
+import { workbook } from "../../lists/number-lists/workbook.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 const DAY = "2026-11-05";
 const uuid = (index: number) => `0b9c6f1e-7a52-4d3b-9e41-5c8f2a7d6b${10 + index}`;

@@ -1,8 +1,8 @@
 // `folio finish-restore` claims only what it has checked.
 
 import t, { type Test } from "tap";
-import { ENDED, invoice, invoices, restoredOffice } from "../../../cli/harness/restored-office.js";
 import { NOBODY } from "../../../sequence/world.js";
+import { ENDED, invoice, invoices, restoredOffice } from "../harness/restored-office.js";
 
 const PLAIN = { template: "{PREFIX}-{SEQ}", resetRule: "never" } as const;
 

@@ -1,7 +1,7 @@
-// test/cli/import/finish-restore.test.ts has the basic cases.
+// test/tools/cli/import/finish-restore.test.ts has the basic cases.
 
 import t, { type Test } from "tap";
-import { ENDED, HEADER, invoice, invoices, restoredOffice } from "../../../cli/harness/restored-office.js";
+import { ENDED, HEADER, invoice, invoices, restoredOffice } from "../harness/restored-office.js";
 
 const SHARED = { template: "{PREFIX}-{SEQ}", resetRule: "never", perTenant: true } as const;
 

@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { text } from "node:stream/consumers";
 import t from "tap";
-import { WRITE } from "../../../cli/harness/import-fixture.js";
-import { commandEnvironment } from "../../../cli/harness/in-process.js";
-import { CUT_OFF } from "../../../cli/harness/interrupted-import.js";
-import { tenantOffice } from "../../../cli/harness/tenant-office.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { once } from "../../../cluster/harness/wait.js";
+import { WRITE } from "../harness/import-fixture.js";
+import { commandEnvironment } from "../harness/in-process.js";
+import { CUT_OFF } from "../harness/interrupted-import.js";
+import { tenantOffice } from "../harness/tenant-office.js";
 
 t.test("an import stopped by Ctrl-C says how to finish it, which works even after a draw for a document", async (t) => {
   const { app, backend, list, script, callRest } = await tenantOffice(t);

@@ -2,8 +2,8 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
-import { WRITE } from "../../../cli/harness/import-fixture.js";
-import { person } from "../../../cli/harness/terminal-user.js";
+import { WRITE } from "../harness/import-fixture.js";
+import { person } from "../harness/terminal-user.js";
 
 // `script` runs a `folio` command with piped output, and `atTerminal` as if on a terminal, with typed answers. `list`
 // writes the CSV file to import. Without the options in `WRITE`, an import is only a preview.

@@ -1,9 +1,9 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { MESSAGES } from "../../../src/sequence/messages.js";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
+import { MESSAGES } from "../../../../src/sequence/messages.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../../server/api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 import { importFixture } from "../harness/import-fixture.js";
 

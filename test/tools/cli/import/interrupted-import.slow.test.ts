@@ -1,5 +1,5 @@
 import t from "tap";
-import { playInterruptedImport } from "../../../cli/harness/interrupted-import.js";
+import { playInterruptedImport } from "../harness/interrupted-import.js";
 
 // `playInterruptedImport` interrupts `folio import` of a random list, draws numbers, and runs the import again. It
 // returns what went wrong. An even seed imports one long list for the tenant "t0"; an odd seed, lists for five tenants.

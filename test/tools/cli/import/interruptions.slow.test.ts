@@ -1,8 +1,8 @@
 import t from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
-import { WRITE } from "../../../cli/harness/import-fixture.js";
-import { CUT_OFF, LONG_DEADLINE } from "../../../cli/harness/interrupted-import.js";
-import { tenantOffice } from "../../../cli/harness/tenant-office.js";
+import { WRITE } from "../harness/import-fixture.js";
+import { CUT_OFF, LONG_DEADLINE } from "../harness/interrupted-import.js";
+import { tenantOffice } from "../harness/tenant-office.js";
 
 const numberAt = (counter: number) => `INV2026-${String(counter).padStart(4, "0")}`;
 

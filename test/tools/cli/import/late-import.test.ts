@@ -1,5 +1,5 @@
 import t from "tap";
-import { reserve } from "../../sequence/world.js";
+import { reserve } from "../../../sequence/world.js";
 import { person } from "../harness/terminal-user.js";
 
 for (const [cause, advice] of [

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import t from "tap";
 import { readProductList } from "../../../../src/shop/lists/product-list.js";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
+import { workbook } from "../../lists/number-lists/workbook.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 t.test("importing messy spreadsheets", async (t) => {
   const { world, folder, file, run, define, imported, voided } = await importFixture(t);

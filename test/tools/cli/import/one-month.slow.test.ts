@@ -1,5 +1,5 @@
 import t from "tap";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 t.test("importing one month's list", async (t) => {
   const { app, world, file, runPlain, define, post } = await importFixture(t);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { importFixture } from "../harness/import-fixture.js";
 
-// test/long/sequence/period-only.test.ts compares the option's findings with the default's on random histories.
+// test/sequence/period-only.slow.test.ts compares the option's findings with the default's on random histories.
 
 t.test("reconcile --period-only", async (t) => {
   const { world, file, run, runPlain, define, post } = await importFixture(t);

@@ -1,10 +1,10 @@
 import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import t from "tap";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { startTestServer } from "../../../api/harness/rest.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../../server/api/harness/rest.js";
+import { workbook } from "../../lists/number-lists/workbook.js";
+import { folio } from "../harness/command-line.js";
 
 t.test("reconcile accepts a list that matches the issued numbers, and reports each difference", async (t) => {
   const { app } = await startTestServer(t, { backend: await domainBackend(t) });

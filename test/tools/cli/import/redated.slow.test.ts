@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 const REASON = ["--reason", "redated"];
 

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import type { Backend } from "../../../../src/server/api/backend.js";
 import { Problem } from "../../../../src/server/api/schema/problem.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../../server/api/harness/rest.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { workbook } from "../../lists/number-lists/workbook.js";
+import { folio } from "../harness/command-line.js";
 
 /** A node whose sequence INV has issued INV-1 to INV-5 for the documents order-1 to order-5. */
 async function startNode(t: Test, override: (real: Backend) => Partial<Backend> = () => ({})) {

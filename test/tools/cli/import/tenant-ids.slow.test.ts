@@ -1,7 +1,7 @@
 import t from "tap";
-import { WRITE } from "../../../cli/harness/import-fixture.js";
-import { BY_COMPANY, tenantOffice } from "../../../cli/harness/tenant-office.js";
 import { reset } from "../../../sequence/world.js";
+import { WRITE } from "../harness/import-fixture.js";
+import { BY_COMPANY, tenantOffice } from "../harness/tenant-office.js";
 
 t.test("an import rejects a tenant id that matches another except for zeros, punctuation or case", async (t) => {
   const { script, list, callRest } = await tenantOffice(t, { tenant_required: true });

@@ -1,6 +1,6 @@
 import t from "tap";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
 import { batch, configure, confirm, NOBODY, release, reserve, reset, voided } from "../../../sequence/world.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 // Reconcile's findings here are "absent" (issued, but not listed), "ended" (listed, but released, void or expired),
 // "document" (issued for another document) and "ambiguous" (a bare counter that fits several numbers).

@@ -2,10 +2,10 @@ import t, { type Test } from "tap";
 import { FolioRestClient } from "../../../../src/client/rest/client.js";
 import { byName } from "../../../../src/tools/cli/base/connection.js";
 import { readOpenEnds } from "../../../../src/tools/doctor/unfinished-imports.js";
-import { WRITE } from "../../../cli/harness/import-fixture.js";
-import { CUT_OFF } from "../../../cli/harness/interrupted-import.js";
-import { tenantOffice } from "../../../cli/harness/tenant-office.js";
 import { stopClock } from "../../../support/clock.js";
+import { WRITE } from "../harness/import-fixture.js";
+import { CUT_OFF } from "../harness/interrupted-import.js";
+import { tenantOffice } from "../harness/tenant-office.js";
 
 const TABLE = ["-o", "table"];
 const numberAt = (counter: number, year = 2026) => `INV${year}-${String(counter).padStart(4, "0")}`;

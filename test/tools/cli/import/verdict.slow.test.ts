@@ -4,8 +4,8 @@ import fc from "fast-check";
 import t, { type Test } from "tap";
 import { readNumberList } from "../../../../src/tools/lists/number-lists/number-list.js";
 import { Tally } from "../../../../src/tools/lists/tally.js";
-import { importFixture, WRITE } from "../../../cli/harness/import-fixture.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
+import { workbook } from "../../lists/number-lists/workbook.js";
+import { importFixture, WRITE } from "../harness/import-fixture.js";
 
 const COUNTERS = Array.from({ length: 10 }, (_, index) => index + 1);
 const lastLine = ({ stdout }: { readonly stdout: string }) => stdout.trimEnd().split("\n").at(-1) ?? "";

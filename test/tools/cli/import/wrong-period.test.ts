@@ -1,5 +1,5 @@
 import t from "tap";
-import { draw } from "../../sequence/world.js";
+import { draw } from "../../../sequence/world.js";
 import { importFixture } from "../harness/import-fixture.js";
 
 t.test("reconcile fails if --period can't be the list's", async (t) => {

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t from "tap";
-import { readKeyLists } from "../../../src/server/config/key-lists.js";
-import { readAdminKeys } from "../../../src/tools/cli/launcher/admin-keys.js";
+import { readKeyLists } from "../../../../src/server/config/key-lists.js";
+import { readAdminKeys } from "../../../../src/tools/cli/launcher/admin-keys.js";
 
 const keysOfNodes = (env: NodeJS.ProcessEnv) => readKeyLists({ ...env, ...readAdminKeys(env).variables }).adminApiKeys;
 

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { saveMembers, saveOrCheckLayout } from "../../../src/tools/cli/launcher/control.js";
-import { LaunchError } from "../../../src/tools/cli/launcher/errors.js";
-import { localPorts, NODES_MOVE_BY } from "../../../src/tools/cli/launcher/ports.js";
+import { saveMembers, saveOrCheckLayout } from "../../../../src/tools/cli/launcher/control.js";
+import { LaunchError } from "../../../../src/tools/cli/launcher/errors.js";
+import { localPorts, NODES_MOVE_BY } from "../../../../src/tools/cli/launcher/ports.js";
 
 // A local cluster saves its layout (node count and port offset) in its folder. `ids` are its current members, and
 // `joined` those that were added after it was created.

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
+import { localPorts } from "../../../../src/tools/cli/launcher/ports.js";
+import { folioCluster, freeOffset, host, next } from "../../../cluster/harness/folio-cluster.js";
+import { fetch, until } from "../../../cluster/harness/wait.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
 
 const admin = { "x-api-key": "admin-demo", "content-type": "application/json" };
 

@@ -1,10 +1,10 @@
 import { fileURLToPath } from "node:url";
 import t from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import { garbageCollector } from "../../support/garbage-collector.js";
+import { freePorts } from "../../../../cluster/free-ports.js";
+import { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
+import { garbageCollector } from "../../../support/garbage-collector.js";
 
-const fakeNode = fileURLToPath(new URL("../../cluster/harness/fake-node.js", import.meta.url));
+const fakeNode = fileURLToPath(new URL("../../../cluster/harness/fake-node.js", import.meta.url));
 
 t.test("waiting for a node that never serves times out, even after garbage collection", async (t) => {
   const cluster = new LocalCluster({

@@ -1,7 +1,7 @@
 import t from "tap";
-import type { Body } from "../../../src/tools/api-calls/responses.js";
-import { ADMIN_KEY, agreedLeader, realCluster, WITH_SAMPLES } from "../../cluster/harness/real-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
+import type { Body } from "../../../../src/tools/api-calls/responses.js";
+import { ADMIN_KEY, agreedLeader, realCluster, WITH_SAMPLES } from "../../../cluster/harness/real-cluster.js";
+import { fetch } from "../../../cluster/harness/wait.js";
 
 t.test(
   "the failover demo kills the leader while numbers are drawn, whichever node runs it, beside other callers",

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import t from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
+import { freePorts } from "../../../../cluster/free-ports.js";
 
 const HOST = "127.0.0.1";
 const NODES = 40;
@@ -13,7 +13,7 @@ async function take(): Promise<number[]> {
 
 /** Reserves the same number of ports in another process, which keeps them while it runs. */
 async function takeElsewhere(): Promise<number[]> {
-  const module = new URL("../../../cluster/free-ports.js", import.meta.url).href;
+  const module = new URL("../../../../cluster/free-ports.js", import.meta.url).href;
   const script = `
     const { freePorts } = await import(${JSON.stringify(module)});
     const ports = await freePorts(${NODES}, "${HOST}");

@@ -1,16 +1,16 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { portVariables } from "../../../cluster/free-ports.js";
-import { issueCertificates } from "../../../src/lib/tls/issue-certificates.js";
-import { readClaim } from "../../../src/raft/data-dir/identity.js";
-import { askLauncher } from "../../../src/tools/cli/launcher/control.js";
-import { NodeProcess, nodeCommand } from "../../../src/tools/cli/launcher/node-process.js";
-import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
-import { serves } from "../../../src/tools/cli/launcher/readiness.js";
-import { damageLog } from "../../cluster/harness/corrupt-log.js";
-import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { exitOf, fetch, until } from "../../cluster/harness/wait.js";
+import { portVariables } from "../../../../cluster/free-ports.js";
+import { issueCertificates } from "../../../../src/lib/tls/issue-certificates.js";
+import { readClaim } from "../../../../src/raft/data-dir/identity.js";
+import { askLauncher } from "../../../../src/tools/cli/launcher/control.js";
+import { NodeProcess, nodeCommand } from "../../../../src/tools/cli/launcher/node-process.js";
+import { localPorts } from "../../../../src/tools/cli/launcher/ports.js";
+import { serves } from "../../../../src/tools/cli/launcher/readiness.js";
+import { damageLog } from "../../../cluster/harness/corrupt-log.js";
+import { folioCluster, freeOffset, host, next } from "../../../cluster/harness/folio-cluster.js";
+import { exitOf, fetch, until } from "../../../cluster/harness/wait.js";
 
 /** Starts a learner at node 5's ports, with a certificate from `folio certs --joiners`. */
 async function startLearner(dataDir: string, offset: number): Promise<NodeProcess> {

@@ -3,19 +3,19 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
-import { freePorts } from "../../../cluster/free-ports.js";
-import type { Members } from "../../../src/tools/cli/launcher/control.js";
-import { LaunchError } from "../../../src/tools/cli/launcher/errors.js";
-import type { LocalClusterOptions } from "../../../src/tools/cli/launcher/launcher.js";
-import { LocalCluster } from "../../../src/tools/cli/launcher/launcher.js";
-import type { NodeExit } from "../../../src/tools/cli/launcher/node-process.js";
-import { fetch } from "../../cluster/harness/wait.js";
+import { freePorts } from "../../../../cluster/free-ports.js";
+import type { Members } from "../../../../src/tools/cli/launcher/control.js";
+import { LaunchError } from "../../../../src/tools/cli/launcher/errors.js";
+import type { LocalClusterOptions } from "../../../../src/tools/cli/launcher/launcher.js";
+import { LocalCluster } from "../../../../src/tools/cli/launcher/launcher.js";
+import type { NodeExit } from "../../../../src/tools/cli/launcher/node-process.js";
+import { fetch } from "../../../cluster/harness/wait.js";
 
 /**
  * A stand-in for `folio node`, controlled by environment variables. FAKE_NODE is "dies", "never ready" or "stubborn"
  * (it ignores SIGTERM). FAKE_MEMBERS lists the members that it reports.
  */
-const fakeNode = fileURLToPath(new URL("../../cluster/harness/fake-node.js", import.meta.url));
+const fakeNode = fileURLToPath(new URL("../../../cluster/harness/fake-node.js", import.meta.url));
 const host = "127.0.0.1";
 
 async function fakeCluster(

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { LOG_BYTES_MAX, NodeProcess } from "../../../src/tools/cli/launcher/node-process.js";
+import { LOG_BYTES_MAX, NodeProcess } from "../../../../src/tools/cli/launcher/node-process.js";
 
 t.test("a full log file is rotated, and the running node keeps writing to the emptied file", async (t) => {
   const logPath = join(t.testdir({ "node.log": "earlier run\n", "node.log.1": "oldest\n" }), "node.log");

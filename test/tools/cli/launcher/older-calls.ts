@@ -1,10 +1,10 @@
 import { credentials } from "@grpc/grpc-js";
 import type { Test } from "tap";
-import { GetNextRequest, SequentialIDServiceClient } from "../../../src/generated/sequential_id/sequential_id.js";
-import { localPorts, NODES_MOVE_BY } from "../../../src/tools/cli/launcher/ports.js";
-import { responseOf } from "../../api/harness/grpc.js";
-import { host } from "../../cluster/harness/folio-cluster.js";
-import { fetch } from "../../cluster/harness/wait.js";
+import { GetNextRequest, SequentialIDServiceClient } from "../../../../src/generated/sequential_id/sequential_id.js";
+import { localPorts, NODES_MOVE_BY } from "../../../../src/tools/cli/launcher/ports.js";
+import { host } from "../../../cluster/harness/folio-cluster.js";
+import { fetch } from "../../../cluster/harness/wait.js";
+import { responseOf } from "../../../server/api/harness/grpc.js";
 
 export const SERVICES = { USERS_PORT: "8091", ORDERS_PORT: "8092" };
 

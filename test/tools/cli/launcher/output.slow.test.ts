@@ -2,9 +2,9 @@ import { spawn } from "node:child_process";
 import { mkdirSync, openSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
-import { cliEntry, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { fetch, once, until } from "../../cluster/harness/wait.js";
+import { localPorts } from "../../../../src/tools/cli/launcher/ports.js";
+import { cliEntry, freeOffset, host, next } from "../../../cluster/harness/folio-cluster.js";
+import { fetch, once, until } from "../../../cluster/harness/wait.js";
 
 t.test(
   "`folio cluster` keeps serving and stops on request when the log disk is full",

@@ -1,11 +1,11 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
+import { localPorts } from "../../../../src/tools/cli/launcher/ports.js";
+import { damageLog } from "../../../cluster/harness/corrupt-log.js";
+import { folioCluster, freeOffset, host, next } from "../../../cluster/harness/folio-cluster.js";
+import { endPause } from "../../../cluster/harness/pause.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { damageLog } from "../../cluster/harness/corrupt-log.js";
-import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { endPause } from "../../cluster/harness/pause.js";
 
 t.test(
   "after `folio recover`, the cluster starts without the initial members whose data is damaged or lost, and lists them",

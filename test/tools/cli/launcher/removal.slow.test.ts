@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
 import { next } from "../../../cluster/harness/folio-cluster.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
+import { folio } from "../harness/command-line.js";
 
 t.test(
   "removing a node is rejected if too few live voters would remain, and succeeds after the dead node is removed",

@@ -1,5 +1,5 @@
 import t from "tap";
-import { localPorts, ServicePorts } from "../../../src/tools/cli/launcher/ports.js";
+import { localPorts, ServicePorts } from "../../../../src/tools/cli/launcher/ports.js";
 
 const IDS = [1, 2, 3, 4, 5];
 

@@ -1,17 +1,17 @@
 import { join } from "node:path";
 import t from "tap";
-import type { Cluster } from "../../../src/tools/api-calls/responses.js";
+import type { Cluster } from "../../../../src/tools/api-calls/responses.js";
 import {
   inventoryPorts,
   localPorts,
   NODES_MOVE_BY,
   ServicePorts,
   storePorts,
-} from "../../../src/tools/cli/launcher/ports.js";
+} from "../../../../src/tools/cli/launcher/ports.js";
+import { folioCluster, freeOffset, host, next } from "../../../cluster/harness/folio-cluster.js";
+import { getJson } from "../../../cluster/harness/real-cluster.js";
+import { fetch, until } from "../../../cluster/harness/wait.js";
 import { folio } from "../../cli/harness/command-line.js";
-import { folioCluster, freeOffset, host, next } from "../../cluster/harness/folio-cluster.js";
-import { getJson } from "../../cluster/harness/real-cluster.js";
-import { fetch, until } from "../../cluster/harness/wait.js";
 import { callWithoutKeys, SERVICES } from "./older-calls.js";
 
 t.test(

@@ -1,8 +1,8 @@
 import t from "tap";
-import { LaunchError } from "../../../src/tools/cli/launcher/errors.js";
-import { findExitReason } from "../../../src/tools/cli/launcher/node-process.js";
-import { Supervisor } from "../../../src/tools/cli/launcher/supervisor.js";
-import { until } from "../../cluster/harness/wait.js";
+import { LaunchError } from "../../../../src/tools/cli/launcher/errors.js";
+import { findExitReason } from "../../../../src/tools/cli/launcher/node-process.js";
+import { Supervisor } from "../../../../src/tools/cli/launcher/supervisor.js";
+import { until } from "../../../cluster/harness/wait.js";
 
 /** Supervises a node 3 that exits at its next `failedStarts` starts, and records the messages. */
 function supervised({ failedStarts, pausesMs = [0, 0, 0] }: { failedStarts: number; pausesMs?: readonly number[] }) {

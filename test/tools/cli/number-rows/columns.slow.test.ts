@@ -1,6 +1,6 @@
 import pg from "pg";
-import { tableTests } from "../../../cli/number-rows/harness.js";
 import type { Books } from "../../../docs/afterwards/books.js";
+import { tableTests } from "./harness.js";
 
 const test = tableTests("the command takes the table's own names");
 
@@ -10,7 +10,7 @@ const SALES = `DROP TABLE IF EXISTS sales CASCADE; CREATE TABLE sales (
   "invoiceNo" text, issued_at timestamp DEFAULT now(), day date, updated_at timestamptz DEFAULT '2020-01-01')`;
 const COLUMNS = "id=uuid,number=invoiceNo,final_at=issued_at,dated=day,site=";
 
-/** guard-command.test.ts has these options with a guard. */
+/** guard-command.slow.test.ts has these options with a guard. */
 function numberSales(books: Books, ...options: readonly string[]) {
   return books.command("number-rows", "sales", "--once", "--unguarded", ...options);
 }

@@ -7,13 +7,13 @@ import { freePorts } from "../../../../cluster/free-ports.js";
 import { errorText } from "../../../../src/lib/thrown.js";
 import { Database } from "../../../../src/tools/number-rows/database.js";
 import { readDatabaseSettings } from "../../../../src/tools/number-rows/database-settings.js";
-import { folio } from "../../../cli/harness/command-line.js";
 import { inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { until, WAIT_MS } from "../../../cluster/harness/wait.js";
 import { exampleOf } from "../../../docs/page.js";
 import { certify, testAuthority } from "../../../lib/certificates.js";
 import { withoutPostgres } from "../../../support/postgres.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { folio } from "../harness/command-line.js";
 
 const PASSWORD = "s3cret/p@ss";
 const RULES = `local all all trust

@@ -8,12 +8,12 @@ import { byName } from "../../../../src/tools/cli/base/connection.js";
 import { Database } from "../../../../src/tools/number-rows/database.js";
 import { readDatabaseSettings } from "../../../../src/tools/number-rows/database-settings.js";
 import { dryRun as checkTable } from "../../../../src/tools/number-rows/dry-run.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { commitMany, tableTests } from "../../../cli/number-rows/harness.js";
 import { ADMIN_KEY } from "../../../cluster/harness/real-cluster.js";
 import { WAIT_MS } from "../../../cluster/harness/wait.js";
 import { type Books, FORMAT } from "../../../docs/afterwards/books.js";
 import { yearsAgo } from "../../../support/clock.js";
+import { folio } from "../harness/command-line.js";
+import { commitMany, tableTests } from "./harness.js";
 
 const YEAR = yearsAgo(1);
 const test = tableTests("--dry-run shows what a start would do");

@@ -1,9 +1,9 @@
 import pg from "pg";
 import type { Test } from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
-import { SteppedCopy, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
 import type { Books } from "../../../docs/afterwards/books.js";
 import { exampleOf } from "../../../docs/page.js";
+import { folio } from "../harness/command-line.js";
+import { SteppedCopy, tableTests, waitingIds } from "./harness.js";
 
 const test = tableTests("folio table guard prints the guard, and number-rows requires it");
 

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { commitMany, tableTests } from "../../../cli/number-rows/harness.js";
 import { type Books, FORMAT } from "../../../docs/afterwards/books.js";
 import * as existing from "../../../docs/afterwards/existing-table.js";
 import { blocksOf, root } from "../../../docs/page.js";
 import { yearsAgo } from "../../../support/clock.js";
+import { commitMany, tableTests } from "./harness.js";
 
 // The guard's behaviour in the database, its limits, and the manual's tables with other types.
 

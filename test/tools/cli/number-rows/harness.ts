@@ -1,19 +1,19 @@
 import { spawn } from "node:child_process";
 import pg from "pg";
 import t, { type Test } from "tap";
-import { FolioRestClient } from "../../../src/client/rest/client.js";
-import type { Api } from "../../../src/tools/api-calls/calls.js";
-import { byName } from "../../../src/tools/cli/base/connection.js";
-import { Database } from "../../../src/tools/number-rows/database.js";
-import { readDatabaseSettings } from "../../../src/tools/number-rows/database-settings.js";
-import type { Layout } from "../../../src/tools/number-rows/layout.js";
-import { Numbering } from "../../../src/tools/number-rows/numbering.js";
-import { Waits } from "../../../src/tools/number-rows/waits.js";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
-import { once, until, WAIT_MS } from "../../cluster/harness/wait.js";
-import { Books } from "../../docs/afterwards/books.js";
-import { exampleOf } from "../../docs/page.js";
-import { withoutPostgres } from "../../support/postgres.js";
+import { FolioRestClient } from "../../../../src/client/rest/client.js";
+import type { Api } from "../../../../src/tools/api-calls/calls.js";
+import { byName } from "../../../../src/tools/cli/base/connection.js";
+import { Database } from "../../../../src/tools/number-rows/database.js";
+import { readDatabaseSettings } from "../../../../src/tools/number-rows/database-settings.js";
+import type { Layout } from "../../../../src/tools/number-rows/layout.js";
+import { Numbering } from "../../../../src/tools/number-rows/numbering.js";
+import { Waits } from "../../../../src/tools/number-rows/waits.js";
+import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
+import { once, until, WAIT_MS } from "../../../cluster/harness/wait.js";
+import { Books } from "../../../docs/afterwards/books.js";
+import { exampleOf } from "../../../docs/page.js";
+import { withoutPostgres } from "../../../support/postgres.js";
 
 const INVOICES: Layout = { name: "invoices" };
 

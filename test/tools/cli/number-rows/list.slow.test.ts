@@ -2,14 +2,14 @@ import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
-import { tableTests } from "../../../cli/number-rows/harness.js";
 import { outputOf } from "../../../clients/language.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { once } from "../../../cluster/harness/wait.js";
 import type { Books } from "../../../docs/afterwards/books.js";
 import { exampleOf } from "../../../docs/page.js";
 import { environmentOf, postgresWithStandby, withoutPostgres } from "../../../support/postgres.js";
+import { folio } from "../harness/command-line.js";
+import { tableTests } from "./harness.js";
 
 const test = tableTests("folio table list writes a table's numbers and waiting rows");
 

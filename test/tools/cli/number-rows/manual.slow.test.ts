@@ -1,7 +1,6 @@
 import { chmodSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio as commandLine } from "../../../cli/harness/command-line.js";
 import { outputOf } from "../../../clients/language.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { DEFAULT_CREATION, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
@@ -11,6 +10,7 @@ import * as existing from "../../../docs/afterwards/existing-table.js";
 import { blocksOf, commandBlocksOf, root } from "../../../docs/page.js";
 import { yearsAgo } from "../../../support/clock.js";
 import { withoutPostgres } from "../../../support/postgres.js";
+import { folio as commandLine } from "../harness/command-line.js";
 
 // Follows the pages on `folio number-rows` with their own statements and commands. test/clients/frameworks.ts has the
 // frameworks.

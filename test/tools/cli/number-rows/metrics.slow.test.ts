@@ -3,11 +3,11 @@ import { join } from "node:path";
 import { freePorts } from "../../../../cluster/free-ports.js";
 import { parseSamples } from "../../../../src/tools/doctor/diagnose.js";
 import { serveMetrics } from "../../../../src/tools/number-rows/metrics.js";
-import { gateway, signOnPage } from "../../../cli/harness/gateway.js";
-import { commitMany, SteppedCopy, startCopy, tableTests } from "../../../cli/number-rows/harness.js";
 import { fetch, until } from "../../../cluster/harness/wait.js";
 import { MONITORING, noPrometheus, startPrometheus } from "../../../deploy/monitoring/prometheus.js";
 import { TRUNCATE_INVOICES } from "../../../docs/afterwards/books.js";
+import { gateway, signOnPage } from "../harness/gateway.js";
+import { commitMany, SteppedCopy, startCopy, tableTests } from "./harness.js";
 
 const test = tableTests("the command reports on itself");
 const AN_HOUR_AGO = "now() - interval '1 hour'";

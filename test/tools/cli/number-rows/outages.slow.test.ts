@@ -1,22 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
 import type { Test } from "tap";
-import { folio } from "../../../cli/harness/command-line.js";
-import { gateway, signOnPage } from "../../../cli/harness/gateway.js";
-import {
-  commitMany,
-  holdOpen,
-  SteppedCopy,
-  startCopy,
-  tableTests,
-  waitingIds,
-} from "../../../cli/number-rows/harness.js";
 import { until } from "../../../cluster/harness/wait.js";
 import type { Books } from "../../../docs/afterwards/books.js";
 import { datesInSequenceZone, survivesCrash } from "../../../docs/afterwards/contract.js";
 import { exampleOf } from "../../../docs/page.js";
 import { DatabaseProxy } from "../../../support/database-proxy.js";
 import { environmentOf, pgBouncer, postgres, withoutPgBouncer } from "../../../support/postgres.js";
+import { folio } from "../harness/command-line.js";
+import { gateway, signOnPage } from "../harness/gateway.js";
+import { commitMany, holdOpen, SteppedCopy, startCopy, tableTests, waitingIds } from "./harness.js";
 
 const test = tableTests("the command outlives outages, and ends cleanly");
 

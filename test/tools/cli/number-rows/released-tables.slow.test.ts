@@ -1,7 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { folio as commandLine } from "../../../cli/harness/command-line.js";
 import { codeIn, outputOf } from "../../../clients/language.js";
 import { hasCommit, programOfVersion, RELEASES, readAt } from "../../../cluster/harness/earlier-version.js";
 import { inProcessCluster } from "../../../cluster/harness/real-cluster.js";
@@ -10,6 +9,7 @@ import { NAMES, onSales, SALES } from "../../../docs/afterwards/existing-table.j
 import { blocksOf } from "../../../docs/page.js";
 import { withoutPostgres } from "../../../support/postgres.js";
 import { skipUnless } from "../../../support/probes.js";
+import { folio as commandLine } from "../harness/command-line.js";
 
 // Users still have the tables, views and triggers that they copied from the manuals of earlier releases. The version notes
 // tell them to add the guard before they upgrade.

@@ -6,11 +6,11 @@ import { readPage } from "../../../../src/tools/number-rows/read.js";
 import { savePage } from "../../../../src/tools/number-rows/save.js";
 import { findTable } from "../../../../src/tools/number-rows/table.js";
 import { Waits } from "../../../../src/tools/number-rows/waits.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { commitMany, SteppedCopy, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
 import { WAIT_MS } from "../../../cluster/harness/wait.js";
 import { type Books, FORMAT, TRUNCATE_INVOICES } from "../../../docs/afterwards/books.js";
 import { yearsAgo } from "../../../support/clock.js";
+import { folio } from "../harness/command-line.js";
+import { commitMany, SteppedCopy, tableTests, waitingIds } from "./harness.js";
 
 const YEAR = yearsAgo(1);
 const test = tableTests("the command checks its table, and that Folio knows the table's latest number");

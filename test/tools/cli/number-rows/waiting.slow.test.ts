@@ -1,8 +1,8 @@
 import { FolioError } from "../../../../src/client/error.js";
-import { commitMany, holdOpen, SteppedCopy, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
 import { FORMAT } from "../../../docs/afterwards/books.js";
 import { blocksOf } from "../../../docs/page.js";
 import { yearsAgo } from "../../../support/clock.js";
+import { commitMany, holdOpen, SteppedCopy, tableTests, waitingIds } from "./harness.js";
 
 const MINUTE_MS = 60_000;
 const YEAR = yearsAgo(1);

@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { folio } from "../../../cli/harness/command-line.js";
-import { commitMany, tableTests, waitingIds } from "../../../cli/number-rows/harness.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { FORMAT } from "../../../docs/afterwards/books.js";
 import { openClient } from "../../../support/client.js";
+import { folio } from "../harness/command-line.js";
+import { commitMany, tableTests, waitingIds } from "./harness.js";
 
 const test = tableTests("a sequence only draws if its latest number was drawn for that row, or imported");
 

@@ -1,7 +1,7 @@
 import t from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { startTestServer } from "../../api/harness/rest.js";
-import { startServerWithKeys } from "../../api/harness/rest-with-keys.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { startTestServer } from "../../../server/api/harness/rest.js";
+import { startServerWithKeys } from "../../../server/api/harness/rest-with-keys.js";
 import { folio } from "../harness/command-line.js";
 import { person } from "../harness/terminal-user.js";
 

@@ -4,13 +4,13 @@ import t, { type Test } from "tap";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import type { Backend } from "../../../../src/server/api/backend.js";
 import { FutureDateAdvice } from "../../../../src/server/api/sequences/future-date.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
-import { folio } from "../../../cli/harness/command-line.js";
 import { addDays } from "../../../sequence/model/reference/calendar.js";
 import { NumberingWorld } from "../../../sequence/world.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../../server/api/harness/rest.js";
 import { stopClock } from "../../../support/clock.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
+import { folio } from "../harness/command-line.js";
 
 const TODAY = Date.UTC(2027, 0, 10, 9);
 const LIMIT = /only remembers its last 62 dates/;

@@ -1,6 +1,6 @@
 import t from "tap";
-import { withActivity } from "../../../src/tools/cli/output/activity.js";
-import { until } from "../../cluster/harness/wait.js";
+import { withActivity } from "../../../../src/tools/cli/output/activity.js";
+import { until } from "../../../cluster/harness/wait.js";
 
 t.test("a terminal shows long work with its count, and loses the line when the work ends", async (t) => {
   const written: string[] = [];

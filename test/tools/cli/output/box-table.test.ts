@@ -1,5 +1,5 @@
 import t from "tap";
-import { tableLines, widthOf, wrapped } from "../../../src/tools/cli/output/box-table.js";
+import { tableLines, widthOf, wrapped } from "../../../../src/tools/cli/output/box-table.js";
 
 const emphasized = (text: string) => text.toUpperCase();
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { fitColumns } from "../../../src/tools/cli/output/tables.js";
+import { fitColumns } from "../../../../src/tools/cli/output/tables.js";
 
 /**
  * Fits columns of these natural widths into `available` characters. `empty` has the indices of columns without values.

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { GET_STATUS } from "../../../../src/server/api/numbers/status.js";
 import { openSheets } from "../../../../src/tools/lists/spreadsheet/open-sheets.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { DEFINITION, DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "../../../cli/harness/csv-headers.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { fetch, once } from "../../../cluster/harness/wait.js";
 import { startStockServer } from "../../../shop/api/inventory/stock-edge.js";
+import { folio } from "../harness/command-line.js";
+import { DEFINITION, DEFINITIONS, EXPORT, PRODUCTS, RECORD } from "../harness/csv-headers.js";
 
 // Scripts and spreadsheets read columns by position. Only ever add to the end of these headers.
 const DRAWN = "full_number,counter,prefix,period,generated_at,message_id";

@@ -2,9 +2,9 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { FolioClient } from "../../../../src/client/fetch.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { folioProcess } from "../../../cli/harness/subprocess.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
+import { folio } from "../harness/command-line.js";
+import { folioProcess } from "../harness/subprocess.js";
 
 const skip = !existsSync("/dev/full") && "needs /dev/full";
 

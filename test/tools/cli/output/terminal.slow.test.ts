@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
-import { definition } from "../../../api/harness/scripted-backend.js";
-import { restNode } from "../../../cli/harness/command-line.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { fetch, once, serves, until, WAIT_MS } from "../../../cluster/harness/wait.js";
+import { definition } from "../../../server/api/harness/scripted-backend.js";
 import { NO_CHOSEN_ZONE } from "../../../support/node-config.js";
+import { restNode } from "../harness/command-line.js";
 
 const HOST = "127.0.0.1";
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
+import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { folio } from "../harness/command-line.js";
 import { gateway } from "../harness/gateway.js";
 

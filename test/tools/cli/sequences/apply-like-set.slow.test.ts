@@ -1,5 +1,5 @@
 import t from "tap";
-import { fileKeeper } from "../../../cli/harness/sequences-file.js";
+import { fileKeeper } from "../harness/sequences-file.js";
 
 t.test("a file's counters may be texts, in its own format or the cluster's", async (t) => {
   const { apply, next, definition } = await fileKeeper(t);

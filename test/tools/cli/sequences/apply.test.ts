@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { domainBackend } from "../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../api/harness/rest.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../../server/api/harness/rest.js";
 import { folio } from "../harness/command-line.js";
 
 /** Starts the real API over the real domain, and returns a way to apply a file. */

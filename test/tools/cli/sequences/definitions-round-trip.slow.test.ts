@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { fileKeeper } from "../../../cli/harness/sequences-file.js";
+import { fileKeeper } from "../harness/sequences-file.js";
 
 const sometimes = <Value>(...values: Value[]) =>
   fc.oneof({ weight: 3, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary: fc.constantFrom(...values) });

@@ -1,6 +1,6 @@
 import t from "tap";
 import { parseSequences } from "../../../../src/server/node/bootstrap/sequences-file.js";
-import { fileKeeper } from "../../../cli/harness/sequences-file.js";
+import { fileKeeper } from "../harness/sequences-file.js";
 
 const RANGES = "ranges: [{ start: 1, maximum: 9 }, { start: 50, maximum: 60 }]";
 const X = 'format_template: "X-{SEQ:4}"';

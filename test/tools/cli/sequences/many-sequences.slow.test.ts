@@ -2,8 +2,8 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { OperatingFailure } from "../../../../src/lib/errors.js";
 import { groupNotes } from "../../../../src/tools/cli/base/sequence-outcomes.js";
-import { WRITE } from "../../../cli/harness/import-fixture.js";
-import { BY_COMPANY, tenantOffice } from "../../../cli/harness/tenant-office.js";
+import { WRITE } from "../harness/import-fixture.js";
+import { BY_COMPANY, tenantOffice } from "../harness/tenant-office.js";
 
 // A pattern such as *:INV selects every tenant's copy of INV.
 

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { commandBlocksOf } from "../../docs/page.js";
+import { commandBlocksOf } from "../../../docs/page.js";
 import { person } from "../harness/terminal-user.js";
 
 // Mistakes that are easy to make around New Year. Each test follows the advice that it gets.

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { person } from "../../../cli/harness/terminal-user.js";
+import { person } from "../harness/terminal-user.js";
 
 t.test("add-range keeps start and maximum as the first range, and remove-range removes a used-up one", async (t) => {
   const { script, world } = await person(t);

@@ -1,5 +1,5 @@
 import t, { type Test } from "tap";
-import { person } from "../../../cli/harness/terminal-user.js";
+import { person } from "../harness/terminal-user.js";
 
 const TOO_WIDE = /next counter 260121, which has 6 digits, but the format of A has 4/;
 const FORGETS = /forgets all of the series' documents.*new series/;

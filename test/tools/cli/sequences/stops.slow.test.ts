@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import t from "tap";
 import type { Finding } from "../../../../src/tools/doctor/diagnose.js";
-import { folio } from "../../../cli/harness/command-line.js";
 import { ADMIN_KEY, inProcessCluster } from "../../../cluster/harness/real-cluster.js";
 import { until } from "../../../cluster/harness/wait.js";
 import { scrape, warnsOf } from "../../../deploy/monitoring/paging.js";
 import { noPrometheus } from "../../../deploy/monitoring/prometheus.js";
+import { folio } from "../harness/command-line.js";
 
 const DAY_MS = 86_400_000;
 const dayIn = (days: number) => new Date(Date.now() + days * DAY_MS).toISOString().slice(0, 10);

@@ -1,8 +1,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { person } from "../../../cli/harness/terminal-user.js";
 import { draw } from "../../../sequence/world.js";
+import { person } from "../harness/terminal-user.js";
 
 /** INV and CN are shared with tenants, and these tenants have drawn one invoice number each. */
 async function nodeWithTenants(t: Test, ...tenants: readonly string[]) {

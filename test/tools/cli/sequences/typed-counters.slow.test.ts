@@ -1,6 +1,6 @@
 import t, { type Test } from "tap";
-import { person } from "../../../cli/harness/terminal-user.js";
 import { stopClock } from "../../../support/clock.js";
+import { person } from "../harness/terminal-user.js";
 
 const BOTH_READINGS =
   /0150 is read as the counter 150 \(H-0096\), but it is also the text of the counter 336 \(H-0150\)/;

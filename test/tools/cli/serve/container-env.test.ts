@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import t from "tap";
-import { loadConfig, misspeltVariables } from "../../../src/server/config/config.js";
-import { adaptToContainer } from "../../../src/tools/cli/serve/container-env.js";
+import { loadConfig, misspeltVariables } from "../../../../src/server/config/config.js";
+import { adaptToContainer } from "../../../../src/tools/cli/serve/container-env.js";
 
 /** The environment after the container image has translated the variables that the user wrote. */
 function adapted(written: NodeJS.ProcessEnv): NodeJS.ProcessEnv {

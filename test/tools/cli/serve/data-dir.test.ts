@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import t, { type Test } from "tap";
-import { loadConfig } from "../../../src/server/config/config.js";
-import { findDataDir, requireFixedDataDir } from "../../../src/tools/cli/serve/data-dir.js";
-import { withoutOddFileNames } from "../../support/probes.js";
+import { loadConfig } from "../../../../src/server/config/config.js";
+import { findDataDir, requireFixedDataDir } from "../../../../src/tools/cli/serve/data-dir.js";
+import { withoutOddFileNames } from "../../../support/probes.js";
 
 const skip = withoutOddFileNames;
 

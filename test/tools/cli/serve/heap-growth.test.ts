@@ -1,5 +1,5 @@
 import { test } from "tap";
-import { growthPercent, HeapGrowth } from "../../../src/tools/cli/serve/heap-growth.js";
+import { growthPercent, HeapGrowth } from "../../../../src/tools/cli/serve/heap-growth.js";
 
 const MEBIBYTE = 1024 * 1024;
 

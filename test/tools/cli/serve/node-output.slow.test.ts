@@ -6,7 +6,7 @@ import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
 import { cliEntry } from "../../../cluster/harness/folio-cluster.js";
 import { fetch, once, serves, until } from "../../../cluster/harness/wait.js";
-import { namedPipe } from "../../../node/telemetry/pipe.js";
+import { namedPipe } from "../../../server/node/telemetry/pipe.js";
 import { NO_CHOSEN_ZONE } from "../../../support/node-config.js";
 
 const HOST = "127.0.0.1";

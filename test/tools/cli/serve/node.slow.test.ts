@@ -4,10 +4,10 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../../../cluster/free-ports.js";
 import type { NodeProcess } from "../../../../src/tools/cli/launcher/node-process.js";
-import { folio } from "../../../cli/harness/command-line.js";
-import { folioProcess } from "../../../cli/harness/subprocess.js";
 import { loneProcess } from "../../../cluster/harness/lone-process.js";
 import { exitOf, fetch, once, until } from "../../../cluster/harness/wait.js";
+import { folio } from "../harness/command-line.js";
+import { folioProcess } from "../harness/subprocess.js";
 
 const HOST = "127.0.0.1";
 

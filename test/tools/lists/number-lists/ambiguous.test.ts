@@ -1,9 +1,9 @@
 import t from "tap";
-import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { planImport } from "../../../src/tools/lists/importing/plan.js";
-import { sourceLines } from "../../../src/tools/lists/importing/preview.js";
-import { ListQuestion, withAnswer } from "../../../src/tools/lists/number-lists/question.js";
-import { type ReadOptions, readListFiles } from "../../../src/tools/lists/read-files.js";
+import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { planImport } from "../../../../src/tools/lists/importing/plan.js";
+import { sourceLines } from "../../../../src/tools/lists/importing/preview.js";
+import { ListQuestion, withAnswer } from "../../../../src/tools/lists/number-lists/question.js";
+import { type ReadOptions, readListFiles } from "../../../../src/tools/lists/read-files.js";
 
 // A number list is a previous system's export. If Folio can't tell what a column means, it throws a ListQuestion with
 // choices. `read` answers these as a user would, and returns the questions and the numbers that would be imported.

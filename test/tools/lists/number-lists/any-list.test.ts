@@ -1,7 +1,7 @@
 import { deepStrictEqual as deepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { DateColumn } from "../../../src/tools/lists/number-lists/date-column.js";
+import { DateColumn } from "../../../../src/tools/lists/number-lists/date-column.js";
 import { INV, placed } from "./placed.js";
 
 const SEEDED = { numRuns: 60, seed: 43 };

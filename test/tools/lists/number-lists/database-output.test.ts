@@ -3,7 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { DN, errorMessage, INV, placed, summary } from "./placed.js";
 
-// The layouts here imitate the clients. test/long/cli/import/database-lists.test.ts runs the real psql and mariadb.
+// The layouts here imitate the clients. test/tools/cli/import/database-lists.slow.test.ts runs the real psql and mariadb.
 
 type Cells = readonly string[];
 /** All cells are padded to their column's width. */

@@ -2,8 +2,8 @@ import { deepStrictEqual as deepEqual, match } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import { readProductList } from "../../../../src/shop/lists/product-list.js";
-import { DN, errorMessage, INV, placed, summary } from "../../../lists/number-lists/placed.js";
-import { type Value, workbook } from "../../../lists/number-lists/workbook.js";
+import { DN, errorMessage, INV, placed, summary } from "./placed.js";
+import { type Value, workbook } from "./workbook.js";
 
 /**
  * One cell value, as each file format stores it. `text` is what the reader must return. It is undefined for a value

@@ -1,7 +1,7 @@
 import t from "tap";
-import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { parseDefinition } from "../../../src/tools/api-calls/format-history.js";
-import type { Body } from "../../../src/tools/api-calls/responses.js";
+import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { parseDefinition } from "../../../../src/tools/api-calls/format-history.js";
+import type { Body } from "../../../../src/tools/api-calls/responses.js";
 import { errorMessage, placed, summary } from "./placed.js";
 
 const format = (template: string) => ({ ...defaultDefinition("X", 0), template });

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import t from "tap";
-import { defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { lookAlikeReader } from "../../../src/sequence/format/look-alikes.js";
-import { numberRenderer } from "../../../src/sequence/format/render.js";
+import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { lookAlikeReader } from "../../../../src/sequence/format/look-alikes.js";
+import { numberRenderer } from "../../../../src/sequence/format/render.js";
 import { placed, summary } from "./placed.js";
 
 const format = (template: string) => ({ ...defaultDefinition("N", 0), template });

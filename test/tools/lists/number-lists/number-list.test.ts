@@ -1,14 +1,14 @@
 import { readFile } from "node:fs/promises";
 import { unzipSync, zipSync } from "fflate";
 import t from "tap";
-import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { groupBySeries } from "../../../src/tools/lists/importing/group-by-series.js";
-import type { ListOptions } from "../../../src/tools/lists/number-lists/number-list.js";
-import { stopClock } from "../../support/clock.js";
+import { type Definition, defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { groupBySeries } from "../../../../src/tools/lists/importing/group-by-series.js";
+import type { ListOptions } from "../../../../src/tools/lists/number-lists/number-list.js";
+import { stopClock } from "../../../support/clock.js";
 import { DN, errorMessage, INV, placed, summary } from "./placed.js";
 import { workbook } from "./workbook.js";
 
-const SAMPLES = new URL("../../../../test/lists/number-lists/samples/", import.meta.url);
+const SAMPLES = new URL("../../../../../test/tools/lists/number-lists/samples/", import.meta.url);
 const LIST = `Rechnungsnummer;Datum;Auftrag
 INV2025-0001;07.01.2025;Größe 1
 INV2025-0002;09.01.2025;"a ""b""; c"

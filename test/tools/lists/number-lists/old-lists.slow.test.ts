@@ -1,9 +1,9 @@
 import t from "tap";
 import { type Definition, defaultDefinition } from "../../../../src/sequence/definition/definition.js";
-import { domainBackend } from "../../../api/harness/domain-backend.js";
-import { ADMIN, call, startTestServer } from "../../../api/harness/rest.js";
-import { errorMessage, INV, placed, summary } from "../../../lists/number-lists/placed.js";
-import { workbook } from "../../../lists/number-lists/workbook.js";
+import { domainBackend } from "../../../server/api/harness/domain-backend.js";
+import { ADMIN, call, startTestServer } from "../../../server/api/harness/rest.js";
+import { errorMessage, INV, placed, summary } from "./placed.js";
+import { workbook } from "./workbook.js";
 
 const digits = (template: string): Definition => ({ ...defaultDefinition("R", 0), template });
 const SEQ = digits("{SEQ}");

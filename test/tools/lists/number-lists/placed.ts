@@ -1,9 +1,9 @@
-import { type Definition, defaultDefinition } from "../../../src/sequence/definition/definition.js";
-import { placeReader } from "../../../src/sequence/draws/locate-number.js";
-import { numberRenderer } from "../../../src/sequence/format/render.js";
-import { type Misfit, type PlacedNumber, placeNumbers } from "../../../src/tools/lists/match-numbers.js";
-import { type ListOptions, readNumberList } from "../../../src/tools/lists/number-lists/number-list.js";
-import { ListError } from "../../../src/tools/lists/spreadsheet/errors.js";
+import { type Definition, defaultDefinition } from "../../../../src/sequence/definition/definition.js";
+import { placeReader } from "../../../../src/sequence/draws/locate-number.js";
+import { numberRenderer } from "../../../../src/sequence/format/render.js";
+import { type Misfit, type PlacedNumber, placeNumbers } from "../../../../src/tools/lists/match-numbers.js";
+import { type ListOptions, readNumberList } from "../../../../src/tools/lists/number-lists/number-list.js";
+import { ListError } from "../../../../src/tools/lists/spreadsheet/errors.js";
 
 export const INV: Definition = {
   ...defaultDefinition("INV", 0),

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { defaultDefinition } from "../../../../src/sequence/definition/definition.js";
 import { ListQuestion } from "../../../../src/tools/lists/number-lists/question.js";
-import { errorMessage, placed, summary } from "../../../lists/number-lists/placed.js";
+import { errorMessage, placed, summary } from "./placed.js";
 
 const N = { ...defaultDefinition("N", 0), template: "N-{SEQ:4}" };
 const DIGITS = { ...N, template: "{SEQ}" };

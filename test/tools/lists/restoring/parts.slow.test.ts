@@ -7,7 +7,7 @@ import { findRestore } from "../../../../src/tools/lists/restoring/open-months.j
 import { type Repair, repair } from "../../../../src/tools/lists/restoring/repairs.js";
 import { PART_ROWS, reviewSequence } from "../../../../src/tools/lists/restoring/review.js";
 import { Spool } from "../../../../src/tools/lists/restoring/spool.js";
-import { invoice, invoices, restoredOffice } from "../../../cli/harness/restored-office.js";
+import { invoice, invoices, restoredOffice } from "../../cli/harness/restored-office.js";
 
 // A sequence of more than 100 000 rows is compared in parts. These tests lower that limit.
 

@@ -1,15 +1,15 @@
 import t from "tap";
-import type { Api } from "../../../src/tools/api-calls/calls.js";
-import { collect, items } from "../../../src/tools/api-calls/pages.js";
-import { connect } from "../../../src/tools/cli/base/connection.js";
-import { monthExport } from "../../../src/tools/cli/import/list-options.js";
-import { ApplicationLists } from "../../../src/tools/lists/restoring/application-lists.js";
-import type { Repair } from "../../../src/tools/lists/restoring/repairs.js";
-import { PART_ROWS, reviewSequence } from "../../../src/tools/lists/restoring/review.js";
-import { shareReads } from "../../../src/tools/lists/restoring/shared-reads.js";
-import { Spool } from "../../../src/tools/lists/restoring/spool.js";
+import type { Api } from "../../../../src/tools/api-calls/calls.js";
+import { collect, items } from "../../../../src/tools/api-calls/pages.js";
+import { connect } from "../../../../src/tools/cli/base/connection.js";
+import { monthExport } from "../../../../src/tools/cli/import/list-options.js";
+import { ApplicationLists } from "../../../../src/tools/lists/restoring/application-lists.js";
+import type { Repair } from "../../../../src/tools/lists/restoring/repairs.js";
+import { PART_ROWS, reviewSequence } from "../../../../src/tools/lists/restoring/review.js";
+import { shareReads } from "../../../../src/tools/lists/restoring/shared-reads.js";
+import { Spool } from "../../../../src/tools/lists/restoring/spool.js";
+import { draw, importing, NOWHERE } from "../../../sequence/world.js";
 import { invoices, restoredOffice } from "../../cli/harness/restored-office.js";
-import { draw, importing, NOWHERE } from "../../sequence/world.js";
 
 type Office = Awaited<ReturnType<typeof restoredOffice>>;
 

@@ -2,9 +2,9 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
-import { Spool } from "../../../src/tools/lists/restoring/spool.js";
-import { streamRows } from "../../../src/tools/lists/spreadsheet/stream-file.js";
-import { temporaryFolder } from "../../support/temporary-folder.js";
+import { Spool } from "../../../../src/tools/lists/restoring/spool.js";
+import { streamRows } from "../../../../src/tools/lists/spreadsheet/stream-file.js";
+import { temporaryFolder } from "../../../support/temporary-folder.js";
 
 const ENCODINGS = {
   "UTF-8": (text: string) => Buffer.from(text),
