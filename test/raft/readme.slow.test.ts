@@ -23,7 +23,7 @@ t.test(
     const { code } = transformSync(blocks.join(""), { loader: "ts" });
     // The example runs from a temporary folder, so its imports need absolute paths.
     const resolved = code.replace(/(?<=from ")[^"]+/g, (path) =>
-      import.meta.resolve(path.replace(/^\./, "../../../src")),
+      import.meta.resolve(path.replace(/^\./, "../../src")),
     );
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "counter.mjs"), resolved);
