@@ -22,9 +22,7 @@ t.test(
     const blocks = readFileSync(join(ROOT, "src/raft/README.md"), "utf8").match(/(?<=```ts\n).*?(?=```)/gs) ?? [];
     const { code } = transformSync(blocks.join(""), { loader: "ts" });
     // The example runs from a temporary folder, so its imports need absolute paths.
-    const resolved = code.replace(/(?<=from ")[^"]+/g, (path) =>
-      import.meta.resolve(path.replace(/^\./, "../../src")),
-    );
+    const resolved = code.replace(/(?<=from ")[^"]+/g, (path) => import.meta.resolve(path.replace(/^\./, "../../src")));
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "counter.mjs"), resolved);
     const { startCounter, restoreCounter } = await import(pathToFileURL(join(folder, "counter.mjs")).href);
