@@ -183,7 +183,7 @@ t.test("test files can be selected by source path, compiled path or folder, and 
   t.same(slowFirst(["a.test.ts", "b.slow.test.ts", "c.test.ts"]), ["b.slow.test.ts", "a.test.ts", "c.test.ts"]);
 });
 
-t.test("a path runs slow files too, unless --quick or --slow chooses one kind", async (t) => {
+t.test("npm test PATH runs both quick and slow files, unless --quick or --slow chooses one kind", async (t) => {
   const paths = ["test/runner/late-cleanup.test.ts", "test/runner/plain-tap.slow.test.ts"];
   const filesRun = async (...options: string[]) =>
     (await npmTest([...paths, ...options], ROOT)).output.match(/(?<=^ok \d+ - )\S+/gm);
