@@ -7,7 +7,6 @@ export const FIXTURES = resolve(".tap/fixtures");
 const KEPT = resolve("test-logs");
 /** LevelDB and the archive also name files *.log. */
 const BINARY_LOG = /(^\d{6,}|-\d+-\d+)\.log$/;
-const LAST_LINES = 15;
 const LINE_CHARACTERS_MAX = 500;
 
 const ownFolderOf = (pid: number) => join(FIXTURES, `${pid}-logs`);
@@ -45,16 +44,16 @@ export function keepLogs(pid: number, temporaryFolders: readonly string[], desti
   }
 }
 
-/** @returns where the logs are, and the last lines of each; "" if there are none */
-export function describeLogs(destination: string): string {
+/** @returns where the logs are, and the last lines of each; nothing if there are none */
+export function describeLogs(destination: string, linesOfEach: number): string[] {
   const tails = logsIn(destination).flatMap((log) => {
-    const lines = readFileSync(log, "utf8").trimEnd().split("\n").slice(-LAST_LINES);
+    const lines = readFileSync(log, "utf8").trimEnd().split("\n").slice(-linesOfEach);
     return [`last lines of ${relative(destination, log)}:`, ...lines.map((line) => `  ${shortened(line)}`)];
   });
-  return tails.length === 0 ? "" : [`The nodes' logs are kept in ${destination}`, ...tails].join("\n");
+  return tails.length === 0 ? [] : [`The nodes' logs are kept in ${destination}`, ...tails];
 }
 
-function shortened(line: string): string {
+export function shortened(line: string): string {
   return line.length > LINE_CHARACTERS_MAX ? `${line.slice(0, LINE_CHARACTERS_MAX)}…` : line;
 }
 

@@ -68,6 +68,18 @@ t.test("every kind of failure is reported, and the remaining files still run", a
   t.match(output, /^# FAILED .*crashes.mjs: the process exited with (SIGKILL|1); last test: crashes > inner$/m);
 });
 
+t.test("the last lines show the start of each error, however much a test prints", async (t) => {
+  const noise = 'console.log("noise\\n".repeat(1000));';
+  const files = testFiles(t, {
+    differs: `${noise} t.same({ number: "INV-1" }, { number: "INV-2" }); ${noise}`,
+    exits: `${noise} console.error("last words"); process.kill(process.pid, "SIGKILL");`,
+    passes: "t.pass();",
+  });
+  const [, atTheEnd = ""] = (await npmTest(files)).output.split(/ files passed in /);
+  t.match(atTheEnd, /FAILED .*differs.*"INV-2".*"INV-1".*FAILED .*exits.*last words/s);
+  t.ok(atTheEnd.split("\n").length < 60, "they are short", { atTheEnd });
+});
+
 t.test("the last lines name every skipped test with its reason", async (t) => {
   const files = testFiles(t, {
     skips: 't.test("a", { skip: "no shell" }, async () => {}); t.test("b", { skip: true }, async () => {});',
@@ -139,8 +151,9 @@ t.test("the nodes' logs are kept and shown however a test fails", async (t) => {
     Object.fromEntries(Object.entries(failures).map(([name, end]) => [name, WRITES_LOGS + end])),
   );
   const { output } = await npmTest(files, t.testdirName);
-  const reports = output.split(/^not ok /m).slice(1);
-  t.equal(reports.length, files.length);
+  const [whileRunning = "", atTheEnd = ""] = output.split(/ files passed in /);
+  const reports = [...whileRunning.split(/^not ok /m).slice(1), ...atTheEnd.split(/^# FAILED /m).slice(1)];
+  t.equal(reports.length, 2 * files.length, "each failure is shown at once, and again at the end");
   for (const report of reports) {
     const kept = /logs are kept in (.+)/.exec(report)?.[1] ?? "";
     t.equal(dirname(kept), join(t.testdirName, "test-logs"), "the output names the folder", { report });

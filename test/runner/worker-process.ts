@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync, truncateSync } from "node:fs";
-import { deleteAppendedLogs, describeLogs, destinationFor, keepLogs } from "./node-logs.js";
+import { deleteAppendedLogs, destinationFor, keepLogs } from "./node-logs.js";
 import type { Assignment, FileReport, WorkerMessage } from "./worker.js";
 
 export interface FileResult extends FileReport {
@@ -11,8 +11,8 @@ export interface FileResult extends FileReport {
   readonly output: string;
   /** Why the file did not run to its end. */
   readonly problem?: string;
-  /** After a failure: where the nodes' logs are kept, and their last lines. */
-  readonly logs?: string;
+  /** After a failure: the folder in which the nodes' logs are kept. */
+  readonly keptLogs?: string;
 }
 
 const HAS_PROCESS_GROUPS = process.platform !== "win32";
@@ -79,7 +79,7 @@ export class WorkerProcess {
     const { pid = 0 } = this.#child;
     if (!result.ok) keepLogs(pid, this.#folders, keptLogs);
     deleteAppendedLogs(pid);
-    return result.ok ? result : { ...result, logs: describeLogs(keptLogs) };
+    return result.ok ? result : { ...result, keptLogs };
   }
 
   /** @returns a failure if one of its files left something behind that throws or keeps the process alive */
