@@ -21,7 +21,7 @@ jobs:
       matrix:
         stages:
           - checks commands seeds simulated
-          - clients generators earlier-images
+          - clients
           - first-start package
           - tests
     runs-on: ubuntu-latest
@@ -76,6 +76,7 @@ jobs:
     env:
       # A missing engine fails the job instead of skipping its tests.
       FOLIO_TEST_ALL: "1"
+      FOLIO_TEST_CASES: all
     steps:
       - uses: actions/checkout@v7
         with:
@@ -99,6 +100,7 @@ jobs:
     timeout-minutes: 45
     env:
       FOLIO_TEST_ALL: "1"
+      FOLIO_TEST_CASES: all
     steps:
       - uses: actions/checkout@v7
         with:

@@ -5,6 +5,7 @@ import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { hasCommit, LAST_RELEASE, readAt } from "../cluster/harness/earlier-version.js";
 import { inProcessCluster, realCluster, WITH_SAMPLES } from "../cluster/harness/real-cluster.js";
 import { isListedBreak } from "../released/listed-breaks.js";
+import { runsFurtherCases, withFurtherCases } from "../support/further-cases.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { testAnyLanguage } from "./any-language.js";
 import { appliesTo, parseBehaviours, selfSigned } from "./behaviour-setup.js";
@@ -67,14 +68,15 @@ t.test("all clients behave the same", async (t) => {
   };
 
   await t.test("TypeScript", (t) => behaves(t, "TypeScript", typescriptDriver(t)));
-  await t.test("fetch", (t) => behaves(t, "fetch", typescriptDriver(t, overRest)));
+  if (runsFurtherCases) await t.test("fetch", (t) => behaves(t, "fetch", typescriptDriver(t, overRest)));
   for (const language of [python, go]) {
     const missing = language.missing();
     const skip = missing === undefined || mustHaveAll ? false : `left out: ${missing}`;
     await t.test(language.name, { skip }, async (t) => {
       if (missing !== undefined) return void t.fail(missing);
       const workbench = await language.install(temporaryFolder(t));
-      for (const [name, driver] of Object.entries(workbench.drivers)) {
+      const drivers = Object.entries(workbench.drivers);
+      for (const [name, driver] of withFurtherCases(drivers.slice(0, 1), drivers.slice(1))) {
         await t.test(`with ${name}`, (t) => behaves(t, language.name, driver(t), name));
       }
       const { ownTests } = workbench;
@@ -84,6 +86,7 @@ t.test("all clients behave the same", async (t) => {
       );
     });
   }
+  if (!runsFurtherCases) return;
   await t.test("the REST API can be used without a client library", (t) => testAnyLanguage(t, cluster, mustHaveAll));
 });
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import { startChaos } from "../bench/chaos-process.js";
 
-// The one chaos run that every CI run has. The benchmark's other tests are in test/bench.
+// A chaos run that tests Folio. The tests of the benchmark itself are in test/bench.
 
 t.test("every number's life is right through a snapshot, a restart during an election and a power cut", async (t) => {
   // One client for each profile in bench/chaos/callers.ts. Only the last sends lists over REST before the first fault.

@@ -14,6 +14,7 @@ import {
 } from "../../src/generated/sequentialid/sequential_id.js";
 import type { LocalCluster } from "../../src/tools/cli/launcher/launcher.js";
 import { openClient } from "../support/client.js";
+import { withFurtherCases } from "../support/further-cases.js";
 import { nginx, withoutNginx } from "../support/nginx.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { folio } from "../tools/cli/harness/command-line.js";
@@ -181,7 +182,7 @@ async function exportThroughNginx(t: Test, { cluster, big }: Tenants): Promise<v
   t.same(await readdir(folder), ["whole.ndjson"]);
 }
 
-for (const workers of ["0", "1"]) {
+for (const workers of withFurtherCases(["0"], ["1"])) {
   t.test(`a node with ${workers} worker processes and a large tenant`, async (t) => {
     const tenants = await twoTenants(t, workers);
 

@@ -4,6 +4,7 @@ import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { DRAWS_PAUSED } from "../../src/lib/restore-rule.js";
 import { GrpcCaller, protocolOf } from "../released/behaviour/grpc-caller.js";
+import { withFurtherCases } from "../support/further-cases.js";
 import { folio } from "../tools/cli/harness/command-line.js";
 import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../tools/console/browser.js";
 import { InProcessNode } from "./harness/in-process-node.js";
@@ -182,7 +183,7 @@ async function drawWhile({ cluster }: Disaster, isOver: Promise<unknown>): Promi
   return [...statuses];
 }
 
-for (const way of ["restore", "recover"] as const) {
+for (const way of withFurtherCases<"restore" | "recover">(["restore"], ["recover"])) {
   t.test(`after folio ${way}, no call gets a new number until the skipping has ended`, async (t) => {
     const disaster = await afterDisaster(t, way);
     const { cluster, earlyId, settledId } = disaster;

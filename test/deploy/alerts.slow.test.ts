@@ -3,6 +3,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import { parse, stringify } from "yaml";
 import { blocksOf } from "../docs/page.js";
+import { withFurtherCases } from "../support/further-cases.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { MONITORING, noPrometheus, promtool } from "./monitoring/prometheus.js";
 
@@ -167,11 +168,13 @@ const NEIGHBOUR: Series = {
 };
 
 /** The labels of the cluster under test, and of its neighbour if it has one. */
-const SETUPS: readonly (readonly [own: string, neighbour?: string])[] = [
-  [""],
-  ['cluster="live",', 'cluster="staging",'],
-  ['namespace="live",', 'namespace="staging",'],
-];
+const SETUPS = withFurtherCases<readonly [own: string, neighbour?: string]>(
+  [[""]],
+  [
+    ['cluster="live",', 'cluster="staging",'],
+    ['namespace="live",', 'namespace="staging",'],
+  ],
+);
 
 function labelled(series: Series, labels: string) {
   return Object.entries(series).map(([name, values]) => ({ series: name.replace("{", `{${labels}`), values }));

@@ -130,23 +130,6 @@ t.test("the package works in a user's project", async (t) => {
     );
   });
 
-  await t.test("nodes run the tested LevelDB libraries, whichever versions the project has", async (t) => {
-    const app = await project("other-leveldb");
-    await installOtherLevelDb(app, tarball);
-    t.match((await app.firstNumber(t)).number, aNumber, "in a cluster");
-    const [single = ""] = codeIn(await readFile(join(root, "docs/embedding.md"), "utf8"), "ts");
-    await writeFile(join(app.folder, "single.mts"), single.replace("/var/lib/shop", app.folder));
-    t.equal(await app.output("npx tsx single.mts"), "INV000001\n", "embedded");
-
-    const licences = await readFile(join(app.folder, "node_modules/folio-numbers/dist/bin/folio/LICENSES.txt"), "utf8");
-    const { dependencies } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
-    const resolve = createRequire(join(app.folder, "node_modules/folio-numbers/package.json"));
-    for (const name of ["level", ...LEVELDB_LIBRARIES]) {
-      t.equal(resolve(`${name}/package.json`).version, dependencies[name], `${name} is installed as pinned`);
-      t.match(licences, `\n${name} ${dependencies[name]} (`, `${name} is bundled as pinned`);
-    }
-  });
-
   await t.test("an embedded node runs as documented", async (t) => {
     const [single = "", member = ""] = codeIn(await readFile(join(root, "docs/embedding.md"), "utf8"), "ts");
     const [, tests = ""] = codeIn(await readFile(join(root, "docs/start.md"), "utf8"), "ts");
@@ -164,6 +147,24 @@ t.test("the package works in a user's project", async (t) => {
     t.match(await own.output("npx tsx --test tests.mts"), /^# pass 1$/m);
   });
 
+  if (process.env["FOLIO_TEST_PACKAGE"] === "short") return;
+  await t.test("nodes run the tested LevelDB libraries, whichever versions the project has", async (t) => {
+    const app = await project("other-leveldb");
+    await installOtherLevelDb(app, tarball);
+    t.match((await app.firstNumber(t)).number, aNumber, "in a cluster");
+    const [single = ""] = codeIn(await readFile(join(root, "docs/embedding.md"), "utf8"), "ts");
+    await writeFile(join(app.folder, "single.mts"), single.replace("/var/lib/shop", app.folder));
+    t.equal(await app.output("npx tsx single.mts"), "INV000001\n", "embedded");
+
+    const licences = await readFile(join(app.folder, "node_modules/folio-numbers/dist/bin/folio/LICENSES.txt"), "utf8");
+    const { dependencies } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
+    const resolve = createRequire(join(app.folder, "node_modules/folio-numbers/package.json"));
+    for (const name of ["level", ...LEVELDB_LIBRARIES]) {
+      t.equal(resolve(`${name}/package.json`).version, dependencies[name], `${name} is installed as pinned`);
+      t.match(licences, `\n${name} ${dependencies[name]} (`, `${name} is bundled as pinned`);
+    }
+  });
+
   const tools = await project("tools");
   await tools.output(`npm install --silent --no-audit ${TOOLS}`);
   const modules = join(tools.folder, "node_modules");
@@ -178,7 +179,6 @@ t.test("the package works in a user's project", async (t) => {
   });
 
   const installed = own.folder;
-  if (process.env["FOLIO_TEST_PACKAGE"] === "short") return;
   const versions = isLong ? [22, 24, 26] : [24, 26];
   for (const version of versions) {
     await t.test(`the package works on Node ${version}`, async (t) => {

@@ -8,6 +8,7 @@ import { closeStores, openStores } from "../../src/raft/data-dir/open-stores.js"
 import { readRecords } from "../../src/raft/storage/leveldb/verify/wal.js";
 import { recordLog } from "../../src/raft/storage/leveldb/wal-writer.js";
 import { WAIT_MS } from "../cluster/harness/wait.js";
+import { withFurtherCases } from "../support/further-cases.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { fillLog, flush, noNotice, page, plain, put, type Test } from "./storage/fixtures.js";
 import { flipInLastRecord, tamper } from "./storage/leveldb/raw-level.js";
@@ -26,7 +27,7 @@ if (!skip) {
 }
 
 const { EDQUOT, EIO, EMFILE, ENOSPC, EPERM } = constants.errno;
-const STORES = ["log", "state"] as const;
+const STORES = withFurtherCases<"log" | "state">(["log"], ["state"]);
 const WRITES = 30;
 
 /** Environment variables that tell file-faults.c which faults to inject. The top of that file explains each one. */

@@ -1,16 +1,16 @@
 // Builds every release into dist/earlier. Otherwise the first test that needs one builds it, which takes the processor
-// from the nodes of other tests. Run it after `node scripts/prepare.mjs --tests`. With `--plain`, it only builds those
-// that a plain run of CI uses.
+// from the nodes of other tests. Run it after `node scripts/prepare.mjs --tests`. With `--plain`, it only builds the
+// last one, which a plain run of CI uses.
 import { availableParallelism } from "node:os";
 import { isMainThread, Worker, workerData } from "node:worker_threads";
 import { hasCommit, programOfVersion, RELEASES } from "../cluster/harness/earlier-version.js";
-import { PLAIN_RELEASES } from "./choice.js";
+import { lastRelease } from "./choice.js";
 
 // A build blocks its thread, so each core gets a thread with its share of the releases.
 const THREADS = Math.min(availableParallelism(), RELEASES.length);
 
 if (isMainThread) {
-  const commits = (process.argv.includes("--plain") ? PLAIN_RELEASES : RELEASES).map(({ commit }) => commit);
+  const commits = (process.argv.includes("--plain") ? lastRelease(RELEASES) : RELEASES).map(({ commit }) => commit);
   for (let thread = 0; thread < THREADS; thread++) {
     new Worker(new URL(import.meta.url), { workerData: commits.filter((_, index) => index % THREADS === thread) });
   }

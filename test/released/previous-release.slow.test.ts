@@ -1,4 +1,4 @@
-import t from "tap";
+import t, { type Test } from "tap";
 import { programOfVersion } from "../cluster/harness/earlier-version.js";
 import { cliEntry } from "../cluster/harness/folio-cluster.js";
 import { commit, compare, intended, level, skip } from "../released/behaviour/baseline.js";
@@ -11,6 +11,7 @@ import { play } from "../released/behaviour/play.js";
 import type { Scenario } from "../released/behaviour/scenario.js";
 import { seededScenario } from "../released/behaviour/seeded.js";
 import { notesSince } from "../released/listed-breaks.js";
+import { runsFurtherCases } from "../support/further-cases.js";
 
 /** The seeded calls that must each be accepted and rejected at least once. */
 const SEEDED_KINDS = [
@@ -38,36 +39,41 @@ function missingOutcomes(
   });
 }
 
+const EXPLAINED =
+  "the only differences are those that test/released/behaviour/intended.ts lists and the release notes explain";
+
+/** Gives both builds the same calls. @returns what the release gave, and what today's build gave */
+async function playBoth(t: Test, scenario: Scenario) {
+  const playOn = (program: string) => play(t, program, protocolOf(commit), scenario);
+  const [before, after] = await Promise.all([playOn(programOfVersion(commit)), playOn(cliEntry)]);
+  return { before, after, differences: compare(scenario, before, after) };
+}
+
 t.test(`today's build behaves like release ${commit}`, { skip }, async (t) => {
-  // Both builds get the same calls, from two scenarios: a random one (`seeded`) and a handwritten one (`EVERYDAY`).
-  const previous = programOfVersion(commit);
   const protocol = protocolOf(commit);
-  const playBoth = (scenario: Scenario) =>
-    Promise.all([play(t, previous, protocol, scenario), play(t, cliEntry, protocol, scenario)]);
-  const seeded = await seededScenario(level);
-  const [seededBefore, seededAfter] = await playBoth(seeded);
-  const [before, after] = await playBoth(EVERYDAY);
+  const { before, after, differences } = await playBoth(t, EVERYDAY);
+  if (runsFurtherCases) {
+    const seeded = await seededScenario(level);
+    const random = await playBoth(t, seeded);
+    differences.push(...random.differences);
+    const missing = missingOutcomes(SEEDED_KINDS, seeded, random.before);
+    t.same(missing, [], "every kind of seeded call was both accepted and rejected");
 
-  const found = [...compare(EVERYDAY, before, after), ...compare(seeded, seededBefore, seededAfter)];
-  t.same(
-    objections(found, intended, notesSince(commit)).slice(0, 100),
-    [],
-    "the only differences are those that test/released/behaviour/intended.ts lists and the release notes explain",
+    const previous = programOfVersion(commit);
+    const [oldCommands, oldNode] = await Promise.all([
+      play(t, cliEntry, protocol, EVERYDAY, previous),
+      play(t, previous, protocol, EVERYDAY, cliEntry),
+    ]);
+    const unlistedIn = (mixed: readonly Observation[]) => unlisted(compare(EVERYDAY, before, mixed), intended);
+    t.same(unlistedIn(oldCommands), [], "the release's command line works with today's node");
+    t.same(unlistedIn(oldNode), [], "today's command line works with the release's node, as during a rolling upgrade");
+  }
+  // An intended difference may only occur in the seeded calls.
+  const found = objections(differences, intended, notesSince(commit)).filter(
+    (objection) => runsFurtherCases || !objection.startsWith("listed, but didn't occur"),
   );
+  t.same(found.slice(0, 100), [], EXPLAINED);
 
-  const [oldCommands, oldNode] = await Promise.all([
-    play(t, cliEntry, protocol, EVERYDAY, previous),
-    play(t, previous, protocol, EVERYDAY, cliEntry),
-  ]);
-  const unlistedIn = (mixed: readonly Observation[]) => unlisted(compare(EVERYDAY, before, mixed), intended);
-  t.same(unlistedIn(oldCommands), [], "the release's command line works with today's node");
-  t.same(unlistedIn(oldNode), [], "today's command line works with the release's node, as during a rolling upgrade");
-
-  t.same(
-    missingOutcomes(SEEDED_KINDS, seeded, seededBefore),
-    [],
-    "every kind of seeded call was both accepted and rejected",
-  );
   const rpcKinds = [...protocol.rpcs.keys()].map((name) => `gRPC ${name} `);
   t.same(
     missingOutcomes(rpcKinds, EVERYDAY, before).sort(),

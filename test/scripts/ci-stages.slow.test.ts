@@ -31,7 +31,7 @@ t.test("the workflow's groups cover every CI stage that can run in a container",
   const groups: string[] = parse(read(".github/workflows/build.yml")).jobs.test.strategy.matrix.stages;
   const covered = listed(...groups.join(" ").split(" "));
   const others = listed().filter((stage) => !covered.includes(stage));
-  t.strictSame(others, ["kubernetes", "compose", "scanner"]);
+  t.strictSame(others, ["image", "kubernetes", "compose", "scanner"]);
 });
 
 t.test(
@@ -41,6 +41,10 @@ t.test(
     const plain = listed();
     const further = listed("--all").filter((stage) => !plain.includes(stage));
     t.strictSame(further, [
+      "repeats",
+      "other-clients",
+      "generators",
+      "earlier-images",
       "mutants",
       "other-nodes",
       "oldest-start",

@@ -9,6 +9,7 @@ import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
 import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
 import { makesPrintedCalls } from "../../server/legacy/printed-calls.js";
+import { runsFurtherCases } from "../../support/further-cases.js";
 import { withoutPostgres } from "../../support/postgres.js";
 import { read, storesCommand } from "../container-files.js";
 import { ADMIN_KEY, CLIENT_KEY, eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
@@ -280,84 +281,93 @@ t.test("the documented Compose steps work", { skip }, async (t) => {
   if (reason !== undefined) throw new Error(reason);
   const cluster = new ComposeCluster(t);
   const routine = [start, backUp, growAndShrink, loseVolume, upgrade, previewRestore];
+  const restores = [restore, chooseHistory, restoreOnNewMachine, startAfresh];
+  // The other steps repeat what test/cluster checks with processes.
+  const steps = runsFurtherCases ? [...routine, ...restores] : [start, backUp, loseVolume];
   await showingLogs(t, cluster.terminal, async () => {
-    for (const step of [...routine, restore, chooseHistory, restoreOnNewMachine, startAfresh]) await step(cluster);
+    for (const step of steps) await step(cluster);
   });
 });
 
-// In this file, because only one test at a time can use the engine.
-t.test("a production setup survives disasters by following the printed advice", { skip: skipProduction }, async (t) => {
-  if (reason !== undefined) throw new Error(reason);
-  await surviveDisasters(t, page);
-});
+if (runsFurtherCases) {
+  // These are in this file, because only one test at a time can use the engine.
+  t.test(
+    "a production setup survives disasters by following the printed advice",
+    { skip: skipProduction },
+    async (t) => {
+      if (reason !== undefined) throw new Error(reason);
+      await surviveDisasters(t, page);
+    },
+  );
 
-t.test("a cluster of the last release, without client keys or TLS, upgrades under load", { skip }, async (t) => {
-  if (reason !== undefined) throw new Error(reason);
-  const cluster = new ComposeCluster(t, TRIAL_SETTINGS, "");
-  const { folder, terminal } = cluster;
-  const versions = () =>
-    Promise.all(THREE.map((id) => terminal.read(`docker compose exec folio-${id} folio --version`)));
-  await showingLogs(t, terminal, async () => {
-    await goBackToLastRelease(folder, terminal);
-    await terminal.type("docker compose up -d --wait");
-    await cluster.hasVoters(THREE);
-    t.match(await versions(), Array(3).fill(LAST_RELEASE.version));
-    pullToday(folder);
-    await cluster.underLoad(THREE, () => cluster.type(/upgrade/), true);
-    t.match(await versions(), Array(3).fill(JSON.parse(read("package.json")).version));
-    await cluster.hasVoters(THREE);
-    const rebound = `curl -s -o /dev/null -w '%{http_code}' -H 'Host: rebound.example:8080' ${rest(1)}/api/v1/next/SG`;
-    t.equal(await terminal.read(rebound), "401", "a web page can't draw through DNS rebinding");
-  });
-});
-
-t.test("one container needs only keys and a time zone, and keeps its peer port to itself", { skip }, async (t) => {
-  if (reason !== undefined) throw new Error(reason);
-  const single = new PageCommands("One container");
-  // The user may have a container or a volume with the page's name.
-  const name = `folio-test-${randomUUID()}`;
-  const terminal = new Terminal(t, clonedFolder(t));
-  const run = single
-    .find(/^docker run/)
-    .replaceAll(/(?<=--name |-v )folio/g, name)
-    .replace("=ZONE", "=Asia/Tokyo");
-  await terminal.type(single.find(/^docker build/));
-  try {
-    await terminal.type(run);
-    await eventually("the node is ready", () => serves(rest(1)));
-    await terminal.type(`docker exec ${name} folio config set SG --template '{PREFIX}{SEQ:4}'`);
-    const key = await terminal.type(single.find(/printenv/).replace(" folio ", ` ${name} `));
-    t.equal(await draw(1, "SG", key), 1);
-    t.match(await draw(1, "SG", ""), "node 1: 401");
-    // The table is in hexadecimal: 127.0.0.1:7070.
-    t.same((await terminal.read(`docker exec ${name} cat /proc/net/tcp`)).match(/\w+:1B9E(?= 0+:0000 0A)/g), [
-      "0100007F:1B9E",
-    ]);
-  } finally {
-    await terminal.attempt(`docker rm --force --volumes ${name}; docker volume rm ${name}`);
-  }
-  t.same(single.unused, []);
-});
-
-t.test("the stores start in a fresh clone, which has no .env", { skip }, async (t) => {
-  if (reason !== undefined) throw new Error(reason);
-  const terminal = new Terminal(t, clonedFolder(t));
-  const answers = (url: string, wanted: RegExp) =>
-    eventually(`${url} answers with ${wanted}`, async () => {
-      const body = await fetch(url, { headers: { "x-api-key": "demo" } })
-        .then((response) => response.text())
-        .catch(String);
-      return wanted.test(body);
+  t.test("a cluster of the last release, without client keys or TLS, upgrades under load", { skip }, async (t) => {
+    if (reason !== undefined) throw new Error(reason);
+    const cluster = new ComposeCluster(t, TRIAL_SETTINGS, "");
+    const { folder, terminal } = cluster;
+    const versions = () =>
+      Promise.all(THREE.map((id) => terminal.read(`docker compose exec folio-${id} folio --version`)));
+    await showingLogs(t, terminal, async () => {
+      await goBackToLastRelease(folder, terminal);
+      await terminal.type("docker compose up -d --wait");
+      await cluster.hasVoters(THREE);
+      t.match(await versions(), Array(3).fill(LAST_RELEASE.version));
+      pullToday(folder);
+      await cluster.underLoad(THREE, () => cluster.type(/upgrade/), true);
+      t.match(await versions(), Array(3).fill(JSON.parse(read("package.json")).version));
+      await cluster.hasVoters(THREE);
+      const rebound = `curl -s -o /dev/null -w '%{http_code}' -H 'Host: rebound.example:8080' ${rest(1)}/api/v1/next/SG`;
+      t.equal(await terminal.read(rebound), "401", "a web page can't draw through DNS rebinding");
     });
-  await showingLogs(t, terminal, async () => {
-    // The other three stores only differ in their names and ports, and tests share the machine.
-    await terminal.type(`${storesCommand()} -d stock store-s1`);
-    noteVolumes();
-    await answers("http://127.0.0.1:8180/api/v1/next/SG", /"full_number"/);
-    await answers("http://127.0.0.1:8081/v1/inventory", /"total_count":0/);
-    await answers("http://127.0.0.1:8083/health", /"status":"healthy"/);
-    await answers("http://127.0.0.1:3010/", /store\.js/);
   });
-});
 
-t.test("the tests ran every command on the page", { skip: skipProduction }, async (t) => t.same(page.unused, []));
+  t.test("one container needs only keys and a time zone, and keeps its peer port to itself", { skip }, async (t) => {
+    if (reason !== undefined) throw new Error(reason);
+    const single = new PageCommands("One container");
+    // The user may have a container or a volume with the page's name.
+    const name = `folio-test-${randomUUID()}`;
+    const terminal = new Terminal(t, clonedFolder(t));
+    const run = single
+      .find(/^docker run/)
+      .replaceAll(/(?<=--name |-v )folio/g, name)
+      .replace("=ZONE", "=Asia/Tokyo");
+    await terminal.type(single.find(/^docker build/));
+    try {
+      await terminal.type(run);
+      await eventually("the node is ready", () => serves(rest(1)));
+      await terminal.type(`docker exec ${name} folio config set SG --template '{PREFIX}{SEQ:4}'`);
+      const key = await terminal.type(single.find(/printenv/).replace(" folio ", ` ${name} `));
+      t.equal(await draw(1, "SG", key), 1);
+      t.match(await draw(1, "SG", ""), "node 1: 401");
+      // The table is in hexadecimal: 127.0.0.1:7070.
+      t.same((await terminal.read(`docker exec ${name} cat /proc/net/tcp`)).match(/\w+:1B9E(?= 0+:0000 0A)/g), [
+        "0100007F:1B9E",
+      ]);
+    } finally {
+      await terminal.attempt(`docker rm --force --volumes ${name}; docker volume rm ${name}`);
+    }
+    t.same(single.unused, []);
+  });
+
+  t.test("the stores start in a fresh clone, which has no .env", { skip }, async (t) => {
+    if (reason !== undefined) throw new Error(reason);
+    const terminal = new Terminal(t, clonedFolder(t));
+    const answers = (url: string, wanted: RegExp) =>
+      eventually(`${url} answers with ${wanted}`, async () => {
+        const body = await fetch(url, { headers: { "x-api-key": "demo" } })
+          .then((response) => response.text())
+          .catch(String);
+        return wanted.test(body);
+      });
+    await showingLogs(t, terminal, async () => {
+      // The other three stores only differ in their names and ports, and tests share the machine.
+      await terminal.type(`${storesCommand()} -d stock store-s1`);
+      noteVolumes();
+      await answers("http://127.0.0.1:8180/api/v1/next/SG", /"full_number"/);
+      await answers("http://127.0.0.1:8081/v1/inventory", /"total_count":0/);
+      await answers("http://127.0.0.1:8083/health", /"status":"healthy"/);
+      await answers("http://127.0.0.1:3010/", /store\.js/);
+    });
+  });
+
+  t.test("the tests ran every command on the page", { skip: skipProduction }, async (t) => t.same(page.unused, []));
+}

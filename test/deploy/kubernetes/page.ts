@@ -8,6 +8,7 @@ import { Applications } from "../../cluster/disaster/applications.js";
 import { cliEntry } from "../../cluster/harness/folio-cluster.js";
 import { root } from "../../docs/page.js";
 import { appendLog } from "../../runner/node-logs.js";
+import { runsFurtherCases } from "../../support/further-cases.js";
 import { postgres, withoutPostgres } from "../../support/postgres.js";
 import { eventually, PageCommands, parseMembers, Terminal } from "../terminal.js";
 import { sync } from "./argo-cd.js";
@@ -455,6 +456,8 @@ const skip =
 t.test("the documented Kubernetes steps work", { skip }, async (t) => {
   // Otherwise kubectl would take the user's default cluster.
   if (!isNamed) throw new Error("KUBECONFIG names no cluster");
+  // The other steps repeat what test/cluster checks with processes.
+  if (!runsFurtherCases) return runSteps(t, [installWithTls]);
   // Run the three releases concurrently, because they spend most of their time waiting for DNS caches to expire.
   const outcomes = await Promise.allSettled([
     runSteps(t, [install, upgrade, growAndShrink, loseVolume, loseMajority]),

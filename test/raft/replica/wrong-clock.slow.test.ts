@@ -2,6 +2,7 @@ import t from "tap";
 import { type ClockOutcome, clockHistories, playClockHistory } from "../../raft/replica/harness/wrong-clock.js";
 import { CLOCK_MUTANTS } from "../../simulation/mutants/clock-mutants.js";
 import { withMutatedModule } from "../../simulation/mutants/mirror.js";
+import { withFurtherCases } from "../../support/further-cases.js";
 
 type Histories = typeof import("../../raft/replica/harness/wrong-clock.js");
 const HISTORIES = "test/raft/replica/harness/wrong-clock.js";
@@ -27,7 +28,7 @@ t.test("one wrong clock stamps no entry in the future, and stops no draws", asyn
   t.ok(early >= outcomes.length / 10, `a slow clock was one of only two in ${early} histories`);
 });
 
-for (const mutant of CLOCK_MUTANTS) {
+for (const mutant of withFurtherCases([], CLOCK_MUTANTS)) {
   t.test(`the histories detect the bug when ${mutant.name}`, async (t) => {
     const found = await withMutatedModule(mutant, HISTORIES, async (mutated: Histories) => {
       for (const history of historiesOf(MUTANT_ROUNDS_MAX)) {

@@ -1,5 +1,6 @@
 import t from "tap";
-import { OTHER_RELEASES } from "../../released/choice.js";
+import { RELEASES } from "../../cluster/harness/earlier-version.js";
+import { earlierReleases } from "../../released/choice.js";
 import { testKilledClusters } from "../upgrade/killed-release.js";
 
-testKilledClusters(t, OTHER_RELEASES);
+testKilledClusters(t, earlierReleases(RELEASES));

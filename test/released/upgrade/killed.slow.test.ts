@@ -1,5 +1,6 @@
 import t from "tap";
-import { PLAIN_RELEASES } from "../../released/choice.js";
+import { RELEASES } from "../../cluster/harness/earlier-version.js";
+import { lastRelease } from "../../released/choice.js";
 import { testKilledClusters } from "./killed-release.js";
 
-testKilledClusters(t, PLAIN_RELEASES);
+testKilledClusters(t, lastRelease(RELEASES));

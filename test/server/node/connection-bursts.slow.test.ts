@@ -2,6 +2,7 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { until } from "../../cluster/harness/wait.js";
 import { certifyNode, testAuthority, watched } from "../../lib/certificates.js";
+import { withFurtherCases } from "../../support/further-cases.js";
 import { descriptorsOf, HOST, limitedNode, NEEDS_LINUX } from "../config/limited-node.js";
 
 /** The node's limit of open files. `withstandsBursts` opens many idle connections, and checks that 10% stays free. */
@@ -14,7 +15,7 @@ async function tlsSettings(t: Test): Promise<NodeJS.ProcessEnv> {
   return { TLS_DIR: folder, PEER_TLS_DIR: folder, TLS_OPTIONAL: "true" };
 }
 
-for (const tls of ["without TLS", "with TLS"]) {
+for (const tls of withFurtherCases(["without TLS"], ["with TLS"])) {
   const settings = async (t: Test) => (tls === "with TLS" ? tlsSettings(t) : {});
 
   t.test(`${tls}, a burst at the peer port leaves descriptors for storage`, NEEDS_LINUX, async (t) => {

@@ -2,6 +2,7 @@ import t from "tap";
 import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
+import { withFurtherCases } from "../../support/further-cases.js";
 import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";
 
@@ -57,7 +58,7 @@ t.test("every page says what state the cluster is in", { skip: noBrowser }, asyn
   await page.goto(`${cluster.rest(1)}/console/#/sequences?key=${ADMIN_KEY}`);
   await loadsEveryPage();
 
-  for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
+  for (const signal of withFurtherCases<NodeJS.Signals>(["SIGKILL"], ["SIGSTOP"])) {
     const bringBack = (id: number) => (signal === "SIGKILL" ? cluster.restart(id) : cluster.kill(id, "SIGCONT"));
     await t.test(`nodes are stopped by ${signal}, and come back`, async (t) => {
       // A frozen node can't be stopped at the end of a test that has failed.

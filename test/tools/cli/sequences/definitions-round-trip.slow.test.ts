@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { withFurtherCases } from "../../../support/further-cases.js";
 import { fileKeeper } from "../harness/sequences-file.js";
 
 const sometimes = <Value>(...values: Value[]) =>
@@ -51,7 +52,7 @@ async function settings(keeper: Keeper) {
   return (await definitions(keeper)).map((one) => Object.entries(one).filter(([name]) => !history.includes(name)));
 }
 
-for (let seed = 1; seed <= 8; seed++) {
+for (const seed of withFurtherCases([1, 2], [3, 4, 5, 6, 7, 8])) {
   t.test(`exported definitions give an empty cluster the same settings, in any order (seed ${seed})`, async (t) => {
     const staging = await fileKeeper(t);
     for (const { tenant, name, format, isShared, settings } of fc.sample(change, { seed, numRuns: 40 })) {
