@@ -68,7 +68,7 @@ t.test("every kind of failure is reported, and the remaining files still run", a
   t.match(output, /^# FAILED .*crashes.mjs: the process exited with (SIGKILL|1); last test: crashes > inner$/m);
 });
 
-t.test("the last lines show the start of each error, however much a test prints", async (t) => {
+t.test("the test runner's summary shows the start of each error, however much a test prints", async (t) => {
   const noise = 'console.log("noise\\n".repeat(1000));';
   const files = testFiles(t, {
     differs: `${noise} t.same({ number: "INV-1" }, { number: "INV-2" }); ${noise}`,

@@ -348,7 +348,7 @@ if (runsFurtherCases) {
     t.same(single.unused, []);
   });
 
-  t.test("the stores start in a fresh clone, which has no .env", { skip }, async (t) => {
+  t.test("Compose starts the shop's stores in a fresh clone, which has no .env", { skip }, async (t) => {
     if (reason !== undefined) throw new Error(reason);
     const terminal = new Terminal(t, clonedFolder(t));
     const answers = (url: string, wanted: RegExp) =>
@@ -369,5 +369,7 @@ if (runsFurtherCases) {
     });
   });
 
-  t.test("the tests ran every command on the page", { skip: skipProduction }, async (t) => t.same(page.unused, []));
+  t.test("every Compose command in containers.md was run", { skip: skipProduction }, async (t) =>
+    t.same(page.unused, []),
+  );
 }
