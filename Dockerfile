@@ -53,4 +53,5 @@ CMD ["node"]
 COPY --from=build /libraries node_modules
 COPY --from=build /folio/sbom.cdx.json ./
 COPY --from=build /folio/dist/bin dist/bin
+COPY --from=build /folio/src/generated/frozen-rules.cjs src/generated/
 COPY package.json LICENSE ./

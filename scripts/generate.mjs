@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { filesUnder, root } from "./paths.mjs";
+import { FROZEN_RULES, filesUnder, root } from "./paths.mjs";
 
 const templates = ["proto/buf.gen.yaml", "proto/buf.gen.public.yaml", "proto/buf.gen.health.yaml"];
 /** Everything in these folders is generated, so other files there are stale. */
@@ -67,7 +67,7 @@ function differences(fresh) {
   if (!wanted.some((path) => path.startsWith("src/generated/"))) throw new Error("buf generated nothing");
   const isSame = (path) =>
     existsSync(join(root, path)) && readFileSync(join(fresh, path)).equals(readFileSync(join(root, path)));
-  const stale = generatedPaths().filter((path) => !wanted.includes(path));
+  const stale = generatedPaths().filter((path) => !wanted.includes(path) && path !== FROZEN_RULES.path);
   return { wanted, changed: wanted.filter((path) => !isSame(path)), stale };
 }
 

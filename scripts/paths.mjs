@@ -9,6 +9,13 @@ export const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 /** The TypeScript compiler, once the dependencies are installed. */
 export const compiler = join(root, "node_modules/@typescript/native/bin/tsc");
 
+/** The rules of old levels, which freeze-rules.mjs has built from this commit. The file must never change. */
+export const FROZEN_RULES = {
+  path: "src/generated/frozen-rules.cjs",
+  commit: "918096dff9a00e2a48b05849544e7875a710a847",
+  sha256: "b5f48b8cc68bdc8377a1d2b5ee33fa4eb9b9d160cac46f41645a616e7587a42d",
+};
+
 /** Every file under a folder, as paths relative to `from` with forward slashes, sorted; [] if there is no such folder. */
 export function filesUnder(folder, from = root) {
   let entries;

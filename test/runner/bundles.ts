@@ -15,6 +15,8 @@ const OPAQUE_CODE = /import\.meta|\bdist\b|\bimport\((?!"[^"]+"\))|\bgetBuiltinM
 // The two uses of `import.meta` whose target is known.
 const CONSOLE_FILE = "import.meta.resolve(`#console/";
 const MARKDOWN_FILE = /\.md", import\.meta\.url\)/g;
+/** This module only loads a file from the source. */
+const FROZEN_RULES = /[\\/]recovery[\\/]frozen-rules\.js$/;
 
 /** The bundles that these compiled test files may use: all of them, unless their code shows otherwise. */
 export function bundlesNeededBy(files: readonly string[]): Bundles {
@@ -22,6 +24,7 @@ export function bundlesNeededBy(files: readonly string[]): Bundles {
   let needed: Bundles = "none";
   for (const path of modules) {
     if (!existsSync(path)) return "all";
+    if (FROZEN_RULES.test(path)) continue;
     const code = readFileSync(path, "utf8");
     if (OPAQUE_CODE.test(code.replaceAll(CONSOLE_FILE, "").replace(MARKDOWN_FILE, ""))) return "all";
     if (code.includes(CONSOLE_FILE)) needed = "console";

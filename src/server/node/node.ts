@@ -12,6 +12,7 @@ import { MeasuredBackend } from "../api/observability/measured-backend.js";
 import type { Tracing } from "../api/observability/spans.js";
 import { Archiver } from "../recovery/archive/archiver.js";
 import { openTarget } from "../recovery/archive/target.js";
+import { withFrozenRules } from "../recovery/frozen-rules.js";
 import { certificateAdvice, lostMajorityAdvice } from "../recovery/lost-majority.js";
 import { fillPlaceholders, nameOf } from "../recovery/placeholders.js";
 import { NodeBackend } from "./backend.js";
@@ -107,7 +108,8 @@ async function startOn(host: ReplicaHost, options: SecuredOptions): Promise<Runn
   const initial = isDefining ? await readInitialSequences(config, systemClock.wall()) : NO_INITIAL_SEQUENCES;
   const zoneVeto = isFounder && host.wasEmpty ? checkFirstZones(config, initial, logger) : "";
   const archiver = await createArchiver(options, state, sequence);
-  const replica = host.mount([sequence, ...mounted.flatMap(({ machines }) => machines)], {
+  const machines = [sequence, ...mounted.flatMap((plugin) => plugin.machines)];
+  const replica = host.mount(withFrozenRules(state, machines), {
     metrics: metrics.replica,
     scrubbed: (bytes) => metrics.storage.scrubbed(bytes),
     forLog: (message) => fillPlaceholders(message, config),

@@ -1,6 +1,7 @@
 import { InvariantViolation } from "../../lib/assert.js";
 import { addressIn, StorageFailure } from "../../raft/offline.js";
 import { readReaches } from "../../sequence/public/offline.js";
+import { FrozenRulesMissing } from "./frozen-rules.js";
 import type { RecoveryPorts } from "./ports.js";
 import { type ReplacedData, type RestorePoint, readReachesAfter, readSkipping } from "./rebuild/issued.js";
 import { OfflineNode } from "./rebuild/offline-node.js";
@@ -87,5 +88,6 @@ export async function readIdentity(
 }
 
 function isDamage(error: unknown): error is Error {
+  if (error instanceof FrozenRulesMissing) return false;
   return error instanceof StorageFailure || error instanceof InvariantViolation;
 }

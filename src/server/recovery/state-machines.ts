@@ -1,6 +1,7 @@
 import type { Machine, StateStore } from "../../raft/machine.js";
 import { SequenceMachine } from "../../sequence/public/host.js";
 import { planShopRestore, readShopUsage, type ShopUsage, shopMachines } from "../../shop/state-machines.js";
+import { withFrozenRules } from "./frozen-rules.js";
 
 // The offline tools reach the shop only through this file.
 export { planShopRestore, readShopUsage, type ShopUsage };
@@ -12,6 +13,7 @@ export function mountMachines(state: StateStore) {
   return { sequence, ...shopMachines(state, sequence.senderRefusal) };
 }
 
-export function allMachines(state: StateStore): readonly Machine[] {
-  return Object.values(mountMachines(state));
+/** The machines that apply a stored log, which may have commands of any level. */
+export function allMachines(state: StateStore, machines = mountMachines(state)): readonly Machine[] {
+  return withFrozenRules(state, Object.values(machines));
 }

@@ -11,6 +11,7 @@ import { openMemoryStateStore } from "../../../src/raft/storage/memory/state-sto
 import type { StateRow, StateStore } from "../../../src/raft/storage/state-store.js";
 import type { SequenceQueries } from "../../../src/sequence/machine/queries/queries.js";
 import type { SequenceMachine } from "../../../src/sequence/machine/sequence-machine.js";
+import { withFrozenRules } from "../../../src/server/recovery/frozen-rules.js";
 import { mountMachines } from "../../../src/server/recovery/state-machines.js";
 import { within } from "../../cluster/harness/wait.js";
 
@@ -20,9 +21,17 @@ export interface Version {
   readonly openMemoryStateStore: typeof openMemoryStateStore;
   readonly ReplicatedState: typeof ReplicatedState;
   mountMachines(state: StateStore): Readonly<Record<string, Machine>>;
+  /** Releases up to 0.24.0 lack it, because their own machines apply every level. */
+  readonly withFrozenRules?: typeof withFrozenRules;
 }
 
-export const THIS_VERSION: Version = { MemoryDisk, openMemoryStateStore, ReplicatedState, mountMachines };
+export const THIS_VERSION: Version = {
+  MemoryDisk,
+  openMemoryStateStore,
+  ReplicatedState,
+  mountMachines,
+  withFrozenRules,
+};
 
 /** What applying a log produced. Bytes are latin1 strings, which compress well. */
 export interface Outcome {
@@ -77,7 +86,11 @@ export class Replayer {
   constructor(version: Version) {
     this.#state = version.openMemoryStateStore({ disk: new version.MemoryDisk(), nodeId: 1, storeId: "0".repeat(32) });
     this.#machines = version.mountMachines(this.#state);
-    this.#replicated = new version.ReplicatedState(this.#state, Object.values(this.#machines));
+    const machines = Object.values(this.#machines);
+    this.#replicated = new version.ReplicatedState(
+      this.#state,
+      version.withFrozenRules?.(this.#state, machines) ?? machines,
+    );
   }
 
   /**
