@@ -8,6 +8,7 @@ import { localPorts } from "../../src/tools/cli/launcher/ports.js";
 import { codeIn, programsIn } from "../clients/language.js";
 import { freeOffset } from "../cluster/harness/folio-cluster.js";
 import { waitingInvoice } from "../docs/afterwards/waiting-invoice.js";
+import { replaysRecordedLogs } from "../released/logs/installed-replay.js";
 import { withoutPostgres } from "../support/postgres.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
 import { bundles, compiles, lints, requires, runsInNext, TOOLS } from "./build-tools.js";
@@ -95,8 +96,8 @@ t.test("the package works in a user's project", async (t) => {
     const listed = (await packer.output(`tar -tzf "${tarball}"`)).trim().split("\n");
     t.strictSame(
       listed.filter((path) => /(^|\/)(test|bench|src)\//.test(path)),
-      [],
-      "the tarball contains no tests, benchmarks or sources",
+      ["package/src/generated/frozen-rules.cjs"],
+      "the tarball contains no tests, benchmarks or sources, only the frozen rules",
     );
     t.same(
       listed.filter((path) => path.startsWith("package/proto/")).sort(),
@@ -129,6 +130,11 @@ t.test("the package works in a user's project", async (t) => {
       numbersTable(t, own, offset),
     );
   });
+
+  const bin = join(own.folder, "node_modules/folio-numbers/dist/bin/folio");
+  await t.test("the package replays old levels", async (t) =>
+    replaysRecordedLogs(t, { program: process.execPath, parameters: [], cwd: bin }),
+  );
 
   await t.test("an embedded node runs as documented", async (t) => {
     const [single = "", member = ""] = codeIn(await readFile(join(root, "docs/embedding.md"), "utf8"), "ts");
@@ -190,6 +196,7 @@ t.test("the package works in a user's project", async (t) => {
       const { cluster, number } = await own.firstNumber(t);
       t.match(number, aNumber);
       t.notMatch(cluster, /warning/i);
+      replaysRecordedLogs(t, { program: node, parameters: [], cwd: bin });
       t.match(await own.output("node first.mts"), aNumber, "Node runs the TypeScript example directly");
       await writeFile(join(own.folder, "common.cjs"), commonJs);
       t.equal(await own.output("node common.cjs"), "function\n", "the package can be loaded with require");

@@ -1,6 +1,6 @@
 // Builds every release into dist/earlier. Otherwise the first test that needs one builds it, which takes the processor
 // from the nodes of other tests. Run it after `node scripts/prepare.mjs --tests`. With `--plain`, it only builds the
-// last one, which a plain run of CI uses.
+// first and the last one, which a plain run of CI uses.
 import { availableParallelism } from "node:os";
 import { isMainThread, Worker, workerData } from "node:worker_threads";
 import { hasCommit, programOfVersion, RELEASES } from "../cluster/harness/earlier-version.js";
@@ -10,7 +10,8 @@ import { lastRelease } from "./choice.js";
 const THREADS = Math.min(availableParallelism(), RELEASES.length);
 
 if (isMainThread) {
-  const commits = (process.argv.includes("--plain") ? lastRelease(RELEASES) : RELEASES).map(({ commit }) => commit);
+  const chosen = process.argv.includes("--plain") ? [...RELEASES.slice(0, 1), ...lastRelease(RELEASES)] : RELEASES;
+  const commits = chosen.map(({ commit }) => commit);
   for (let thread = 0; thread < THREADS; thread++) {
     new Worker(new URL(import.meta.url), { workerData: commits.filter((_, index) => index % THREADS === thread) });
   }

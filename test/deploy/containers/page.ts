@@ -8,6 +8,7 @@ import t, { type Test } from "tap";
 import { localPorts } from "../../../src/tools/cli/launcher/ports.js";
 import { LAST_RELEASE } from "../../cluster/harness/earlier-version.js";
 import { fetch, once, serves, within } from "../../cluster/harness/wait.js";
+import { replaysRecordedLogs } from "../../released/logs/installed-replay.js";
 import { makesPrintedCalls } from "../../server/legacy/printed-calls.js";
 import { runsFurtherCases } from "../../support/further-cases.js";
 import { withoutPostgres } from "../../support/postgres.js";
@@ -287,6 +288,12 @@ t.test("the documented Compose steps work", { skip }, async (t) => {
   await showingLogs(t, cluster.terminal, async () => {
     for (const step of steps) await step(cluster);
   });
+});
+
+t.test("the image replays old levels", { skip }, async (t) => {
+  const run = ["run", "--rm", "--interactive", "--network=none", "--workdir=/folio/dist/bin/folio"];
+  // The test above has built this image.
+  replaysRecordedLogs(t, { program: "docker", parameters: [...run, "--entrypoint=node", "folio:local"] });
 });
 
 if (runsFurtherCases) {

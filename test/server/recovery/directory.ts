@@ -109,7 +109,7 @@ export async function leave(
 /** Builds the replicated state over the stores, without a session. */
 export function replicatedOf({ state }: Stores) {
   const machines = mountMachines(state);
-  const replicated = new ReplicatedState(state, Object.values(machines));
+  const replicated = new ReplicatedState(state, allMachines(state, machines));
   const own = { session: 0, nonce: "nobody's", registered: () => undefined, completed: () => undefined };
   return {
     machine: machines.sequence,
