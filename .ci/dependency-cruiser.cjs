@@ -24,6 +24,7 @@ const pureBuiltIns = "^(node:)?(crypto|buffer|util|assert|events)$";
 /** Libraries that become part of folio itself, and so are installed for its build only. */
 const bundled =
   "^node_modules/(@aws-sdk/client-s3|@commander-js/extra-typings|@exodus/bytes|@fastify/[^/]+|@grpc/reflection|@peculiar/x509|@opentelemetry/[^/]+|@zip.js/zip.js|close-with-grace|opossum|csv-parse|dotenv|fast-json-stringify|fastify|fflate|find-my-way|grpc-health-check|jose|pg|pino|prom-client|reflect-metadata|saxen|stream-chain|stream-json|string-width|typebox|yaml)/";
+const shopLevels = "^src/shop/domain/levels\\.ts$";
 const wire = "^node_modules/@bufbuild/protobuf/";
 const raftTypes = "^src/raft/core/";
 /** How a configuration is written: the same in the log, in the state and between peers. */
@@ -156,14 +157,15 @@ module.exports = {
     only(
       "shop-domain-is-pure",
       "^src/shop/domain/([^/]+)/(?!machine/)",
-      ["^src/shop/domain/$1/(?!machine/)", "^src/lib/(assert|levels|messages)\\.ts$", "^src/generated/folio/$1/"],
-      "Inventory and orders each import nothing but themselves, their messages and the assertions.",
+      ["^src/shop/domain/$1/(?!machine/)", shopLevels, "^src/lib/(assert|messages)\\.ts$", "^src/generated/folio/$1/"],
+      "Inventory and orders each import nothing but themselves, their levels, their messages and the assertions.",
     ),
     only(
       "shop-adapter",
       "^src/shop/domain/([^/]+)/machine/",
       [
         "^src/(shop/domain|generated/folio)/$1/",
+        shopLevels,
         raftMachine,
         "^src/lib/(assert|messages|search-text|sender)\\.ts$",
         pureBuiltIns,

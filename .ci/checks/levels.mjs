@@ -11,8 +11,7 @@ const tables = [
   "src/lib/levels.ts",
   "src/raft/state-machine/feature-levels.ts",
   "src/sequence/levels.ts",
-  "src/shop/domain/inventory/levels.ts",
-  "src/shop/domain/orders/levels.ts",
+  "src/shop/domain/levels.ts",
 ];
 
 /**

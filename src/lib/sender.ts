@@ -9,6 +9,6 @@ interface Sender {
  * key already, but may not have known yet that it was revoked, so apply checks again. Like everything in apply, this
  * must be deterministic.
  * @param steadyTime the entry's steady time
- * @returns the explanation in its stored form: a sentence or an encoded message (messages.ts), depending on `level`
+ * @returns the explanation as an encoded message (messages.ts)
  */
-export type SenderCheck = (sender: Sender, steadyTime: number, level: number) => string | undefined;
+export type SenderCheck = (sender: Sender, steadyTime: number) => string | undefined;

@@ -101,7 +101,6 @@ export const MESSAGES = {
   forgottenNumber: "{name} can no longer be changed: {prefix} was force-reset or deleted after it was issued",
 
   // Imports
-  importPastMaximum: "the import exceeds the maximum of {prefix}, which is {maximum}",
   counterPastMaximum: "the counter {counter} exceeds the maximum of {prefix}, which is {maximum}: raise the maximum first",
   importNotValid: "{why}. To import {number}, correct its date, or extend the valid dates for the import",
   tooManyParts: "these numbers span more than {max} separate ranges and gaps: import fewer at a time",
@@ -149,8 +148,6 @@ export const MESSAGES = {
   frozen: "{change}: {prefix} is permanently closed from {first} to {last}. To correct a document, issue a credit note in an open period",
   cannotFill: "skipped numbers can't be filled in",
   cannotRepeat: "numbers can't be issued again, not even with force",
-  closedForGood: "{prefix} is permanently closed from {first} to {last}",
-  documentChanged: "this document already has numbers from {prefix}, drawn with a different request",
 
   // Definitions
   maximumBelowIssued: "the maximum {maximum} is below {highest}, which was already issued",
@@ -160,7 +157,6 @@ export const MESSAGES = {
   invalidWord: "{name} must be one of {words}",
   invalidText: "{name} must be at most {lengthMax} printable characters, without invisible ones such as a soft hyphen or the joiner (U+200D) in a combined emoji",
   startAfterMaximum: "{field} is out of range: the first number ({start}) would be above the maximum ({maximum})",
-  reuseNotChronological: "a chronological sequence can't use the gap policy \"reuse\" until the upgrade of all nodes is finished",
   invalidDay: "{name} must be empty or a valid date in the format YYYY-MM-DD",
   validityReversed: "the last valid date ({validUntil}) is before the first valid date ({validFrom})",
   tooManyRanges: "ranges can have at most {max} entries: remove some that are used up",
@@ -197,7 +193,6 @@ export const MESSAGES = {
   noCounter: "it has no counter: add {SEQ} or %d",
   severalCounters: "it has more than one counter",
   unmatchedBrace: "it has an unmatched brace",
-  invalidCheckToken: "{text} must be {CHECK:luhn|damm|mod97}",
   unknownCheck: "{text} must be {tokens}",
   checkNeedsRf: "{CHECK:rf} must follow the letters RF and precede the counter, as in RF{CHECK:rf}{SEQ:8}",
   unknownToken: "unknown token {text}; the valid tokens are {tokens}",
@@ -283,6 +278,11 @@ export const MESSAGES = {
   notSeeded: "the cluster is still being created: try again",
   invalidKeysMax: "idempotencyKeysMax must be an integer from 0 to {max}",
   futureBackup: "log entry {index} doesn't exist yet, so this is not a backup of this cluster",
+
+  // Only in records of levels 9 to 16
+  importPastMaximum: "the import exceeds the maximum of {prefix}, which is {maximum}",
+  reuseNotChronological: "a chronological sequence can't use the gap policy \"reuse\" until the upgrade of all nodes is finished",
+  invalidCheckToken: "{text} must be {CHECK:luhn|damm|mod97}",
 } as const;
 
 export type MessageId = keyof typeof MESSAGES;

@@ -4,6 +4,7 @@ import { LoadBalancer } from "../../src/client/balancer.js";
 import { FolioError } from "../../src/client/error.js";
 import { withFailover } from "../../src/client/failover.js";
 import { Lanes, LanesByCaller } from "../../src/client/idempotency-lanes.js";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { snakeCase } from "../../src/sequence/text.js";
 import { draw, fullNumbers, NumberingWorld } from "../sequence/world.js";
 import { Random } from "../simulation/engine/random.js";
@@ -71,7 +72,7 @@ class Simulation {
   constructor(seed: number) {
     this.#random = new Random(seed, "lanes");
     // Lanes need level 6. Half of the runs start below it, and are upgraded at a random step.
-    this.#world.level = seed % 2 === 0 ? 6 : 5;
+    this.#world.level = seed % 2 === 0 ? NEWEST_LEVEL : 5;
   }
 
   #newClient(): Lanes {
@@ -83,7 +84,7 @@ class Simulation {
       { weight: 250, run: () => this.#call() },
       { weight: 700, run: () => this.#deliver() },
       { weight: 5, run: () => this.#clients.splice(this.#random.integer(0, 1), 1, this.#newClient()) },
-      { weight: 5, run: () => Object.assign(this.#world, { level: 6 }) },
+      { weight: 5, run: () => Object.assign(this.#world, { level: NEWEST_LEVEL }) },
     ];
     this.#world.time += this.#random.integer(0, 20_000);
     this.#random.weighted(steps).run();

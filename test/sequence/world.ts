@@ -1,6 +1,7 @@
 import { Batch, Group } from "../../src/generated/folio/log/v1/log.js";
-import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
+import { isLiveLevel, NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import { Journal } from "../../src/raft/state-machine/journal.js";
+import type { Machine } from "../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../src/raft/storage/memory/state-store.js";
 import { rowValue } from "../../src/raft/storage/row-checksum.js";
@@ -27,6 +28,7 @@ import { SequenceQueries } from "../../src/sequence/machine/queries/queries.js";
 import { SEQUENCE_MACHINE_ID, SequenceMachine } from "../../src/sequence/machine/sequence-machine.js";
 import type { Found, Query, QueryAnswer, QueryKind } from "../../src/sequence/query.js";
 import type { CommandResult, Configured, Drawn, Refused, ResetDone } from "../../src/sequence/result.js";
+import { withOldLevels } from "../support/old-levels.js";
 
 export const NOBODY: Provenance = {
   principal: "anonymous",
@@ -175,6 +177,8 @@ export class NumberingWorld {
   readonly #disk = new MemoryDisk();
   #state: StateStore;
   #machine: SequenceMachine;
+  /** `#machine` as a node mounts it, with the frozen rules for old levels. */
+  #mounted: Machine;
   #journal: Journal;
   index = 0;
   /** Today is 20 November 2026, unless a test changes the time. */
@@ -188,6 +192,7 @@ export class NumberingWorld {
   constructor() {
     this.#state = this.#open();
     this.#machine = new SequenceMachine(this.#state);
+    this.#mounted = withOldLevels(this.#state, this.#machine);
     this.#journal = new Journal(this.#state, new Uint8Array(0));
   }
 
@@ -207,17 +212,19 @@ export class NumberingWorld {
   entry(commands: readonly Command[]): { results: CommandResult[]; records: Uint8Array[] } {
     this.index++;
     const { index, time, level } = this;
+    // Unlike a cluster, a test can go back to an old level.
+    if (!isLiveLevel(level)) this.#machine.writeBack();
     const payloads = commands.map((command) => encodeCommand(command));
     const clock = { time, steadyTime: time + this.#setBackMs, stamp: time - this.aheadMs };
     const results: CommandResult[] = [];
     const records: Uint8Array[] = [];
     for (const [ordinal, payload] of payloads.entries()) {
-      const applied = this.#machine.apply(payload, { index, ordinal, ...clock, level });
-      results.push(applied.result);
+      const applied = this.#mounted.apply(payload, { index, ordinal, ...clock, level });
+      results.push(applied.result as CommandResult);
       records.push(applied.record);
       if (applied.nextTime !== undefined) this.#setBack(applied.nextTime);
     }
-    this.#machine.endEntry();
+    this.#mounted.endEntry?.();
     const tagged = payloads.map((payload, request) => ({ request, machine: SEQUENCE_MACHINE_ID, payload }));
     const group = Group.encode({ session: 1, lowWater: 0, commands: tagged }).finish();
     const payload = Batch.encode({ time, groups: [group] }).finish();
@@ -295,7 +302,7 @@ export class NumberingWorld {
     for (const [key] of this.#disk.rows(every)) this.#state.delete(key);
     for (const [key, row] of other.#disk.rows(every)) this.#state.put(key, rowValue(row));
     await new Promise((resolve) => this.#state.flush(resolve));
-    this.#machine.reload();
+    this.#mounted.reload();
     this.#journal = new Journal(this.#state, other.#journal.headHash);
     this.index = other.index;
     this.time = other.time;
@@ -308,6 +315,7 @@ export class NumberingWorld {
     await this.#state.close();
     this.#state = this.#open();
     this.#machine = new SequenceMachine(this.#state);
+    this.#mounted = withOldLevels(this.#state, this.#machine);
     this.#journal = new Journal(this.#state, headHash);
   }
 

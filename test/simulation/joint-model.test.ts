@@ -1,7 +1,7 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../src/raft/state-machine/feature-levels.js";
 import type { CommandContext } from "../../src/raft/state-machine/state-machine.js";
 import type { StockCommand } from "../../src/shop/domain/inventory/command.js";
-import { levelFor } from "../../src/shop/domain/inventory/levels.js";
 import { type Outcome, refused } from "../../src/shop/domain/inventory/outcome.js";
 import { JointModel } from "./checkers/models/transaction.js";
 
@@ -26,7 +26,7 @@ function accepts(retry: { readonly version: number; readonly steadyTime: number 
       author: undefined,
       body: { $case: "update", value: { changes, keyRetentionMs: 2000 } },
     };
-    const context = { index, ordinal: 1, level: levelFor(["keysMatchRequests"]), steadyTime } as CommandContext;
+    const context = { index, ordinal: 1, level: NEWEST_LEVEL, steadyTime } as CommandContext;
     model.applied(1, command, context, [index === 0 ? SOLD : outcome]);
   }
   return !findings.includes("one key, one result");

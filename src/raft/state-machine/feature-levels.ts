@@ -12,7 +12,10 @@ export const FIRST_LEVEL = 1;
  */
 export const NEWEST_LEVEL = 17;
 
-/** The lowest level at which a cluster serves. Entries of lower levels are only replayed. */
+/**
+ * The lowest level at which a cluster serves. Entries of lower levels are only replayed, by rules that were frozen at
+ * level 17 (src/server/recovery/frozen-rules.ts). So this can't rise above 18 until newer ones are frozen.
+ */
 export const OLDEST_LIVE_LEVEL = 17;
 
 /** Whether a cluster at this level may serve. */

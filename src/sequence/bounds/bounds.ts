@@ -11,7 +11,6 @@ export {
   type ResetCounters,
   raisedToCarried,
   readingPoint,
-  withAdded,
   withinLimit,
 } from "./carried-counters.js";
 export { carryOver } from "./carry-over.js";

@@ -7,7 +7,7 @@ import { owesRestoreSkip } from "./skips.js";
 type Versions = (version: number) => Definition;
 
 /**
- * Whether an older level (compat/carried-counters.ts) has carried a counter since the restore and made it dormant,
+ * Whether a level below 16 has carried a counter since the restore and made it dormant,
  * perhaps only because of the restore's skip. The lost draws may then have continued from it.
  */
 export function mayStemFromSkip(state: SequenceState, prefix: string, one: CarriedCounter, versions: Versions) {

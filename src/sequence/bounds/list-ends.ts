@@ -65,7 +65,6 @@ export function noteEnds(
   { ends = [], provenance }: { readonly ends?: readonly LastListed[]; readonly provenance: Provenance },
   context: CommandContext,
 ): readonly string[] {
-  if (!context.rules.notesListEnds) return [];
   const { keyId, principal } = provenance;
   const noted: string[] = [];
   const { prefix } = sequence.definition;
@@ -76,21 +75,18 @@ export function noteEnds(
     const name = { prefix, period: place.period, scopeKey: place.scopeKey };
     const series = state.series(prefix, name.period, name.scopeKey);
     const earlier = endOf(state, name, series);
-    if (counter <= (series?.guard ?? NO_FLOOR) || rejectsImportsAboveCounter(state, series, context.rules)) continue;
+    if (counter <= (series?.guard ?? NO_FLOOR) || rejectsImportsAboveCounter(state, series)) continue;
     if (earlier !== undefined && counter <= earlier.counter) {
-      if (!context.rules.recordsListEnds) continue;
       putEnd(state, name, series, withLowerEnd(earlier, counter, series));
       countAsIssued(state, sequence, counter, place.day);
       continue;
     }
     let listEnd: ListEnd = { since: earlier?.since ?? context.index, counter, note: undefined, replaced: undefined };
-    if (context.rules.recordsListEnds) {
-      const fullNumber = numberRenderer(sequence.definition, place.date, normalizedScope(end, context.rules))(counter);
-      const note = { messageId: messageIdOf(context), principal, time: context.time, fullNumber };
-      listEnd = { ...listEnd, note, replaced: openEnds(earlier, series) };
-      state.indexUnfinished(name, true);
-      noted.push(fullNumber);
-    }
+    const fullNumber = numberRenderer(sequence.definition, place.date, normalizedScope(end))(counter);
+    const note = { messageId: messageIdOf(context), principal, time: context.time, fullNumber };
+    listEnd = { ...listEnd, note, replaced: openEnds(earlier, series) };
+    state.indexUnfinished(name, true);
+    noted.push(fullNumber);
     putEnd(state, name, series, listEnd);
     countAsIssued(state, sequence, counter, place.day);
   }
@@ -149,10 +145,10 @@ function placeOf(
   { definition, template, closings }: Sequence,
   end: LastListed,
   keyId: string | undefined,
-  { time, steadyTime, rules }: CommandContext,
+  { time, steadyTime }: CommandContext,
 ): DrawTarget | undefined {
   const { counter, documentDate } = end;
-  const scope = normalizedScope(end, rules);
+  const scope = normalizedScope(end);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, time);
   if (isRefused(place) || counter > definition.maximum) return undefined;
   if (definition.ranges.length > 0 && rangeHolding(definition.ranges, counter) === undefined) return undefined;
@@ -162,7 +158,7 @@ function placeOf(
   const about = { prefix: definition.prefix, site: () => scope.site };
   const refusal =
     futureRefusal(definition, documentDate, place.day, time) ??
-    profiledDrawRefusal(definition, { first: counter, last: counter }, { ...place, scope }, rules) ??
+    profiledDrawRefusal(definition, { first: counter, last: counter }, { ...place, scope }) ??
     (keyId === undefined ? undefined : keyRefusal(state.keyRing(), keyId, about, steadyTime));
   return refusal === undefined ? place : undefined;
 }

@@ -3,7 +3,6 @@ import type { CivilDate } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
 import { periodStartDays } from "../definition/period.js";
 import type { ScopeValues } from "../definition/template/template.js";
-import type { Rules } from "../levels.js";
 import { floorFor, type Sequence } from "../state/ledger.js";
 import type { NormalForms } from "../state/normalize.js";
 import { applyFloor, NO_FLOOR, nextCounter, type Series } from "../state/series.js";
@@ -53,19 +52,15 @@ export function locate(
   state: SequenceState,
   sequence: Sequence,
   lookup: SeriesLookup,
-  { rules, time }: { readonly rules: Rules; readonly time: number },
+  time: number,
 ): SeriesPosition {
   const { definition, ledger } = sequence;
   const { place } = lookup;
   const found = state.series(definition.prefix, place.period, place.scopeKey);
   const firstDay = periodStartDays(place.date, definition);
-  const issued = Math.max(
-    floorFor(ledger, found, firstDay),
-    highestOfOtherSpellings(state, definition, lookup, found, rules),
-  );
+  const issued = Math.max(floorFor(ledger, found, firstDay), highestOfOtherSpellings(state, definition, lookup, found));
   const carried = carriedCounter(sequence, found, place.date);
-  const doubtful =
-    found === undefined && rules.tiesCarriedCounters ? dormantSinceRestore(state, sequence, firstDay) : NO_FLOOR;
+  const doubtful = found === undefined ? dormantSinceRestore(state, sequence, firstDay) : NO_FLOOR;
   const floor = purpose === "draw" ? Math.max(issued, carried, doubtful) : issued;
   const pending = purpose === "draw" ? skipBeforeDraw(state, definition, place, found, floor, time) : undefined;
   return { found, issued, carried, floor, pending };
@@ -103,15 +98,14 @@ export function openSeries(
   { definition, ledger }: Sequence,
   place: SeriesLookup["place"],
   { found, floor }: Bounded,
-  rules: Rules,
   leavesSkip = false,
 ): Series {
   const series = found ?? state.newSeries(definition.prefix, place.period, place.scopeKey);
   // Only its old generation says that a raised series must skip again. Say that a redone change continues above 501,
   // where lost draws got 502 and 503. With the new generation, 503 would follow an import of 502, or a reset to it.
-  const stillOwesSkip = leavesSkip && rules.keepsSecondSkip && found !== undefined && wasRaised(state, found);
+  const stillOwesSkip = leavesSkip && found !== undefined && wasRaised(state, found);
   applyFloor(series, floor, stillOwesSkip ? series.floorGeneration : ledger.floor.generation);
   // The floor includes the counters of a site's other spellings, so later commands needn't look them up again.
-  if (definition.scope !== "global") series.hasPassedSpellings = rules.normalizesTexts;
+  if (definition.scope !== "global") series.hasPassedSpellings = true;
   return series;
 }

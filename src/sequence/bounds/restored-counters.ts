@@ -9,8 +9,8 @@ import { owesRestoreSkip } from "./skips.js";
 // Take a counter that was reset to 470. A lost change of format and reset rule carried it over, and the lost draws got
 // 471 to 480. A restore with a distance of 100 moves the old counter to 570. When the change is made again, it carries
 // 470 again, and the new series skips the distance from there to 571. That must also work if clients have drawn in the
-// meantime, so until the skipping ends, changes see the counters as they were at the restore. From the rule
-// `carriesWhileSkipping` on, such a change also carries the 570 (carry-over.ts), so the new series begins at 671.
+// meantime, so until the skipping ends, changes see the counters as they were at the restore. Such a change
+// also carries the 570 (carry-over.ts), so the new series begins at 671.
 
 const NO_EXTENT: Extent = { highest: NOTHING_ISSUED, latestDay: BEFORE_ALL_DAYS };
 

@@ -1,4 +1,3 @@
-import type { Rules } from "../levels.js";
 import { hasDrawn, type Series, type SeriesRef } from "../state/series.js";
 import type { Restore, SequenceState, SinceRestore } from "../state/state.js";
 
@@ -42,7 +41,7 @@ export function noteImport(state: SequenceState, name: SeriesRef, index: number)
  * draws. Say a retry has drawn 21, and the list has 501 to 503. If those were rejected, Folio would issue them again
  * later.
  */
-export function rejectsImportsAboveCounter(state: SequenceState, series: Series | undefined, rules: Rules): boolean {
-  if (rules.importsPastRetries && isSkipping(state.restore())) return false;
+export function rejectsImportsAboveCounter(state: SequenceState, series: Series | undefined): boolean {
+  if (isSkipping(state.restore())) return false;
   return series !== undefined && hasDrawn(series) && series.current === series.run?.last;
 }

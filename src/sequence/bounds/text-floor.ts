@@ -1,7 +1,6 @@
 import { highestOfOtherSpellings, type Spelt } from "../compat/spellings.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import { periodStartDays } from "../definition/period.js";
-import type { Rules } from "../levels.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import type { Series } from "../state/series.js";
 import type { SequenceState } from "../state/state.js";
@@ -16,10 +15,9 @@ export function textFloor(
   { definition, ledger }: Sequence,
   lookup: Spelt & { readonly place: { readonly date: CivilDate } },
   found: Series | undefined,
-  rules: Rules,
 ): number {
   return Math.max(
     reuseFloor(ledger, periodStartDays(lookup.place.date, definition)),
-    highestOfOtherSpellings(state, definition, lookup, found, rules),
+    highestOfOtherSpellings(state, definition, lookup, found),
   );
 }

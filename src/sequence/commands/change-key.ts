@@ -59,11 +59,10 @@ function applyChange(state: SequenceState, command: ChangeKey, context: CommandC
     command.action === "make" ? newHolder(ring, command) : before && changedHolder(ring, before, command, context);
   if (changed === undefined) return refused("NOT_FOUND", "name", "unknownCaller", { name: command.name });
   if (isRefused(changed)) return changed;
-  // With the rule `strictKeyLimits`, a caller's limits must fit its role. Only check that if the command sets a role or
-  // limits. An earlier version may have stored limits that are now invalid, and it must still be possible to rotate or
-  // revoke those keys.
+  // A caller's limits must fit its role. Only check that if the command sets a role or limits. An earlier version may
+  // have stored limits that are now invalid, and it must still be possible to rotate or revoke those keys.
   const isLimited = command.role !== undefined || command.limits !== undefined;
-  const refusal = context.rules.strictKeyLimits && isLimited ? limitsRefusal(changed.role, changed.limits) : undefined;
+  const refusal = isLimited ? limitsRefusal(changed.role, changed.limits) : undefined;
   if (refusal !== undefined) return refusal;
   const holder = { ...changed, changedAt: context.time, changedBy: command.provenance.principal };
   const keys = command.digest === "" ? holder.keys : [...holder.keys, { digest: command.digest, madeAt: context.time }];
@@ -149,7 +148,6 @@ const AUDIT_FIELDS = { action: "text", name: "text", change: "settings" } as con
 
 export const CHANGE_KEY: CommandKind<ChangeKey, KeyChanged, typeof AUDIT_FIELDS> = {
   result: "keyChanged",
-  needs: "apiKeys",
   toMessage: ({ limits, ...command }) => ({ ...command, limits: limits && changesMessage(limits) }),
   fromMessage: (message, provenance) => ({
     kind: "changeKey",

@@ -1,8 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import { addSkipPoints, carryOver, isOutdated, owesRestoreSkip, type ResetCounters } from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
-import { carryWithoutTies } from "../compat/carried-counters.js";
-import { renewSkipForFirstRanges } from "../compat/old-rules.js";
 import {
   type Definition,
   type DefinitionChange,
@@ -69,7 +67,7 @@ export interface Configured {
 
 function applyConfigure(state: SequenceState, command: Configure, context: CommandContext): Configured | Refused {
   const { prefix } = command;
-  const refusal = prefixRefusal(prefix, context.rules);
+  const refusal = prefixRefusal(prefix);
   if (refusal !== undefined) return refusal;
   const current = state.sequence(prefix)?.definition;
   if (current !== undefined && command.ifAbsent) return unchanged(current);
@@ -86,22 +84,18 @@ function applyConfigure(state: SequenceState, command: Configure, context: Comma
     initialDefinition(state, prefix, context.time),
   );
   if (isRefused(next)) return next;
-  const violation = context.rules.profiles ? profileRefusal(next, command.change, context) : undefined;
+  const violation = profileRefusal(next, command.change, context);
   if (violation !== undefined) return violation;
   return define(state, command, next, context);
 }
 
 /** Rejects creating a sequence if the command's `onlyCopy` or `keepsDeleted` forbids it. */
-function creationRefusal(
-  state: SequenceState,
-  command: Configure,
-  { rules, time }: CommandContext,
-): Refused | undefined {
+function creationRefusal(state: SequenceState, command: Configure, { time }: CommandContext): Refused | undefined {
   const { prefix, onlyCopy, keepsDeleted } = command;
-  if (onlyCopy === true && rules.copiesBeforeDraw && tenantCopy(state, prefix, time) === undefined) {
+  if (onlyCopy === true && tenantCopy(state, prefix, time) === undefined) {
     return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name: localName(prefix) });
   }
-  const staysDeleted = keepsDeleted === true && rules.keepsDeleted && state.formerSequence(prefix) !== undefined;
+  const staysDeleted = keepsDeleted === true && state.formerSequence(prefix) !== undefined;
   return staysDeleted ? restartRefusal(prefix) : undefined;
 }
 
@@ -119,22 +113,25 @@ function define(
   const { prefix } = command;
   const sequence = state.sequence(prefix);
   const current = sequence?.definition;
-  // With the rule `overlapRecords`, each new format is recorded, so that concurrently defined formats can be compared.
-  const isNewFormat = context.rules.overlapRecords && (current === undefined || !isSameFormat(current, next));
-  const conflict = isNewFormat ? formatRefusal(state, command, next, context) : undefined;
+  // Each new format is recorded, so that concurrently defined formats can be compared.
+  const isNewFormat = current === undefined || !isSameFormat(current, next);
+  const conflict = isNewFormat
+    ? (raceRefusal(state, next, command.formatChanges) ?? alphabetRefusal(state, next))
+    : undefined;
   if (conflict !== undefined) return conflict;
   const before = current ?? initialDefinition(state, prefix, context.time);
   const target = sequence ?? buildSequence(state, next, context);
   if (next !== current) {
-    const refusal = sequence && amendAndCarry(state, sequence, next, command, context.rules);
+    const refusal = sequence && amendAndCarry(state, sequence, next, command);
     if (refusal !== undefined) return refusal;
     storeDefinition(state, target, context);
-    renewSkip(state, before, next, context);
+    // After a restore, the series skips its safety distance again if the granted ranges change.
+    if (!isSameValue(before.ranges, next.ranges)) addSkipPoints(state, before, next, context);
   }
   // Lets a later draw from "inv" be rejected as a typo of "INV".
-  if (sequence === undefined && context.rules.typoChecks) state.indexLetterCase(prefix);
+  if (sequence === undefined) state.indexLetterCase(prefix);
   if (isNewFormat) state.putFormatChange(next);
-  if (command.allowsOverlap === true && context.rules.overlapRecords) {
+  if (command.allowsOverlap === true) {
     target.ledger.overlapAllowedIndex = context.index;
     state.putLedger(target);
   }
@@ -146,25 +143,6 @@ function define(
     changed: next !== current,
     ...(unused && { unused }),
   };
-}
-
-/**
- * After a restore, makes the series skip its safety distance again if the granted ranges change (bounds/skip-points.ts).
- * Before the rule `skipsAtChangedRanges`, that only happened when an expired sequence got its first ranges.
- */
-function renewSkip(state: SequenceState, before: Definition, next: Definition, context: CommandContext): void {
-  if (!context.rules.skipsAtChangedRanges) renewSkipForFirstRanges(state, before, next, context.time);
-  else if (!isSameValue(before.ranges, next.ranges)) addSkipPoints(state, before, next, context);
-}
-
-function formatRefusal(
-  state: SequenceState,
-  command: Configure,
-  next: Definition,
-  context: CommandContext,
-): Refused | undefined {
-  const raced = raceRefusal(state, next, command.formatChanges);
-  return raced ?? (context.rules.letters ? alphabetRefusal(state, next) : undefined);
 }
 
 /**
@@ -207,25 +185,22 @@ function amendAndCarry(
   sequence: Sequence,
   wanted: Definition,
   { prefix, resetCounters }: Configure,
-  rules: Rules,
 ): Refused | undefined {
-  if (!rules.carriesResets) return amend(state, sequence, wanted, rules);
   const before = sequence.definition;
   if (resetCounters && identityText(wanted) !== identityText(before) && isOutdated(resetCounters, sequence)) {
     return refused("NOT_EXECUTED", RESET_COUNTERS_FIELD, "resetRace", { prefix });
   }
   const { floor, carried, lastUse: knownUse } = sequence.ledger;
-  const followsLostDraws = rules.carriesWhileSkipping && owesRestoreSkip(state, prefix, undefined);
+  const followsLostDraws = owesRestoreSkip(state, prefix, undefined);
   const countsAsUsed = followsLostDraws || knownUse === undefined || knownUse.precedesRedoneChange === true;
   const lastUse = countsAsUsed ? { version: before.version, floor, carried } : knownUse;
-  const refusal = amend(state, sequence, wanted, rules);
+  const refusal = amend(state, sequence, wanted);
   if (refusal !== undefined) return refusal;
   // The replaced definition isn't stored under its version yet.
   const versions = (version: number) =>
     version === before.version ? before : state.definitionVersion(prefix, version);
   const counters = resetCounters?.counters ?? [];
-  if (rules.tiesCarriedCounters) carryOver(state, sequence, { before, lastUse, counters, followsLostDraws, versions });
-  else carryWithoutTies(sequence, before, counters, versions);
+  carryOver(state, sequence, { before, lastUse, counters, followsLostDraws, versions });
   return undefined;
 }
 
@@ -233,23 +208,23 @@ function amendAndCarry(
  * Makes `wanted` the sequence's next definition. Rejects it if it could repeat an issued number, drops the granted
  * range that is in use, or has a maximum below a counter that was issued.
  */
-function amend(state: SequenceState, sequence: Sequence, wanted: Definition, rules: Rules): Refused | undefined {
+function amend(state: SequenceState, sequence: Sequence, wanted: Definition): Refused | undefined {
   const { ledger, definition } = sequence;
   const versions = (version: number) => state.definitionVersion(wanted.prefix, version);
   // If the fiscal year's start changes, a name such as 2027 may already belong to a series of the old year.
   // `datedYears` is the last year whose new series is named with a suffix instead, as in 2027-FY04.
-  const splitsAnew = rules.datedYears && identityText(wanted) !== identityText(definition);
+  const splitsAnew = identityText(wanted) !== identityText(definition);
   const next = splitsAnew ? { ...wanted, datedYears: datedYearsOf(ledger, wanted, versions) } : wanted;
   // A sequence with granted ranges has one series, without a period or scope. If only a restore's safety distance has
   // moved its counter, say from 3 to 23, the new ranges needn't include 23. `issued` is then 3, the highest number
   // known to be issued. Otherwise it is undefined.
   const series = state.series(next.prefix, "", "");
-  const issued = rules.rangesIgnoreRestore && next.ranges.length > 0 ? issuedBelowDistance(state, series) : undefined;
+  const issued = next.ranges.length > 0 ? issuedBelowDistance(state, series) : undefined;
   const inUse = issued === undefined ? rangeInUseRefusal(definition, next, series?.current ?? NO_FLOOR) : undefined;
   if (inUse !== undefined) return inUse;
   // `changeForm` rejects a format that could repeat an earlier text, or sets a floor that prevents the repeat.
   const form = changeForm(ledger, definition, next, versions);
-  const reached = rules.maximumPerSeries && !isRefused(form) ? highestInUse(state, next, ledger, form) : ledger.highest;
+  const reached = isRefused(form) ? ledger.highest : highestInUse(state, next, ledger, form);
   const highest =
     issued === undefined || isRefused(form) ? reached : Math.min(reached, Math.max(issued, form.floor.counter));
   if (next.maximum < highest) {

@@ -55,7 +55,6 @@ const AUDIT_FIELDS = {
 /** Many applications confirm every number that they draw, so the fields are written out instead of spread. */
 export const CONFIRM: CommandKind<Confirm, Confirmed, typeof AUDIT_FIELDS> = {
   result: "confirmed",
-  needs: "settlement",
   toMessage: (confirm) => {
     const { composed, decomposed } = normalForms(EMPTY_SCOPE, confirm.documentRef);
     const { prefix, reservation, period, scopeKey, counter, fullNumber, messageId, documentRef, date, epoch } = confirm;

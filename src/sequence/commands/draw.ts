@@ -13,7 +13,6 @@ import {
 import { planAllocation, takeNumbers } from "../draws/allocate.js";
 import { fewLeft } from "../draws/remaining.js";
 import { dateOf } from "../draws/select-series.js";
-import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused } from "../refusal.js";
 import { newKeyRefusal, rememberDraw, replayIfRetry, toAttempt } from "../retries/retry.js";
 import type { LastChange } from "../slots/slots.js";
@@ -29,7 +28,7 @@ import type { SequenceState } from "../state/state.js";
  * sequence exists and is active; the series; whether enough numbers are left; `documentRequired`; room for another key.
  */
 function applyDraw(state: SequenceState, given: Draw, context: CommandContext): Drawn | Refused {
-  const draw = normalizeDraw(given, context.rules);
+  const draw = normalizeDraw(given);
   const refusal = drawRefusal(draw);
   if (refusal !== undefined) return refusal;
   const attempt = toAttempt(state, draw, given, context);
@@ -48,9 +47,9 @@ function applyDraw(state: SequenceState, given: Draw, context: CommandContext): 
 }
 
 /** The draw with its scope and document normalized. */
-function normalizeDraw(draw: Draw, rules: Rules): Draw {
-  const scope = normalizedScope(draw, rules);
-  const documentRef = normalizedDocument(draw, rules);
+function normalizeDraw(draw: Draw): Draw {
+  const scope = normalizedScope(draw);
+  const documentRef = normalizedDocument(draw);
   return scope === draw.scope && documentRef === draw.documentRef ? draw : { ...draw, scope, documentRef };
 }
 

@@ -29,7 +29,6 @@ import {
   orderRefusal,
 } from "../draws/import-rules.js";
 import { dateOf, futureRefusal, resolveDrawTarget } from "../draws/select-series.js";
-import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { addFill, type Parts } from "../slots/fills.js";
@@ -110,10 +109,8 @@ function applyImport(state: SequenceState, given: Import, context: CommandContex
   const result = checkAndImport(state, given, context);
   const sequence = result.kind === "refused" ? undefined : state.sequence(given.prefix);
   if (result.kind === "refused" || sequence === undefined) return result;
-  if (context.rules.notesImportsAfterRestore) {
-    const { prefix, period, definition, scope } = result;
-    noteImport(state, { prefix, period, scopeKey: scopeKeyOf(definition.scope, scope) }, context.index);
-  }
+  const { prefix, period, definition, scope } = result;
+  noteImport(state, { prefix, period, scopeKey: scopeKeyOf(definition.scope, scope) }, context.index);
   const notedEnds = noteEnds(state, sequence, given, context);
   if (notedEnds.length === 0) return result;
   indexInAudit(state, sequence, context.index);
@@ -130,26 +127,25 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const { definition, template } = sequence;
   const stale =
-    versionRefusal(prefix, definition.version, given.expectedVersion) ??
-    copyRefusal(state, definition, given, context.rules);
+    versionRefusal(prefix, definition.version, given.expectedVersion) ?? copyRefusal(state, definition, given);
   if (stale !== undefined) return stale;
   const { step, maximum } = definition;
   const range = { first, last: first + (count - 1) * step };
   const outside = (counter: number) => outsideRefusal(template.counter.letters, "first", counter, "counter");
   const textless = outside(range.first) ?? outside(range.last);
   if (textless !== undefined) return textless;
-  if (first > maximum - (count - 1) * step) return maximumRefusal(definition, first, context.rules);
-  const scope = normalizedScope(given, context.rules);
+  if (first > maximum - (count - 1) * step) return maximumRefusal(definition, first);
+  const scope = normalizedScope(given);
   const place = resolveDrawTarget(definition, template, { documentDate, scope }, context.time);
   if (isRefused(place)) return place;
-  const { found, floor } = locate("import", state, sequence, { place, scope, given }, context);
-  const documentRef = normalizedDocument(given, context.rules);
-  const spellings = documentRef === "" ? [] : [documentRef, ...otherCases(documentRef, context.rules)];
+  const { found, floor } = locate("import", state, sequence, { place, scope, given }, context.time);
+  const documentRef = normalizedDocument(given);
+  const spellings = documentRef === "" ? [] : [documentRef, ...otherCases(documentRef)];
   // A document may have drawn a number from Folio before its row of the list arrived. It keeps that one
   // (`drawnNumber`), and the listed number is imported without it. `wasLeftOut`: an earlier import did just that.
   const wasLeftOut = found !== undefined && spellings.some((text) => state.wasLeftOut(found, range, text));
   const listed = { given, sequence, place, scope, documentRef, range, found, wasLeftOut };
-  const drawnNumber = drawnMeanwhile(state, listed, context.rules);
+  const drawnNumber = drawnMeanwhile(state, listed);
   const list = withoutDrawnDocument(listed, drawnNumber);
   const parts = importParts(state, list, context);
   if (isRefused(parts)) return parts;
@@ -158,17 +154,16 @@ function checkAndImport(state: SequenceState, given: Import, context: CommandCon
   const violation =
     futureRefusal(definition, documentDate, place.day, context.time) ??
     closedRefusal(sequence, place.day, given.provenance) ??
-    frozenGapRefusal(state, list, parts.skipped, { field: "first", rules: context.rules }) ??
-    grantRefusal(list, parts, context.rules) ??
-    orderRefusal(state, list, parts, floor, context.rules) ??
-    profiledDrawRefusal(definition, range, { ...place, scope }, context.rules);
+    frozenGapRefusal(state, list, parts.skipped, "first") ??
+    grantRefusal(list, parts) ??
+    orderRefusal(state, list, parts, floor) ??
+    profiledDrawRefusal(definition, range, { ...place, scope });
   if (violation !== undefined) return violation;
-  if (known === undefined) createSequence(state, sequence, context.rules);
+  if (known === undefined) createSequence(state, sequence);
   return importNumbers(state, list, parts, floor, context);
 }
 
-function maximumRefusal({ prefix, maximum, step, ranges }: Definition, first: number, rules: Rules): Refused {
-  if (!rules.importRemedies) return invalid("first", "importPastMaximum", { prefix, maximum });
+function maximumRefusal({ prefix, maximum, step, ranges }: Definition, first: number): Refused {
   const counter = first > maximum ? first : maximum - ((maximum - first) % step) + step;
   if (ranges.length > 0) return invalid("first", "notGranted", { prefix, counter });
   return invalid("first", "counterPastMaximum", { prefix, maximum, counter });
@@ -178,9 +173,9 @@ function maximumRefusal({ prefix, maximum, step, ranges }: Definition, first: nu
  * For a tenant that had no sequence yet, the API parsed the numbers with the per-tenant definition. Rejects the import
  * if the tenant's definition differs from that. Comparing versions isn't enough, since version 1 can have any settings.
  */
-function copyRefusal(state: SequenceState, tenants: Definition, given: Import, rules: Rules): Refused | undefined {
+function copyRefusal(state: SequenceState, tenants: Definition, given: Import): Refused | undefined {
   const { prefix, sharedVersion } = given;
-  if (sharedVersion === undefined || !rules.copiesBeforeDraw) return undefined;
+  if (sharedVersion === undefined) return undefined;
   const isCurrent = state.sequence(localName(prefix))?.definition.version === sharedVersion;
   const copy = tenantCopy(state, prefix, 0);
   if (isCurrent && SETTING_NAMES.every((name) => isSameValue(copy?.[name], tenants[name]))) return undefined;
@@ -232,9 +227,8 @@ function importNumbers(
   const { index, ordinal, time } = context;
   const { unreached } = parts;
   const skipped =
-    skippedBefore(range.first, definition.step, firstSlot(definition, { found, floor })) ??
-    holeAfter(state, list, context.rules);
-  const lastDay = latestDocumentDay(list, context.rules);
+    skippedBefore(range.first, definition.step, firstSlot(definition, { found, floor })) ?? holeAfter(state, list);
+  const lastDay = latestDocumentDay(list);
   const added = unreached === undefined ? parts.skipped : [...parts.skipped, unreached];
   // Numbers above the counter normally advance it like a draw, and `takenUntil` records that all slots up to there were
   // imported. That would be untrue once Folio has drawn numbers itself, so they are then stored as fills.
@@ -254,7 +248,7 @@ function importNumbers(
   }
   const series = state.series(prefix, place.period, place.scopeKey);
   invariant(series !== undefined, "a series with numbers must exist");
-  recordFormat(sequence, series, context.rules);
+  recordFormat(sequence, series);
   for (const fill of fresh === undefined ? added : parts.skipped) {
     addFill(state, series, fill, index);
     recordDraw(sequence.ledger, { last: fill.last, count: sizeOf(fill), day: place.day, time });
@@ -262,13 +256,13 @@ function importNumbers(
   }
   // File this command under the days of the filled gaps and of the new numbers, so that their periods' reports see it.
   for (const day of [...skippedDays(state, series, parts.skipped), place.day]) state.dates.touch(day);
-  if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, definition, rules: context.rules });
+  if (skipped !== undefined) dateSkipped(state, series, skipped, { day: place.day, definition });
   if (fresh !== undefined) series.takenUntil = fresh.last;
   series.lastGenerated = time;
   series.lastDay = lastDay;
   series.recentDays = NO_DAYS;
   advanceToEnd(state, series, range);
-  const stored = storedCase(normalizedDocument(given, context.rules), context.rules);
+  const stored = storedCase(normalizedDocument(given));
   if (list.drawnNumber !== undefined) state.putLeftOut(series, range, stored);
   if (skipped !== undefined) state.indexSlot(series, skipped.first, index);
   state.putSeries(series);
@@ -301,9 +295,8 @@ function newNumbers(
 const FIRST_DAY = daysFromCivil({ year: 1, month: 1, day: 1 });
 
 /** The latest document date in the series, including this import. If no date is known, the first day of the period. */
-function latestDocumentDay({ given, sequence, place, found }: PlacedImport, rules: Rules): number {
-  const isKnown = !given.isDateAssumed || !rules.assumedDates;
-  if (isKnown) return Math.max(found?.lastDay ?? place.day, place.day);
+function latestDocumentDay({ given, sequence, place, found }: PlacedImport): number {
+  if (!given.isDateAssumed) return Math.max(found?.lastDay ?? place.day, place.day);
   return found?.lastDay ?? Math.max(periodStartDays(place.date, sequence.definition), FIRST_DAY);
 }
 
@@ -351,7 +344,6 @@ const NO_NUMBERS = {
 
 export const IMPORT: CommandKind<Import, Imported, typeof AUDIT_FIELDS> = {
   result: "takenOver",
-  needs: "imports",
   toMessage: (command) => ({
     ...command,
     behind: command.behind,

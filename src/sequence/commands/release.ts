@@ -75,7 +75,6 @@ const AUDIT_FIELDS = { ...SETTLED_FIELDS, reservation: "text", reason: "text" } 
 
 export const RELEASE: CommandKind<Release, Released, typeof AUDIT_FIELDS> = {
   result: "released",
-  needs: "settlement",
   toMessage: ({ idempotencyKey = "", ...release }) => ({ ...release, counter: release.counter, idempotencyKey }),
   fromMessage: (message, provenance) => ({
     kind: "release",

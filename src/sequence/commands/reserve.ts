@@ -13,7 +13,6 @@ import {
   takeNumbers,
 } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
-import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { type EarlierDraw, partlyEndedRefusal, replay, toIdempotencyRecord } from "../retries/earlier-draw.js";
 import { findCallByKey, keyLimitRefusal, keyMismatch, rememberUnderKey } from "../retries/keys.js";
@@ -56,15 +55,15 @@ function applyReserve(state: SequenceState, given: Reserve, context: CommandCont
   const { prefix, count, documentDate, late, limitMs } = given;
   const refusal = reserveRefusal(given);
   if (refusal !== undefined) return refusal;
-  const scope = normalizedScope(given, context.rules);
+  const scope = normalizedScope(given);
   const { idempotencyKey = "" } = given;
   const call: KeyedCall = { ...given, operation: "reserve", idempotencyKey, scope, documentRef: "" };
   const fingerprint = fingerprintOf({ ...given, scope });
   const earlier = idempotencyKey === "" ? undefined : findCallByKey(state, call, context);
   if (earlier !== undefined) {
-    if (!isSameReserve(earlier.record, fingerprint, context.rules)) return keyMismatch();
+    if (!isSameReserve(earlier.record, fingerprint)) return keyMismatch();
     // A retry can't get the first result if some of its numbers have since expired, or were released or voided.
-    const ended = context.rules.heldKeys ? partlyEndedRefusal(state, prefix, earlier, "idempotencyKey") : undefined;
+    const ended = partlyEndedRefusal(state, prefix, earlier, "idempotencyKey");
     return ended ?? replayReservation(state, given, earlier);
   }
   const wanted = { prefix, count, contiguous: false, scope, documentDate };
@@ -106,8 +105,8 @@ function fingerprintOf({ count, late, limitMs, scope, documentDate }: Reserve): 
  * Compares two fingerprints without their time limits, so "3 60000[…]" matches "3 90000[…]". A call with a key gets its
  * limit from a setting. If that changes before a retry, the caller has still sent the same request.
  */
-function isSameReserve(earlier: IdempotencyRecord, fingerprint: string, rules: Rules): boolean {
-  const compared = (text: string) => (rules.heldKeys ? text.replace(/ \d+/, "") : text);
+function isSameReserve(earlier: IdempotencyRecord, fingerprint: string): boolean {
+  const compared = (text: string) => text.replace(/ \d+/, "");
   return earlier.call === "reserve" && compared(earlier.fingerprint) === compared(fingerprint);
 }
 
@@ -157,7 +156,7 @@ function ticketFor(
   context: CommandContext,
 ): Drawn {
   const { sequence, created, place } = allocation;
-  if (created) createSequence(state, sequence, context.rules);
+  if (created) createSequence(state, sequence);
   indexInAudit(state, sequence, context.index);
   return {
     kind: "drawn",
@@ -186,7 +185,6 @@ const AUDIT_FIELDS = {
 
 export const RESERVE: CommandKind<Reserve, Reserved, typeof AUDIT_FIELDS> = {
   result: "reserved",
-  needs: "settlement",
   toMessage: ({ idempotencyKey = "", ...reserve }) => ({
     ...reserve,
     idempotencyKey,

@@ -15,7 +15,6 @@ import {
   waiveSkipIfForced,
 } from "../bounds/bounds.js";
 import type { CommandKind } from "../command-kind.js";
-import { closedForGood } from "../compat/old-rules.js";
 import type { CivilDate } from "../definition/civil-date.js";
 import { type Days, frozenRefusal, isHardClosed } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
@@ -26,11 +25,10 @@ import { profiledResetRefusal } from "../definition-checks/profiles.js";
 import { unusedCopy, versionRefusal } from "../definition-checks/validate.js";
 import { createSequence } from "../draws/allocate.js";
 import { dateRefusal, scopeRefusal } from "../draws/select-series.js";
-import type { Rules } from "../levels.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { freezePool } from "../slots/pool.js";
 import { dateReset, frozenResetRefusal } from "../slots/slot-dates.js";
-import { isFormUnused, type Ledger, recordFormat, recordReach, type Sequence } from "../state/ledger.js";
+import { isFormUnused, type Ledger, recordFormat, type Sequence } from "../state/ledger.js";
 import { type NormalForms, normalForms, normalizedScope } from "../state/normalize.js";
 import type { Provenance } from "../state/provenance.js";
 import type { ResetRecord } from "../state/reset-record.js";
@@ -79,8 +77,8 @@ export interface ResetDone extends ResetRecord {
 function applyOnce(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, resetKey, newValue, force, period } = reset;
   const apply = reset.mayBeIssued === true ? applySafetyDistance : applyReset;
-  if (resetKey === undefined || !context.rules.resetKeys) return apply(state, reset, context);
-  const { site, partition, documentType } = normalizedScope(reset, context.rules);
+  if (resetKey === undefined) return apply(state, reset, context);
+  const { site, partition, documentType } = normalizedScope(reset);
   const fingerprint = JSON.stringify([newValue, force, period, site, partition, documentType]);
   const first = state.keyedReset(prefix, resetKey);
   // A deleted sequence's keys are free again. Otherwise a script that sets it up anew would leave its counter at 0.
@@ -123,27 +121,25 @@ interface Target extends SeriesLookup {
 /** An operator's reset. */
 function applyReset(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, newValue, force } = reset;
-  const { rules } = context;
   const target = targetOf(state, state.sequence(prefix) ?? unusedCopy(state, prefix, context), reset, context);
   if (isRefused(target)) return target;
   const { sequence, place } = target;
   const { definition, ledger } = sequence;
-  const position = locate("reset", state, sequence, target, context);
+  const position = locate("reset", state, sequence, target, context.time);
   const { found } = position;
-  const isFormatNew = mayStartAnew(ledger, found, reset, textFloor(state, sequence, target, found, rules), rules);
-  const plan = planMove(state, target, position, { newValue, force, isFormatNew, rules });
+  const isFormatNew = mayStartAnew(ledger, found, reset, textFloor(state, sequence, target, found));
+  const plan = planMove(state, target, position, { newValue, force, isFormatNew });
   if (isRefused(plan)) return plan;
-  const violation =
-    profiledResetRefusal(definition, found, plan, rules) ?? repeatRefusal(state, reset, { ...place, found }, rules);
+  const violation = profiledResetRefusal(definition, found, plan) ?? repeatRefusal(state, reset, { ...place, found });
   if (violation !== undefined) return violation;
-  if (state.sequence(prefix) === undefined) createSequence(state, sequence, rules);
-  const series = openSeries(state, sequence, place, position, rules, !plan.newEpoch);
+  if (state.sequence(prefix) === undefined) createSequence(state, sequence);
+  const series = openSeries(state, sequence, place, position, !plan.newEpoch);
   giveUpList(state, series, reset);
   if (plan.isNewSeries) startNewSeries(state, ledger, series, reset);
   else moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
   indexReset(state, series, plan, context);
   waiveSkipIfForced(state, definition, series, plan, context.index);
-  if (rules.tiesCarriedCounters) ledger.resetVersion = definition.version;
+  ledger.resetVersion = definition.version;
   return finishMove(state, target, series, { ...plan, carried: position.carried }, context);
 }
 
@@ -154,22 +150,21 @@ function applyReset(state: SequenceState, reset: Reset, context: CommandContext)
  */
 function applySafetyDistance(state: SequenceState, reset: Reset, context: CommandContext): ResetDone | Refused {
   const { prefix, newValue, force } = reset;
-  const { rules } = context;
   const target = targetOf(state, state.sequence(prefix), reset, context);
   if (isRefused(target)) return target;
   const { sequence, place, days } = target;
-  const position = locate("draw", state, sequence, target, context);
-  const plan = planMove(state, target, position, { newValue, force, rules });
+  const position = locate("draw", state, sequence, target, context.time);
+  const plan = planMove(state, target, position, { newValue, force });
   if (isRefused(plan)) return plan;
   const remembered = Math.min(resetToRemember(state, sequence.ledger, position.found), newValue);
-  const series = openSeries(state, sequence, place, position, rules);
+  const series = openSeries(state, sequence, place, position);
   // The last counter that the restored data knows.
   const reached = Math.min(series.current, newValue);
   moveCounter(series, newValue, plan.newEpoch, (run) => state.sealRun(series, run));
   indexReset(state, series, plan, context);
   waiveSkipIfForced(state, sequence.definition, series, plan, context.index);
   countAsIssued(state, sequence, series, { days, reached }, context);
-  if (rules.tiesCarriedCounters) series.resetBeforeSkip = remembered;
+  series.resetBeforeSkip = remembered;
   return finishMove(state, target, series, { ...plan, carried: position.carried }, context);
 }
 
@@ -178,7 +173,7 @@ function targetOf(
   state: SequenceState,
   sequence: Sequence | undefined,
   reset: Reset,
-  { rules, time }: CommandContext,
+  { time }: CommandContext,
 ): Target | Refused {
   const { prefix, newValue } = reset;
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
@@ -190,12 +185,14 @@ function targetOf(
   if (!isInRange) return invalid("newValue", "invalidNewValue", { maximum });
   const date = dayOf(definition, reset.period, time);
   if (isRefused(date)) return date;
-  const scope = normalizedScope(reset, rules);
+  const scope = normalizedScope(reset);
   const refusal =
     dateRefusal(definition, template, date) ?? scopeRefusal(template, scope, seriesFields(definition.scope));
   if (refusal !== undefined) return refusal;
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
-  if (isHardClosed(sequence.closings, days)) return closedRefusal(sequence, days, rules);
+  const frozen =
+    isHardClosed(sequence.closings, days) && frozenRefusal(sequence, days, "period", phrase("cannotReset"));
+  if (frozen) return frozen;
   const place = { date, period: periodOf(date, definition), scopeKey: scopeKeyOf(definition.scope, scope) };
   return { sequence, place, scope, given: reset, days };
 }
@@ -224,7 +221,7 @@ function finishMove(
   const { oldValue, skipped, carried } = plan;
   const { version, step } = sequence.definition;
   // Record the day under which period reports list the slots that the reset passed.
-  const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan, context.rules), context);
+  const moved = dateReset(state, { sequence, series, days }, passedSlots(series, plan), context);
   return {
     kind: "reset",
     prefix,
@@ -237,18 +234,18 @@ function finishMove(
     version,
     ...moved,
     ...(plan.isNewSeries && { isNewSeries: true }),
-    ...carriedFields(oldValue, carried, step, context.rules),
+    ...carriedFields(oldValue, carried, step),
   };
 }
 
-function carriedFields(oldValue: number, carried: number, step: number, rules: Rules) {
+function carriedFields(oldValue: number, carried: number, step: number) {
   const carriedValue = raisedToCarried(oldValue, carried, step);
-  const isRounded = rules.namesCarriedCounters && carried !== NO_FLOOR && carried > carriedValue;
+  const isRounded = carried !== NO_FLOOR && carried > carriedValue;
   return { ...(carriedValue > oldValue && { carriedValue }), ...(isRounded && { exactValue: carried }) };
 }
 
-function storeReset(state: SequenceState, sequence: Sequence, series: Series, { index, rules }: CommandContext): void {
-  if (rules.carriesResets) sequence.ledger.resetIndex = index;
+function storeReset(state: SequenceState, sequence: Sequence, series: Series, { index }: CommandContext): void {
+  sequence.ledger.resetIndex = index;
   sequence.ledger.lastUse = undefined;
   sequence.ledger.auditedIndex = index;
   state.indexAudit(series.prefix, index);
@@ -264,12 +261,11 @@ function repeatRefusal(
   state: SequenceState,
   { prefix, newValue, force }: Reset,
   { period, scopeKey, found }: Pick<Series, "period" | "scopeKey"> & { readonly found: Series | undefined },
-  rules: Rules,
 ): Refused | undefined {
   if (force) return undefined;
   const listed = openEnd(state, prefix, { period, scopeKey }, found);
   if (newValue < listed) return refused("CONFLICT", "newValue", "resetBelowList", { last: listed, newValue });
-  if (!rules.resetsCheckDeleted || found !== undefined || tenantOf(prefix) === "") return undefined;
+  if (found !== undefined || tenantOf(prefix) === "") return undefined;
   const deleted = state.storedSeries(prefix, period, scopeKey);
   const ends = [deleted?.listEnd, state.storedListEnd({ prefix, period, scopeKey })];
   const last = Math.max(deleted?.guard ?? NO_FLOOR, ...ends.map((end) => end?.counter ?? NO_FLOOR));
@@ -286,17 +282,12 @@ function giveUpList(state: SequenceState, series: Series, { newValue, force }: R
   if (newValue < guard || (force && newValue < listEnd.counter)) forgetEnd(state, series);
 }
 
-function closedRefusal(sequence: Sequence, days: Days, rules: Rules): Refused {
-  const frozen = rules.hardCloseFreezes && frozenRefusal(sequence, days, "period", phrase("cannotReset"));
-  return frozen || closedForGood(sequence.definition.prefix, days);
-}
-
 /**
  * Whether the counter may restart without `force`, because the series has no numbers in the current format yet.
  * @param floor up to this counter, other series may have issued the same texts
  */
-function mayStartAnew(ledger: Ledger, series: Series | undefined, reset: Reset, floor: number, rules: Rules): boolean {
-  if (!rules.newSeries || series === undefined) return false;
+function mayStartAnew(ledger: Ledger, series: Series | undefined, reset: Reset, floor: number): boolean {
+  if (series === undefined) return false;
   return reset.newValue >= floor && isFormUnused(ledger, series);
 }
 
@@ -316,33 +307,32 @@ function countAsIssued(
   sequence: Sequence,
   series: Series,
   { days, reached }: { readonly days: Days; readonly reached: number },
-  { index, steadyTime, rules }: CommandContext,
+  { index, steadyTime }: CommandContext,
 ): void {
   guardCurrent(series);
   // Later imports read these fields: they may list numbers that Folio drew before the restore, but none drawn after it.
-  series.wasRestored = rules.strictImports;
-  if (rules.restoreCoversOlderNumbers) series.firstAfterRestore = reached + 1;
+  series.wasRestored = true;
+  series.firstAfterRestore = reached + 1;
   // `restoredIndex` records that the series has skipped the whole distance. If the maximum cut the skip short, leave it
   // unchanged, so that the series skips again once an operator raises the maximum.
   const hasRoom = nextCounter(sequence.definition, series.current, NO_FLOOR) !== undefined;
-  if (rules.skipsAfterRestore && hasRoom) series.restoredIndex = index;
+  if (hasRoom) series.restoredIndex = index;
   // Stop reusing the released numbers: lost draws may have taken them.
   freezePool(state, series, steadyTime);
-  recordFormat(sequence, series, rules);
+  recordFormat(sequence, series);
   // Tell the ledger that these counters count as issued, so that a later floor covers them. Lost draws may have been
   // dated in the future, so assume the last day of the period.
   const reach = { last: series.current, day: days.last };
-  if (rules.tiesCarriedCounters) recordSkip(state, sequence.ledger, reach);
-  else recordReach(sequence.ledger, reach);
+  recordSkip(state, sequence.ledger, reach);
 }
 
 /**
  * The counters that a reset moved over. If the series has no number yet, they start at its first skipped slot. The
  * counters below that stay unrecorded, so that an import of lower numbers can record them as its own hole.
  */
-function passedSlots({ current, run }: Series, { oldValue, skipped }: SeriesReset, rules: Rules): NumberRange {
+function passedSlots({ current, run }: Series, { oldValue, skipped }: SeriesReset): NumberRange {
   const passed = { first: oldValue + 1, last: current };
-  if (!rules.gapsIgnoreStart || run !== undefined) return passed;
+  if (run !== undefined) return passed;
   return { ...passed, first: Math.max(passed.first, skipped?.first ?? current + 1) };
 }
 
@@ -353,14 +343,12 @@ function indexReset(
   { newEpoch, skipped }: SeriesReset,
   context: CommandContext,
 ): void {
-  if (!context.rules.indexesResets) return;
   // The epoch's first number needs its own row, even if this entry also drew from the previous epoch.
   if (newEpoch) series.lastIndex = 0;
-  const { indexesEveryReset } = context.rules;
-  if (indexesEveryReset && !newEpoch) state.indexReset(series, context);
+  else state.indexReset(series, context);
   // Don't overwrite an existing slot row. It may belong to a reset from an older level, which has no other index row.
-  if (skipped === undefined || (indexesEveryReset && state.fills.isSlotIndexed(series, skipped.first))) return;
-  state.indexSlot(series, skipped.first, context.index, indexesEveryReset || undefined);
+  if (skipped === undefined || state.fills.isSlotIndexed(series, skipped.first)) return;
+  state.indexSlot(series, skipped.first, context.index, true);
 }
 
 /** A day in the period that the reset names, or today. */

@@ -1,6 +1,5 @@
 import type { Definition } from "../definition/definition.js";
 import type { ScopeValues } from "../definition/template/template.js";
-import type { Rules } from "../levels.js";
 import type { Draw } from "../state/draw-request.js";
 import type { IdempotencyRecord } from "../state/idempotency-record.js";
 import { type NormalForms, withPlainBlanks } from "../state/normalize.js";
@@ -8,7 +7,7 @@ import { NO_FLOOR, type Series } from "../state/series.js";
 import { scopeKeyOf, seriesFields } from "../state/series-identity.js";
 import type { SequenceState } from "../state/state.js";
 
-// Before `normalizesTexts`, each spelling of a site or document had its own rows. Those rows are never migrated, so
+// Before level 2, each spelling of a site or document had its own rows. Those rows are never migrated, so
 // lookups must still find them.
 
 export interface Spelt {
@@ -27,9 +26,8 @@ export function highestOfOtherSpellings(
   definition: Definition,
   { place, scope, given }: Spelt,
   found: Series | undefined,
-  rules: Rules,
 ): number {
-  if (given === undefined || !rules.normalizesTexts || found?.hasPassedSpellings === true) return NO_FLOOR;
+  if (given === undefined || found?.hasPassedSpellings === true) return NO_FLOOR;
   const [field] = seriesFields(definition.scope);
   if (field === undefined) return NO_FLOOR;
   let reached = NO_FLOOR;
@@ -46,9 +44,8 @@ export function findByOtherSpelling(
   state: SequenceState,
   { prefix, documentRef }: Pick<Draw, "prefix" | "documentRef" | "decomposed">,
   given: Pick<Draw, "prefix" | "documentRef" | "decomposed">,
-  rules: Rules,
 ): IdempotencyRecord | undefined {
-  if (!rules.normalizesTexts || state.sequence(prefix)?.ledger.hasEqualTexts === true) return undefined;
+  if (state.sequence(prefix)?.ledger.hasEqualTexts === true) return undefined;
   for (const text of otherSpellings(documentRef, given.documentRef, given.decomposed?.documentRef)) {
     const record = state.documentDraw(prefix, text);
     if (record !== undefined) return record;

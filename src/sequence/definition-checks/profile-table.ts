@@ -121,7 +121,7 @@ const NO_LIST: Demand = { setting: "ranges", isMet: ({ ranges }) => ranges.lengt
 
 const PLAIN: RequiredFormat = { pattern: /^\S(.*\S)?$/, words: "lookPlain" };
 /** Numbers only go up, in steps of 1, and released ones aren't reused. */
-export const RISING = [STEP, KEPT];
+const RISING = [STEP, KEPT];
 /** A profile that allows no gaps. */
 const consecutive = (format: RequiredFormat, ...demands: readonly Demand[]): Profile => ({
   demands: [...RISING, ...demands, NO_LIST],

@@ -7,10 +7,9 @@ import { templateOf } from "../definition/definition-template.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { localDate } from "../definition/time-zone.js";
 import { NumberRenderers } from "../format/render.js";
-import { NEWEST_RULES, type Rules } from "../levels.js";
 import { invalid, phrase, type Refused, refused, refusedWith } from "../refusal.js";
 import type { NumberRange, Series } from "../state/series.js";
-import { PROFILES, type Profile, RISING } from "./profile-table.js";
+import { PROFILES, type Profile } from "./profile-table.js";
 
 /** Caches the renderers of frequently used definitions. */
 const renderers = new NumberRenderers();
@@ -29,7 +28,7 @@ function profileOf({ profile }: Definition): Profile | undefined {
 export function profileRefusal(
   definition: Definition,
   change: DefinitionChange,
-  { time, rules }: Pick<CommandContext, "time" | "rules">,
+  { time }: Pick<CommandContext, "time">,
 ): Refused | undefined {
   if (change.profile !== undefined && change.profile !== "" && profileNamed(change.profile) === undefined) {
     return invalid("profile", "unknownProfile", { names: PROFILE_NAMES });
@@ -39,8 +38,7 @@ export function profileRefusal(
   // The field that a rejection names: preferably one that this change has set.
   const blamed = (setting: SettingName) =>
     [setting, "profile" as const, "ranges" as const].find((name) => change[name] !== undefined) ?? "profile";
-  const demands = profile.isConsecutive && !rules.reuseInOrder ? [...RISING, ...profile.demands] : profile.demands;
-  const unmet = demands.find(({ isMet }) => !isMet(definition));
+  const unmet = profile.demands.find(({ isMet }) => !isMet(definition));
   if (unmet !== undefined) {
     return invalid(blamed(unmet.setting), "profileNeeds", { profile: definition.profile, demand: phrase(unmet.needs) });
   }
@@ -56,9 +54,8 @@ export function profiledDrawRefusal(
   definition: Definition,
   { first, last }: NumberRange,
   { date, scope }: { readonly date: CivilDate; readonly scope: ScopeValues },
-  rules: Rules,
 ): Refused | undefined {
-  const profile = rules.profiles ? profileOf(definition) : undefined;
+  const profile = profileOf(definition);
   if (profile === undefined) return undefined;
   if (definition.profile === "granted" && first < definition.start) {
     return refused("CONFLICT", "prefix", "beforeGrantedRange", {
@@ -86,8 +83,7 @@ export function lastAllowedCounter(
   const { maximum, step, profile } = definition;
   if (profile === "" || last > maximum - step) return maximum;
   const first = last + step;
-  const reaches = (end: number) =>
-    profiledDrawRefusal(definition, { first, last: end }, appearance, NEWEST_RULES) === undefined;
+  const reaches = (end: number) => profiledDrawRefusal(definition, { first, last: end }, appearance) === undefined;
   if (reaches(maximum)) return maximum;
   if (!reaches(first)) return last;
   let wider = 10 ** String(first).length;
@@ -137,9 +133,8 @@ export function profiledResetRefusal(
   definition: Definition,
   series: Series | undefined,
   reset: ProfiledReset,
-  rules: Rules,
 ): Refused | undefined {
-  const profile = rules.profiles ? profileOf(definition) : undefined;
+  const profile = profileOf(definition);
   if (profile === undefined || reset.isNewSeries) return undefined;
   if (reset.newEpoch) return refused("CONFLICT", "force", "profileRepeats", { profile: definition.profile });
   const hasBegun = series?.run !== undefined;
@@ -158,7 +153,7 @@ export function profiledReserveRefusal(definition: Definition): Refused | undefi
 }
 
 /** Rejects an attempt to delete a sequence with a profile, because a later one would repeat its numbers. */
-export function profiledDeleteRefusal(definition: Definition, rules: Rules): Refused | undefined {
-  if (!rules.profiles || profileOf(definition) === undefined) return undefined;
+export function profiledDeleteRefusal(definition: Definition): Refused | undefined {
+  if (profileOf(definition) === undefined) return undefined;
   return refused("CONFLICT", "force", "profileDeletes", { profile: definition.profile, prefix: definition.prefix });
 }

@@ -43,9 +43,9 @@ export function tenantCopy(state: SequenceState, prefix: string, time: number): 
 export function unusedCopy(
   state: SequenceState,
   prefix: string,
-  context: Pick<CommandContext, "index" | "time" | "rules">,
+  context: Pick<CommandContext, "index" | "time">,
 ): Sequence | undefined {
-  const copy = context.rules.copiesBeforeDraw && isPrefix(prefix) ? tenantCopy(state, prefix, context.time) : undefined;
+  const copy = isPrefix(prefix) ? tenantCopy(state, prefix, context.time) : undefined;
   return copy && buildSequence(state, copy, context);
 }
 
@@ -65,7 +65,7 @@ export function initialDefinition(state: SequenceState, prefix: string, time: nu
 export function buildSequence(
   state: SequenceState,
   definition: Definition,
-  { index, rules }: Pick<CommandContext, "index" | "rules">,
+  { index }: Pick<CommandContext, "index">,
 ): Sequence {
   const { prefix } = definition;
   const former = state.formerSequence(prefix);
@@ -75,12 +75,11 @@ export function buildSequence(
   // `hasEqualTexts` says that all document ids are stored normalized, so lookups needn't try other spellings. That
   // isn't certain if a sequence of this name was deleted: its documents are still stored, and may predate
   // normalization.
-  const hasEqualTexts = rules.normalizesTexts && former === undefined;
-  const createdIndex = rules.overlapRecords ? index : 0;
+  const hasEqualTexts = former === undefined;
   return {
     definition: created,
     template,
-    ledger: { ...ledger, hasEqualTexts, createdIndex },
+    ledger: { ...ledger, hasEqualTexts, createdIndex: index },
     closings: NO_CLOSINGS,
     series: undefined,
   };
@@ -106,13 +105,13 @@ export function changeDefinition(
   const format = reconcileWidth(base, change, rules);
   if (isRefused(format)) return format;
   const zoneTransitions = change.timeZone === undefined ? base.zoneTransitions : (change.zoneTransitions ?? []);
-  const hasChosenZone = base.hasChosenZone || (change.timeZone !== undefined && rules.chosenZones);
+  const hasChosenZone = base.hasChosenZone || change.timeZone !== undefined;
   const settings = { ...givenSettings(change), zoneTransitions, hasChosenZone };
   // Granted ranges set the maximum themselves.
   const limit = (change.ranges ?? base.ranges).length === 0 && { maximum: maximumAfter(base, change) };
   const next = withSpan(base, { ...base, ...settings, ...format, ...limit, explicit: true }, change);
   if (isRefused(next)) return next;
-  const conflict = wholeRefusal(next, change, rules);
+  const conflict = wholeRefusal(next, change);
   if (conflict !== undefined) return conflict;
   if (current === undefined) return next;
   if (JSON.stringify(next) === JSON.stringify(current)) return current;
@@ -178,7 +177,7 @@ function valueRefusal(name: SettingName, value: SettingValue, rules: Rules): Ref
 }
 
 /** Checks the settings against each other. */
-function wholeRefusal(next: Definition, change: DefinitionChange, rules: Rules): Refused | undefined {
+function wholeRefusal(next: Definition, change: DefinitionChange): Refused | undefined {
   if (next.start > next.maximum) {
     const field = change.start === undefined ? "maximum" : "start";
     return invalid(field, "startAfterMaximum", { field, start: next.start, maximum: next.maximum });
@@ -191,9 +190,6 @@ function wholeRefusal(next: Definition, change: DefinitionChange, rules: Rules):
   }
   const validity = validityRefusal(next, change);
   if (validity !== undefined) return validity;
-  if (next.chronological && next.gapPolicy === "reuse" && !rules.reuseInOrder) {
-    return invalid(change.chronological === undefined ? "gapPolicy" : "chronological", "reuseNotChronological");
-  }
   const template = readTemplate(next);
   if ("problem" in template) return templateRefusal(template.problem);
   const reason = seriesRefusal(next, template) ?? fiscalYearRefusal(next, template);

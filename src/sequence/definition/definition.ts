@@ -111,7 +111,6 @@ export const DEFINITION_SETTINGS = {
     kind: "word",
     initial: "never",
     words: ["never", "daily", "weekly", "monthly", "quarterly", "yearly"],
-    later: { weekly: "calendars", quarterly: "calendars" },
   },
   timeZone: { purpose: "The time zone in which days and periods start", kind: "text", initial: "UTC", lengthMax: 64 },
   fiscalYearStart: {
@@ -127,7 +126,6 @@ export const DEFINITION_SETTINGS = {
     initial: 1,
     least: 1,
     most: 31,
-    needs: "calendars",
   },
   scope: {
     purpose: "Whether each site, partition or document type has its own counter",
@@ -153,7 +151,6 @@ export const DEFINITION_SETTINGS = {
     purpose: "Allow document dates that are years in the past or future, by ignoring the limits on days ahead and back",
     kind: "flag",
     initial: false,
-    needs: "typoChecks",
   },
   daysAhead: {
     purpose: "How many days in the future a document date may be",
@@ -161,7 +158,6 @@ export const DEFINITION_SETTINGS = {
     initial: 366,
     least: 0,
     most: 36_525,
-    needs: "dateRules",
   },
   daysBack: {
     purpose: "How many days in the past a document date may be",
@@ -169,27 +165,23 @@ export const DEFINITION_SETTINGS = {
     initial: 3653,
     least: 0,
     most: 36_525,
-    needs: "dateRules",
   },
   chronological: {
     purpose: "Reject a document whose date is earlier than the previous document's",
     kind: "flag",
     initial: false,
-    needs: "dateRules",
   },
   validFrom: {
     purpose: "The first valid document date, YYYY-MM-DD",
     kind: "text",
     initial: "",
     lengthMax: 10,
-    needs: "dateRules",
   },
   validUntil: {
     purpose: "The last valid document date, YYYY-MM-DD",
     kind: "text",
     initial: "",
     lengthMax: 10,
-    needs: "dateRules",
   },
   suppressedSeconds: {
     purpose: "How many seconds the multi-site API holds a `suppressed` number before releasing it (0 for no limit)",
@@ -197,40 +189,34 @@ export const DEFINITION_SETTINGS = {
     initial: 1800,
     least: 0,
     most: 31_622_400,
-    needs: "settlement",
   },
   seriesCode: {
     purpose: "The code that a tax authority assigned to the series",
     kind: "text",
     initial: "",
     lengthMax: 50,
-    needs: "profiles",
   },
   documentRequired: {
     purpose: "Require a document reference on every draw, so that a retry never uses up a second number",
     kind: "flag",
     initial: false,
-    needs: "documentRequired",
   },
   perTenant: {
     purpose: "Give each tenant its own copy of this definition, as TENANT:PREFIX",
     kind: "flag",
     initial: false,
-    needs: "tenants",
   },
   tenantRequired: {
     purpose:
       "Reject draws without a tenant, and draws for a tenant that hasn't been added (requires per_tenant, and is turned on with it by default)",
     kind: "flag",
     initial: false,
-    needs: "tenantRequired",
   },
   ranges: {
     purpose:
       "The granted ranges of numbers, ascending. start, maximum, valid_from and valid_until then show their span",
     kind: "ranges",
     initial: NO_RANGES,
-    needs: "ranges",
   },
 } as const satisfies Readonly<Record<string, SettingRule>>;
 
@@ -261,7 +247,6 @@ export function settingNeeds(name: SettingName): Rule | undefined {
 export function valueNeeds(name: SettingName, value: SettingValue): readonly (Rule | undefined)[] {
   const rule: SettingRule = DEFINITION_SETTINGS[name];
   if (rule.kind === "template") return templateNeeds(String(value));
-  if (name === "profile" && profileNamed(String(value)) !== undefined) return ["profiles"];
   return rule.kind === "word" && rule.words.includes(String(value)) ? [rule.later?.[String(value)]] : [];
 }
 
@@ -305,7 +290,7 @@ export interface Definition extends DefinitionSettings {
   readonly explicit: boolean;
   /**
    * A time zone was set explicitly, for this sequence or for the whole cluster. False for a zone that was set before
-   * the rule `chosenZones`, which began to record this.
+   * level 3, which began to record this.
    */
   readonly hasChosenZone: boolean;
   /**

@@ -17,10 +17,9 @@ import { type GrantedRange, rangeHolding } from "../definition/ranges.js";
 import type { ScopeValues } from "../definition/template/template.js";
 import { profiledDrawRefusal } from "../definition-checks/profiles.js";
 import { buildSequence, initialDefinition, tenantCopy } from "../definition-checks/validate.js";
-import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { beginDatedDraw, limitsOfDraw, recordDay, withoutExpired } from "../slots/date-order.js";
-import { freezePool, lowestFree, pooledDay, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
+import { freezePool, lowestFree, putIntoPool, type Reuse, takeFromPool } from "../slots/pool.js";
 import { dateSkipped } from "../slots/slot-dates.js";
 import { markSlots, runOf } from "../slots/slots.js";
 import { type Draw, type Drawn, prefixRefusal } from "../state/draw-request.js";
@@ -107,13 +106,13 @@ export function planInSequence(
   const place = resolveDrawTarget(definition, template, wanted, context.time);
   if (isRefused(place)) return place;
   const dateRefusal =
-    (context.rules.typoChecks ? farDateRefusal(definition, wanted.documentDate, place.day, context.time) : undefined) ??
+    farDateRefusal(definition, wanted.documentDate, place.day, context.time) ??
     closedRefusal(sequence, place.day, given.provenance) ??
     validityRefusal(definition, place.date);
   if (dateRefusal !== undefined) return dateRefusal;
 
   const { count, scope } = wanted;
-  const position = locate("draw", state, sequence, { place, scope, given }, context);
+  const position = locate("draw", state, sequence, { place, scope, given }, context.time);
   const { found, issued, floor, pending } = position;
   // Looking for expired reservations takes a scan of the pool, so only a draw that seems backdated pays for it.
   const backdated =
@@ -146,16 +145,15 @@ export function planInSequence(
   if (reuse?.count === count) return Object.assign(allocation, { floor: issued });
   const fresh =
     definition.ranges.length === 0 ? freshNumbers(allocation, wanted) : freshInRange(allocation, wanted, context.time);
-  if (isRefused(fresh)) return carriedRefusal(definition, position, context.rules) ?? fresh;
-  const refusal =
-    definition.profile === "" ? undefined : profiledDrawRefusal(definition, fresh, { ...place, scope }, context.rules);
+  if (isRefused(fresh)) return carriedRefusal(definition, position) ?? fresh;
+  const refusal = definition.profile === "" ? undefined : profiledDrawRefusal(definition, fresh, { ...place, scope });
   allocation.fresh = fresh;
   return refusal ?? allocation;
 }
 
 /** Names the reset that helps, if only a carried counter leaves the series without numbers. */
-function carriedRefusal(definition: Definition, position: SeriesPosition, rules: Rules): Refused | undefined {
-  const newValue = rules.namesCarriedCounters ? freeingReset(definition, position) : undefined;
+function carriedRefusal(definition: Definition, position: SeriesPosition): Refused | undefined {
+  const newValue = freeingReset(definition, position);
   if (newValue === undefined) return undefined;
   return refused("EXHAUSTED", "", "carriedPastEnd", { prefix: definition.prefix, counter: position.carried, newValue });
 }
@@ -211,20 +209,20 @@ export function takeNumbers(
   initialState?: InitialState,
 ): Drawn {
   const { sequence, place, pending, skipped, reuse } = allocation;
-  if (allocation.created) createSequence(state, sequence, context.rules);
-  const series = openSeries(state, sequence, place, allocation, context.rules, allocation.isImport);
+  if (allocation.created) createSequence(state, sequence);
+  const series = openSeries(state, sequence, place, allocation, allocation.isImport);
   const highestBefore = beginDatedDraw(state, series, allocation, context);
   if (pending !== undefined) skipPending(state, allocation, series, context);
   if (allocation.fresh !== undefined && !allocation.isImport)
     assertSkipped(state, sequence.definition, series, allocation.fresh);
   if (skipped !== undefined) {
     state.indexSlot(series, skipped.first, context.index);
-    dateSkipped(state, series, skipped, { day: place.day, definition: sequence.definition, rules: context.rules });
+    dateSkipped(state, series, skipped, { day: place.day, definition: sequence.definition });
   }
   takeFresh(state, allocation, series, wanted.count - (reuse?.count ?? 0), context, initialState);
   // `recordDay` notes the document's date for chronological sequences. It reads `series.issued`, which `takeReused`
   // raises, so swapping the two would change the results of old logs.
-  recordDay(series, sequence.definition, place.day, wanted.count, highestBefore, context.rules);
+  recordDay(series, sequence.definition, place.day, wanted.count, highestBefore);
   if (reuse !== undefined) takeReused(state, allocation, series, reuse, context, initialState);
   const drawn = toDrawn(allocation, series, wanted, context);
   storeDraw(state, allocation, series, drawn, context);
@@ -259,7 +257,7 @@ function takeFresh(
   if (fresh === undefined) return;
   const { step } = allocation.sequence.definition;
   // If a reset has moved the counter since the last run, start a new run, even if an imported number would continue it.
-  const startsRun = context.rules.indexesEveryReset && series.current !== series.run?.last;
+  const startsRun = series.current !== series.run?.last;
   const fields = { range: fresh, count, step, time: context.time, startsRun };
   appendRange(series, fields, (run) => state.sealRun(series, run));
   if (initialState !== undefined) assignSlots(state, allocation, series, { ...fresh, step }, context, initialState);
@@ -276,7 +274,7 @@ function takeReused(
 ): void {
   for (const { first, last } of reused) {
     const step = runOf(state, series, first)?.step ?? 1;
-    takeFromPool(state, series, { first, last, step }, context.rules);
+    takeFromPool(state, series, { first, last, step });
     assignSlots(state, allocation, series, { first, last, step }, context, initialState ?? ISSUED);
   }
   series.issued += count;
@@ -289,7 +287,7 @@ function assignSlots(
   { sequence: { definition }, place }: Allocation,
   series: Series,
   { first, last, step }: SlotRange,
-  { index, ordinal, rules }: CommandContext,
+  { index, ordinal }: CommandContext,
   initialState: InitialState | typeof ISSUED,
 ): void {
   // Reserved numbers also enter the pool, so that they can be drawn again when the reservation expires. If the gap
@@ -298,12 +296,7 @@ function assignSlots(
   const slots = { first, last, step, freeAt: initialState.freeAt };
   markSlots(state, series, { ...slots, state: initialState.state, drawnBy, change: drawnBy });
   if (initialState.state !== "reserved") return;
-  putIntoPool(
-    state,
-    series,
-    { ...slots, stays: definition.gapPolicy !== "reuse", day: pooledDay(place.day, rules) },
-    rules,
-  );
+  putIntoPool(state, series, { ...slots, stays: definition.gapPolicy !== "reuse", day: place.day });
 }
 
 function toDrawn(allocation: Allocation, series: Series, wanted: NormalizedRequest, context: CommandContext): Drawn {
@@ -350,9 +343,9 @@ function storeDraw(
   { sequence, place, fresh }: Allocation,
   series: Series,
   { ranges, count, time }: Drawn,
-  { index, rules }: CommandContext,
+  { index }: CommandContext,
 ): void {
-  recordFormat(sequence, series, rules);
+  recordFormat(sequence, series);
   recordDraw(sequence.ledger, { last: ranges.at(-1)?.last ?? 0, count, day: place.day, time });
   // File this command under the document's day, so that the report of that day's period finds it.
   state.dates.touch(place.day);
@@ -365,9 +358,9 @@ function storeDraw(
 }
 
 /** Creates a sequence on its first use. */
-export function createSequence(state: SequenceState, sequence: Sequence, rules: Rules): void {
+export function createSequence(state: SequenceState, sequence: Sequence): void {
   state.putDefinition(sequence);
-  if (rules.typoChecks) state.indexLetterCase(sequence.definition.prefix);
+  state.indexLetterCase(sequence.definition.prefix);
 }
 
 /**
@@ -392,7 +385,7 @@ function sequenceToDrawFrom(
 
 /** The sequence for an unknown prefix. It is only stored once the draw succeeds. */
 function newSequence(state: SequenceState, prefix: string, context: CommandContext): Sequence | Refused {
-  const refusal = prefixRefusal(prefix, context.rules);
+  const refusal = prefixRefusal(prefix);
   if (refusal !== undefined) return refusal;
   const copy = tenantCopy(state, prefix, context.time);
   const [tenant, name] = [tenantOf(prefix), localName(prefix)];
@@ -407,12 +400,12 @@ function newSequence(state: SequenceState, prefix: string, context: CommandConte
     name === prefix ? undefined : (state.sequence(name)?.definition.prefix ?? state.sequenceInOtherCase(name));
   if (namesake === name) return refused("NOT_FOUND", "prefix", "notPerTenant", { prefix, name });
   if (namesake !== undefined) {
-    const meant = context.rules.suggestsTenant ? withTenant(tenant, namesake) : namesake;
+    const meant = withTenant(tenant, namesake);
     return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant });
   }
   const { autoCreate } = state.settings() ?? DEFAULT_SETTINGS;
   if (!autoCreate) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
-  const meant = context.rules.typoChecks ? state.sequenceInOtherCase(prefix) : undefined;
+  const meant = state.sequenceInOtherCase(prefix);
   if (meant !== undefined) return refused("NOT_FOUND", "prefix", "otherLetterCase", { prefix, meant });
   return buildSequence(state, initialDefinition(state, prefix, context.time), context);
 }

@@ -1,9 +1,7 @@
 import type { CommandContext } from "../apply-context.js";
 import { rejectsImportsAboveCounter, textFloor } from "../bounds/bounds.js";
-import { wereImported } from "../compat/old-rules.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { numberRenderer } from "../format/render.js";
-import type { Rules } from "../levels.js";
 import { invalid, messageOf, type Refused, refused } from "../refusal.js";
 import { currentRecord, documentRecords, numberedIn } from "../retries/documents.js";
 import { type DocumentAndScope, replay, toEarlierDraw } from "../retries/earlier-draw.js";
@@ -56,22 +54,16 @@ export interface ImportRequest {
 export function importParts(state: SequenceState, list: ImportRequest, context: CommandContext): Parts | Refused {
   const { given, sequence, documentRef, range, found } = list;
   const slots = { ...range, step: sequence.definition.step };
-  const document =
-    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, context.rules);
-  const isOwner = vouchesFor(document, list, context.rules);
-  if (found === undefined || (!context.rules.fills && !wereImported(state, found, range))) {
+  const document = documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE });
+  if (found === undefined) {
     return secondNumberRefusal(list, document) ?? { known: [], skipped: [], unreached: slots };
   }
-  if (!context.rules.fills) {
-    const repeated = { known: [slots], skipped: [], unreached: undefined };
-    return documentRef === "" || isOwner ? repeated : importedForOtherDocument(list);
-  }
-  const parts = splitIntoParts(state, found, slots, context.rules);
+  const parts = splitIntoParts(state, found, slots);
   if (parts.known.length + parts.skipped.length > PARTS_MAX) {
     return invalid("count", "tooManyParts", { max: PARTS_MAX });
   }
   if (parts.known.length === 0) return secondNumberRefusal(list, document) ?? parts;
-  if (isOwner) return parts;
+  if (vouchesFor(document, list)) return parts;
   for (const known of parts.known) {
     const refusal = knownRefusal(state, list, found, known, context);
     if (refusal !== undefined) return refusal;
@@ -84,11 +76,11 @@ export function importParts(state: SequenceState, list: ImportRequest, context: 
  * document then has two numbers, which can't be undone. So instead of being rejected, the listed number is imported
  * without the document id.
  */
-export function drawnMeanwhile(state: SequenceState, list: ImportRequest, rules: Rules): string | undefined {
+export function drawnMeanwhile(state: SequenceState, list: ImportRequest): string | undefined {
   const { given, documentRef, range, wasLeftOut } = list;
-  if (!rules.notesListEnds || documentRef === "") return undefined;
-  if (!wasLeftOut && !drewBeforeItsRow(state, list, rules)) return undefined;
-  const document = findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE }, rules);
+  if (documentRef === "") return undefined;
+  if (!wasLeftOut && !drewBeforeItsRow(state, list)) return undefined;
+  const document = findDocumentNumbers(state, { ...given, scope: EMPTY_SCOPE });
   if (document === undefined || hasNumbers(document, list.place, range) || wasImported(state, document))
     return undefined;
   return firstNumberOf(document);
@@ -98,19 +90,19 @@ export function drawnMeanwhile(state: SequenceState, list: ImportRequest, rules:
  * Whether the document drew a number from Folio before its row of the list arrived: during an unfinished import, or
  * after a restore.
  */
-function drewBeforeItsRow(state: SequenceState, list: ImportRequest, rules: Rules): boolean {
+function drewBeforeItsRow(state: SequenceState, list: ImportRequest): boolean {
   const { sequence, documentRef, range, found } = list;
   const { prefix, step } = sequence.definition;
   const listEnd = found === undefined ? state.listEnd({ prefix, ...list.place }) : found.listEnd;
   const listedSince = listEnd === undefined || range.last > listEnd.counter ? NEVER : listEnd.since;
-  const since = Math.min(listedSince, rules.importsAfterRetries ? restoredSince(state, found) : NEVER);
+  const since = Math.min(listedSince, restoredSince(state, found));
   if (since === NEVER) return false;
   const exact = state.documentDraw(prefix, documentRef);
-  const record = currentRecord(state, { prefix, documentRef, scope: EMPTY_SCOPE }, exact, rules);
+  const record = currentRecord(state, { prefix, documentRef, scope: EMPTY_SCOPE }, exact);
   if (record === undefined || numberedIn(record) < since) return false;
   // If the series already has a listed number, it may belong to another document. Keep the id, so that this gets
   // checked.
-  return found === undefined || splitIntoParts(state, found, { ...range, step }, rules).known.length === 0;
+  return found === undefined || splitIntoParts(state, found, { ...range, step }).known.length === 0;
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -142,22 +134,22 @@ function knownRefusal(
   list: ImportRequest,
   series: Series,
   known: SlotRange,
-  { steadyTime, rules }: CommandContext,
+  { steadyTime }: CommandContext,
 ): Refused | undefined {
   const { first, last } = known;
-  const run = runOf(state, series, first, rules);
+  const run = runOf(state, series, first);
   if (run === undefined) return refused("CONFLICT", "first", "betweenSteps", { number: numberText(list, first) });
   // Imported slots are those up to `takenUntil`, and the fills.
   const isImported = last <= (series.takenUntil ?? NO_FLOOR) || run === fillFrom(state, series, first);
   const mark = list.range.first === list.range.last ? markOf(state, series, first) : undefined;
-  const voidMatch = mark?.state === "void" ? matchVoidNumber(state, list, series, mark.change, rules) : "no";
+  const voidMatch = mark?.state === "void" ? matchVoidNumber(state, list, series, mark.change) : "no";
   if (voidMatch === "yes") return undefined;
   // A run can begin with imported numbers and continue with drawn ones.
-  const firstDrawn = rules.reimportsReleased ? (series.takenUntil ?? NO_FLOOR) + 1 : first;
+  const firstDrawn = (series.takenUntil ?? NO_FLOOR) + 1;
   const drawn = within(known, { first: firstDrawn, last }) ?? known;
   const refusal = isImported
     ? undefined
-    : (twoSystemsRefusal(list, series, known, rules) ?? unusedRefusal(state, list, series, drawn, steadyTime));
+    : (twoSystemsRefusal(list, series, known) ?? unusedRefusal(state, list, series, drawn, steadyTime));
   if (refusal !== undefined) return refusal;
   if (list.documentRef === "" || voidMatch === "unknown") return undefined;
   if (isImported) return importedForOtherDocument(list, first);
@@ -173,11 +165,9 @@ function matchVoidNumber(
   list: ImportRequest,
   series: Series,
   voided: ChangePosition,
-  rules: Rules,
 ): "yes" | "no" | "unknown" {
-  if (!rules.strictImports) return "unknown";
   const { prefix } = series;
-  const records = documentRecords(state, prefix, list.documentRef, rules);
+  const records = documentRecords(state, prefix, list.documentRef);
   for (const record of records) {
     const drawn = replay(state, { prefix, count: 1 }, toEarlierDraw(record));
     if (record.epoch === series.epoch && hasNumbers(drawn, list.place, list.range)) return "yes";
@@ -189,15 +179,15 @@ function matchVoidNumber(
  * Rejects a listed number that Folio drew itself, since two systems would then have issued it. Numbers drawn before a
  * restore are allowed: after a restore, operators import a list of all their documents, which includes those.
  */
-function twoSystemsRefusal(list: ImportRequest, series: Series, known: SlotRange, rules: Rules): Refused | undefined {
+function twoSystemsRefusal(list: ImportRequest, series: Series, known: SlotRange): Refused | undefined {
   const drawnTwice = (counter: number) =>
     refused("CONFLICT", "first", "drawnByTwoSystems", { number: numberText(list, counter) });
   const { firstAfterRestore: first = known.last + 1 } = series;
   const sinceRestore = within(known, { first, last: known.last });
   if (sinceRestore !== undefined) return drawnTwice(sinceRestore.first);
-  if (rules.strictImports && series.wasRestored) return undefined;
+  if (series.wasRestored) return undefined;
   if (!wasMoved(series, list.sequence.definition.start)) return drawnByFolio(list, series);
-  return rules.strictImports ? drawnTwice(known.first) : undefined;
+  return drawnTwice(known.first);
 }
 
 /** Rejects a listed number that is released or reserved in Folio, because it could still go to another document. */
@@ -230,21 +220,19 @@ function wasMoved({ run, current, takenUntil }: Series, start: number): boolean 
 export function holeAfter(
   state: SequenceState,
   list: Pick<ImportRequest, "sequence" | "found" | "range">,
-  rules: Rules,
 ): NumberRange | undefined {
   const { found, range } = list;
-  if (!rules.strictImports || found === undefined) return undefined;
+  if (found === undefined) return undefined;
   const { prefix, version, step } = list.sequence.definition;
   const issuedFrom = runFrom(state, found, 0)?.first ?? found.current + 1;
   let knownFrom = Math.min(issuedFrom, state.dates.skipped(found)[0]?.first ?? issuedFrom);
-  // Resets from before the rule `strictImports` may be missing from `dates.skipped`. Their only trace is an index row
+  // Resets from before level 7 may be missing from `dates.skipped`. Their only trace is an index row
   // under the first slot that they skipped, which was the series' next number at the time. Apply can't scan for that
   // row, so try each value that the next number could have been.
-  const oldest = rules.gapsIgnoreStart ? 1 : version;
-  for (let earlier = version; earlier >= oldest && knownFrom > range.last + 1; earlier--) {
+  for (let earlier = version; earlier >= 1 && knownFrom > range.last + 1; earlier--) {
     const then = state.definitionVersion(prefix, earlier);
     const aboveFloor = nextCounter(then, undefined, list.sequence.ledger.floor.counter) ?? then.start;
-    const firsts = rules.findsOldSkips ? [then.start, aboveFloor, found.guard + then.step] : [then.start];
+    const firsts = [then.start, aboveFloor, found.guard + then.step];
     for (const first of firsts) if (first < knownFrom && state.fills.mayBeUndated(found, first)) knownFrom = first;
   }
   const bounds = { first: range.last + 1, last: knownFrom - 1 };
@@ -253,10 +241,10 @@ export function holeAfter(
 }
 
 /** Rejects new numbers that are outside the granted ranges, or whose range isn't valid on their date. */
-export function grantRefusal(list: ImportRequest, { skipped, unreached }: Parts, rules: Rules): Refused | undefined {
+export function grantRefusal(list: ImportRequest, { skipped, unreached }: Parts): Refused | undefined {
   const added = [...skipped, unreached ?? []].flat();
   const refusal = ownRangeRefusal(list.sequence.definition, added, list.place.date, "first");
-  if (refusal?.field !== "documentDate" || !rules.importRemedies) return refusal;
+  if (refusal?.field !== "documentDate") return refusal;
   const number = numberText(list, list.range.first);
   return refused(refusal.code, refusal.field, "importNotValid", { why: messageOf(refusal), number });
 }
@@ -267,13 +255,12 @@ export function orderRefusal(
   list: ImportRequest,
   { skipped, unreached }: Parts,
   floor: number,
-  rules: Rules,
 ): Refused | undefined {
   const { found: series } = list;
   const fills = [...skipped];
   if (unreached !== undefined) {
     if (series !== undefined && hasDrawn(series)) {
-      if (!rules.fills || rejectsImportsAboveCounter(state, series, rules)) return drawnByFolio(list, series);
+      if (rejectsImportsAboveCounter(state, series)) return drawnByFolio(list, series);
       fills.push(unreached);
     }
     const reached = Math.max(series?.current ?? NO_FLOOR, series?.guard ?? NO_FLOOR, floor);
@@ -282,23 +269,14 @@ export function orderRefusal(
     }
   }
   const added = unreached === undefined ? skipped : [...skipped, unreached];
-  return (
-    offStepRefusal(state, list, added, rules) ??
-    fillRefusal(state, list, fills, rules) ??
-    behindRefusal(state, list, rules)
-  );
+  return offStepRefusal(state, list, added) ?? fillRefusal(state, list, fills) ?? behindRefusal(state, list);
 }
 
 /** Rejects a number between two consecutive ones, such as 15 between 10 and 20 with a step of 10. */
-function offStepRefusal(
-  state: SequenceState,
-  list: ImportRequest,
-  added: readonly SlotRange[],
-  rules: Rules,
-): Refused | undefined {
-  if (!rules.offStepChecks || list.found === undefined) return undefined;
+function offStepRefusal(state: SequenceState, list: ImportRequest, added: readonly SlotRange[]): Refused | undefined {
+  if (list.found === undefined) return undefined;
   for (const part of added) {
-    const counter = findOffStep(state, list.found, list.range, part, rules);
+    const counter = findOffStep(state, list.found, list.range, part);
     if (counter === undefined) continue;
     return refused("CONFLICT", "first", "importOffStep", { number: numberText(list, counter) });
   }
@@ -306,18 +284,13 @@ function offStepRefusal(
 }
 
 /** Rejects numbers for skipped slots if their texts may have been issued, or the series has too many fills. */
-function fillRefusal(
-  state: SequenceState,
-  list: ImportRequest,
-  fills: readonly SlotRange[],
-  rules: Rules,
-): Refused | undefined {
+function fillRefusal(state: SequenceState, list: ImportRequest, fills: readonly SlotRange[]): Refused | undefined {
   const { given, sequence, found } = list;
   const { definition } = sequence;
   const first = fills[0]?.first;
   if (first === undefined || found === undefined) return undefined;
   // The slots below a floor are in no run either, but they can't be filled: other series may have issued their texts.
-  const floor = textFloor(state, sequence, list, undefined, rules);
+  const floor = textFloor(state, sequence, list, undefined);
   if (first <= floor || !isOfEpoch(state, found, first, definition.start)) {
     return refused("CONFLICT", "first", "importBelowFloor", { number: numberText(list, first), prefix: given.prefix });
   }
@@ -328,22 +301,20 @@ function fillRefusal(
 /**
  * Rejects a command that overtook its predecessor: the series must already have `behind`, the list's previous number.
  */
-function behindRefusal(state: SequenceState, list: ImportRequest, rules: Rules): Refused | undefined {
+function behindRefusal(state: SequenceState, list: ImportRequest): Refused | undefined {
   const {
     given: { behind },
     range: { first },
     found,
   } = list;
   if (behind === undefined) return undefined;
-  if (rules.fills && behind >= first) {
+  if (behind >= first) {
     return refused("CONFLICT", "first", "importNotAscending", {
       number: numberText(list, first),
       previous: numberText(list, behind),
     });
   }
-  const isThere = rules.fills
-    ? found !== undefined && runOf(state, found, behind, rules) !== undefined
-    : found?.current === behind;
+  const isThere = found !== undefined && runOf(state, found, behind) !== undefined;
   if (isThere) return undefined;
   return refused("CONFLICT", "behind", "importOutOfOrder", {
     previous: numberText(list, behind),
@@ -352,18 +323,12 @@ function behindRefusal(state: SequenceState, list: ImportRequest, rules: Rules):
 }
 
 /** Whether the document already has exactly the listed numbers. */
-function vouchesFor(
-  document: Drawn | undefined,
-  { sequence, place, range, found }: ImportRequest,
-  rules: Rules,
-): boolean {
+function vouchesFor(document: Drawn | undefined, { sequence, place, range, found }: ImportRequest): boolean {
   if (document === undefined || !hasNumbers(document, place, range)) return false;
   // After the counter restarted in a new format, the document may hold the same counters from an earlier epoch.
-  if (rules.newSeries && document.epoch !== found?.epoch) return false;
+  if (document.epoch !== found?.epoch) return false;
   // After a change of step, a list can have the same ends as the document's batch, and other numbers in between.
-  return (
-    !rules.importsCompareSteps || range.first === range.last || document.definition.step === sequence.definition.step
-  );
+  return range.first === range.last || document.definition.step === sequence.definition.step;
 }
 
 function hasNumbers(

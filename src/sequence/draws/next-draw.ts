@@ -48,14 +48,14 @@ export interface Standing {
 export function standingOf(state: SequenceState, prospect: Prospect, context: CommandContext): Standing {
   const { sequence } = prospect;
   const { definition, template } = sequence;
-  const { rules, steadyTime, time } = context;
+  const { steadyTime, time } = context;
   const { step } = definition;
   const { date = localDate(context.time, definition.zoneTransitions) } = prospect;
   const period = periodOf(date, definition);
   const given = { scope: prospect.scope, ...normalForms(prospect.scope, "") };
-  const scope = normalizedScope(given, rules);
+  const scope = normalizedScope(given);
   const place = { date, period, scopeKey: scopeKeyOf(definition.scope, scope) };
-  const position = locate("draw", state, sequence, { place, scope, given }, context);
+  const position = locate("draw", state, sequence, { place, scope, given }, context.time);
   const { found: series, carried, floor, pending } = position;
   const fresh = firstFresh(definition, position);
   const mayReuse = pending === undefined && series !== undefined && mayReuseOn(definition, series, date);
@@ -112,7 +112,7 @@ export function upcomingNumbers(
   const { prefix, tenantRequired } = sequence.definition;
   const given = { scope, ...normalForms(scope, ""), provenance: ADMINISTRATOR };
   const documentDate = date === undefined ? "" : formatCivilDate(date);
-  const request = { prefix, contiguous: false, scope: normalizedScope(given, context.rules), documentDate };
+  const request = { prefix, contiguous: false, scope: normalizedScope(given), documentDate };
   const plan = (count: number) =>
     isSample && tenantRequired && sequence.definition.isActive
       ? planInSequence(state, sequence, false, { ...request, count }, given, context)
@@ -140,14 +140,14 @@ function* countersOfLaterRanges(
   { sequence: { definition }, place: { date } }: Allocation,
   counter: number,
   scope: ScopeValues,
-  { time, rules }: CommandContext,
+  { time }: CommandContext,
 ): Generator<number> {
   const current = rangeHolding(definition.ranges, counter);
   for (let next = (current?.maximum ?? definition.maximum) + 1; next <= definition.maximum; next++) {
     const range = rangeToDrawFrom(definition, next, date, time);
     if (isRefused(range)) return;
     next = Math.max(next, range.start);
-    if (profiledDrawRefusal(definition, { first: next, last: next }, { date, scope }, rules) !== undefined) return;
+    if (profiledDrawRefusal(definition, { first: next, last: next }, { date, scope }) !== undefined) return;
     yield next;
   }
 }

@@ -87,7 +87,7 @@ export function validityRefusal({ prefix, validFrom, validUntil }: Definition, d
 }
 
 /**
- * Rejects a date before that of the series' last number, if the sequence is chronological. Before the rule `dateRules`,
+ * Rejects a date before that of the series' last number, if the sequence is chronological. Before level 3,
  * a series didn't store that date, so the day of its last draw stands in for it.
  */
 export function backdatingRefusal(

@@ -140,15 +140,14 @@ export class SequenceMachine implements Machine {
     invariant(context.steadyTime >= this.#steadyTime, "the cluster's monotonic time must not go backwards");
     this.#steadyTime = context.steadyTime;
     const command = decodeCommand(payload);
-    const applyContext = withRules(context);
-    const decided = applyCommand(this.tables, command, applyContext);
+    const decided = applyCommand(this.tables, command, withRules(context));
     if ("prefix" in command && command.prefix !== CLUSTER) this.changed.add(command.prefix);
     else this.changed.addAll();
-    const journaled = recordOf(decided, command, applyContext.rules);
+    const journaled = recordOf(decided, command);
     // Rebuild a rejection from its journal record, so that the caller and any retry get the same wording.
     const result = decided.kind === "refused" ? outcomeOf(command, journaled, context, this.history) : decided;
     const record = encodeResult(journaled, this.#writer);
-    const audited = applyContext.rules.auditChain ? auditEntryOf(command, journaled, context, this.history) : undefined;
+    const audited = auditEntryOf(command, journaled, context, this.history);
     // Records about the cluster are in no sequence's chain, only in the journal's.
     const linked = audited === undefined || audited.prefix === CLUSTER ? undefined : audited;
     // The document dates whose numbers the command changed. The chain indexes it under their months, for period
@@ -161,11 +160,11 @@ export class SequenceMachine implements Machine {
   }
 
   /** Checks the API key of a command for another state machine, such as stock. Only this machine stores the keys. */
-  readonly senderRefusal: SenderCheck = ({ principal, keyId }, steadyTime, level) => {
+  readonly senderRefusal: SenderCheck = ({ principal, keyId }, steadyTime) => {
     const ring = this.tables.keyRing();
     const about = { prefix: undefined, site: () => "" };
     const refusal = keylessRefusal(ring, principal) ?? (keyId && keyRefusal(ring, keyId, about, steadyTime));
-    return refusal ? storedText(refusal, rulesAt(level)) : undefined;
+    return refusal ? storedText(refusal) : undefined;
   };
 
   /** Tries the command on scratch rows, which are discarded. */
@@ -176,7 +175,7 @@ export class SequenceMachine implements Machine {
       decodeCommand(payload),
       withRules(context),
     );
-    if (result.kind === "refused") return { verdict: "refuses", output: storedText(result, rulesAt(context.level)) };
+    if (result.kind === "refused") return { verdict: "refuses", output: storedText(result) };
     if (result.kind !== "drawn") return { verdict: "acts", output: "" };
     const { definition, date, scope, ranges, replayed } = result;
     const first = ranges[0]?.first;

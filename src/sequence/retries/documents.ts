@@ -1,11 +1,10 @@
-import type { Rules } from "../levels.js";
 import type { IdempotencyRecord } from "../state/idempotency-record.js";
 import { otherCases } from "../state/normalize.js";
 import type { SequenceState } from "../state/state.js";
 import { type DocumentAndScope, isForgotten, toEarlierDraw } from "./earlier-draw.js";
 
 // Finds the idempotency record of a document. If the document's id is a UUID, there can be one record for each letter
-// case: before the rule `uuidsIgnoreCase` each spelling drew its own numbers, and a document whose numbers were
+// case: before level 12 each spelling drew its own numbers, and a document whose numbers were
 // released or voided may draw again in another spelling.
 
 /** The document's records, that of its exact spelling first. */
@@ -13,9 +12,8 @@ export function documentRecords(
   state: SequenceState,
   prefix: string,
   documentRef: string,
-  rules: Rules,
 ): readonly IdempotencyRecord[] {
-  return [documentRef, ...otherCases(documentRef, rules)].flatMap((text) => state.documentDraw(prefix, text) ?? []);
+  return [documentRef, ...otherCases(documentRef)].flatMap((text) => state.documentDraw(prefix, text) ?? []);
 }
 
 /**
@@ -26,13 +24,12 @@ export function currentRecord(
   state: SequenceState,
   draw: DocumentAndScope,
   exact: IdempotencyRecord | undefined,
-  rules: Rules,
 ): IdempotencyRecord | undefined {
   let current = exact;
-  for (const text of otherCases(draw.documentRef, rules, state.mayHaveCapitalUuids())) {
+  for (const text of otherCases(draw.documentRef, state.mayHaveCapitalUuids())) {
     const other = state.documentDraw(draw.prefix, text);
     if (other === undefined) continue;
-    const hasNumbers = (record: IdempotencyRecord) => !isForgotten(state, draw, toEarlierDraw(record), rules);
+    const hasNumbers = (record: IdempotencyRecord) => !isForgotten(state, draw, toEarlierDraw(record));
     if (current !== undefined && hasNumbers(current)) break;
     if (current === undefined || hasNumbers(other) || numberedIn(other) > numberedIn(current)) current = other;
   }

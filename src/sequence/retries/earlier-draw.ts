@@ -6,7 +6,6 @@ import { periodOf } from "../definition/period.js";
 import { EMPTY_SCOPE, type ScopeValues } from "../definition/template/template.js";
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
-import type { Rules } from "../levels.js";
 import { phrase, type Refused, refused } from "../refusal.js";
 import { FIRST_DRAW, isSamePosition, stateOf, stretchesOf } from "../slots/slots.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
@@ -63,14 +62,13 @@ export function replay(state: SequenceState, draw: Pick<Draw, "prefix" | "count"
  * sequence was deleted and created again, if a forced reset ended its epoch, or if all its numbers were released or
  * voided.
  */
-export function isForgotten(state: SequenceState, draw: DocumentAndScope, earlier: EarlierDraw, rules: Rules): boolean {
-  if (!rules.documentsKeepNumbers) return false;
+export function isForgotten(state: SequenceState, draw: DocumentAndScope, earlier: EarlierDraw): boolean {
   const { record, request } = earlier;
   const { prefix } = draw;
   const former = state.formerSequence(prefix);
   if (former !== undefined && record.definitionVersion <= former.version) {
     const isCheckable = former.firstVersion > 0 && record.definitionVersion >= former.firstVersion;
-    if (state.sequence(prefix) !== undefined || (rules.checksDeletedSeries && !isCheckable)) return true;
+    if (state.sequence(prefix) !== undefined || !isCheckable) return true;
   }
   const { definition, period } = locateDraw(state, prefix, earlier);
   // A reset applies to the series of the normalized scope, whichever spelling drew the numbers.
@@ -114,8 +112,8 @@ function locateDraw(state: SequenceState, prefix: string, { record, request }: E
 }
 
 /**
- * Also finds the series of a deleted sequence. The exception is one deleted before the rule `checksDeletedSeries`
- * (levels.ts), which is recognized by a `firstVersion` of 0.
+ * Also finds the series of a deleted sequence. The exception is one deleted before level 7,
+ * which is recognized by a `firstVersion` of 0.
  */
 function findSeries(state: SequenceState, prefix: string, period: string, scopeKey: string): Series | undefined {
   if (state.sequence(prefix) !== undefined) return state.series(prefix, period, scopeKey);

@@ -1,6 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
-import { noteOlderKeys, olderKeyRecords, olderKeyScope, resolveKeyByOldRules } from "../compat/keys.js";
-import type { Rules } from "../levels.js";
+import { noteOlderKeys, olderKeyRecords } from "../compat/keys.js";
 import { type Refused, refused } from "../refusal.js";
 import { isSamePosition } from "../slots/slots.js";
 import type { Draw } from "../state/draw-request.js";
@@ -25,12 +24,12 @@ export function findDrawByKey(
   document: EarlierDraw | undefined,
 ): EarlierDraw | undefined {
   const found = findCallByKey(state, toKeyedCall(draw), context, document);
-  if (found !== undefined || !context.rules.lastingNames) return found;
+  if (found !== undefined) return found;
   for (const principal of draw.earlierPrincipals ?? []) {
     const earlier = findCallByKey(state, toKeyedCall(draw, { principal }), context, document);
     // Several callers may have shared the former name, such as "anonymous". If the stored request differs, assume that
     // another caller used the same key, and ignore it instead of reporting a mismatch.
-    if (earlier !== undefined && isSameRequest(earlier.record, draw, given, context.rules)) return earlier;
+    if (earlier !== undefined && isSameRequest(earlier.record, draw, given)) return earlier;
   }
   return undefined;
 }
@@ -45,13 +44,11 @@ export function findCallByKey(
   context: CommandContext,
   document?: EarlierDraw,
 ): EarlierDraw | undefined {
-  const { steadyTime, rules } = context;
-  const stored = rules.keyPerCall ? state.keyedDraw(keyScope(call)) : undefined;
+  const { steadyTime } = context;
+  const stored = state.keyedDraw(keyScope(call));
   const legacy = olderKeyRecords(state, call, context);
   for (const record of isLive(stored, steadyTime) ? [stored, ...legacy] : legacy) {
-    const earlier = rules.keysFollowDocuments
-      ? resolveKey(state, call, record, document, context)
-      : resolveKeyByOldRules(state, call, record, document, context);
+    const earlier = resolveKey(state, call, record, document, context);
     if (earlier !== undefined) return earlier;
   }
   return undefined;
@@ -68,10 +65,10 @@ function resolveKey(
   call: KeyedCall,
   record: IdempotencyRecord,
   document: EarlierDraw | undefined,
-  { steadyTime, rules }: CommandContext,
+  { steadyTime }: CommandContext,
 ): EarlierDraw | undefined {
   if (record.call === "release") return toEarlierDraw(record);
-  const origin = findOrigin(state, call.prefix, record, document?.record, rules);
+  const origin = findOrigin(state, call.prefix, record, document?.record);
   if (origin === undefined) return undefined;
   const heldAt = record.call === "reserve" ? steadyTime : undefined;
   const earlier = { record, request: parseFingerprint(origin.fingerprint), heldAt };
@@ -82,7 +79,7 @@ function resolveKey(
     // A deleted sequence's reservation can't be settled any more.
     if (state.sequence(call.prefix) === undefined) return undefined;
   }
-  return isForgotten(state, call, earlier, rules) ? undefined : earlier;
+  return isForgotten(state, call, earlier) ? undefined : earlier;
 }
 
 /**
@@ -97,27 +94,19 @@ function findOrigin(
   prefix: string,
   keyed: IdempotencyRecord,
   current: IdempotencyRecord | undefined,
-  rules: Rules,
 ): IdempotencyRecord | undefined {
   if (current !== undefined && isSamePosition(current.place, keyed.place)) return current;
   const { documentRef } = parseFingerprint(keyed.fingerprint);
   if (documentRef === "") return keyed;
-  return documentRecords(state, prefix, documentRef, rules).find(({ place }) => isSamePosition(place, keyed.place));
+  return documentRecords(state, prefix, documentRef).find(({ place }) => isSamePosition(place, keyed.place));
 }
 
 /** @param given the draw before normalization, which is how the oldest keys store it */
-export function isSameRequest(
-  { call, fingerprint }: IdempotencyRecord,
-  draw: Draw,
-  given: Draw,
-  rules: Rules,
-): boolean {
+export function isSameRequest({ call, fingerprint }: IdempotencyRecord, draw: Draw, given: Draw): boolean {
   if (call !== undefined && call !== toKeyedCall(draw).operation) return false;
   if (fingerprint === keyFingerprint(draw) || (given !== draw && fingerprint === keyFingerprint(given))) return true;
   const { documentRef } = parseFingerprint(fingerprint);
-  return (
-    isSameDocument(documentRef, draw.documentRef, rules) && fingerprint === keyFingerprint({ ...draw, documentRef })
-  );
+  return isSameDocument(documentRef, draw.documentRef) && fingerprint === keyFingerprint({ ...draw, documentRef });
 }
 
 export function toKeyedCall(draw: Draw, provenance: KeyedCall["provenance"] = draw.provenance): KeyedCall {
@@ -130,13 +119,12 @@ export function rememberUnderKey(
   state: SequenceState,
   call: KeyedCall,
   record: IdempotencyRecord,
-  { steadyTime, rules }: CommandContext,
+  { steadyTime }: CommandContext,
 ): void {
   if (!hasRoom(state, steadyTime)) return;
   const expiresAt = keyExpiry(state, steadyTime);
-  addKey(state, expiresAt, rules);
-  if (rules.keyPerCall) state.putKeyedDraw(keyScope(call), { ...record, expiresAt, call: call.operation });
-  else state.putKeyedDraw(olderKeyScope(call, rules), { ...record, expiresAt });
+  addKey(state, expiresAt);
+  state.putKeyedDraw(keyScope(call), { ...record, expiresAt, call: call.operation });
 }
 
 /** The expiry of a key that is used at this steady time. */
@@ -145,9 +133,9 @@ export function keyExpiry(state: SequenceState, steadyTime: number): number {
 }
 
 /** Counts a new key or lane toward the limit. */
-export function addKey(state: SequenceState, expiresAt: number, rules: Rules): void {
+export function addKey(state: SequenceState, expiresAt: number): void {
   const usage = state.keyUsage();
-  noteOlderKeys(usage, rules);
+  noteOlderKeys(usage);
   countKey(usage, expiresAt);
   state.putKeyUsage(usage);
 }

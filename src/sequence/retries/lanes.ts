@@ -1,6 +1,5 @@
 import type { CommandContext } from "../apply-context.js";
 import { lanelessKeysEnd } from "../compat/keys.js";
-import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import { isLive, type Lane, type LaneTurn, recountKey, unquoteKey } from "../state/idempotency-record.js";
@@ -27,8 +26,8 @@ export interface LaneDraw {
 
 /** undefined: the draw has an ordinary key, or none. */
 export function findLane(state: SequenceState, draw: Draw, context: CommandContext): LaneDraw | undefined {
-  const { rules, steadyTime } = context;
-  if (!rules.lanes || draw.idempotencyKey === "") return undefined;
+  const { steadyTime } = context;
+  if (draw.idempotencyKey === "") return undefined;
   const parts = NUMBERED_KEY.exec(unquoteKey(draw.idempotencyKey));
   if (parts === null) return undefined;
   const id = `${parts[1]} ${draw.provenance.principal}`;
@@ -45,17 +44,12 @@ function liveRow(state: SequenceState, id: string, steadyTime: number): Lane | u
 }
 
 /** The lane's newest draw, if the key is that draw's and it still has its numbers. */
-export function findDrawInLane(
-  state: SequenceState,
-  draw: Draw,
-  { key, row }: LaneDraw,
-  rules: Rules,
-): EarlierDraw | undefined {
+export function findDrawInLane(state: SequenceState, draw: Draw, { key, row }: LaneDraw): EarlierDraw | undefined {
   if (row === undefined) return undefined;
   const { newest, record } = row;
   if (newest.turn !== key.turn || newest.nonce !== key.nonce || newest.prefix !== key.prefix) return undefined;
   const earlier = toEarlierDraw(record);
-  return isForgotten(state, draw, earlier, rules) ? undefined : earlier;
+  return isForgotten(state, draw, earlier) ? undefined : earlier;
 }
 
 /** Rejects a turn that may have drawn before: its lane has moved on, or expired. */
@@ -88,7 +82,7 @@ export function advanceLane(
     call: draw.batch ? "batch" : "draw",
   };
   if (row === undefined) {
-    addKey(state, expiresAt, context.rules);
+    addKey(state, expiresAt);
     state.lanes.put(id, { id, newest: key, record });
     return;
   }

@@ -1,8 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
-import { anyChangeMismatch } from "../compat/old-rules.js";
 import { findByOtherSpelling, isEqualScope } from "../compat/spellings.js";
 import { EMPTY_SCOPE } from "../definition/template/template.js";
-import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
 import type { Draw, Drawn } from "../state/draw-request.js";
 import { normalForms, normalizedDocument, storedCase } from "../state/normalize.js";
@@ -47,9 +45,9 @@ export function replayIfRetry(
   context: CommandContext,
 ): Drawn | Refused | undefined {
   const { draw, given, lane } = attempt;
-  const document = draw.documentRef === "" ? undefined : findDocumentDraw(state, draw, given, context.rules);
+  const document = draw.documentRef === "" ? undefined : findDocumentDraw(state, draw, given);
   const keyed = findByKey(state, attempt, context, document);
-  if (keyed !== undefined) return replayByKey(state, attempt, keyed, context.rules);
+  if (keyed !== undefined) return replayByKey(state, attempt, keyed);
   if (document !== undefined) return replayByDocument(state, attempt, document, context);
   return lane && staleTurnRefusal(lane);
 }
@@ -80,7 +78,7 @@ export function rememberDraw(
   }
   if (documentRef === "") return;
   const record = toIdempotencyRecord(documentFingerprint(draw), drawn, context);
-  state.putDocumentDraw(prefix, storedCase(documentRef, context.rules), record);
+  state.putDocumentDraw(prefix, storedCase(documentRef), record);
 }
 
 function findByKey(
@@ -91,22 +89,16 @@ function findByKey(
 ): EarlierDraw | undefined {
   if (draw.idempotencyKey === "") return undefined;
   if (lane !== undefined) {
-    const newest = findDrawInLane(state, draw, lane, context.rules);
+    const newest = findDrawInLane(state, draw, lane);
     if (newest !== undefined || !lane.mayPredateLanes) return newest;
   }
   return findDrawByKey(state, draw, given, context, document);
 }
 
-function replayByKey(
-  state: SequenceState,
-  { draw, given }: Attempt,
-  earlier: EarlierDraw,
-  rules: Rules,
-): Drawn | Refused {
-  const mismatch = isSameRequest(earlier.record, draw, given, rules) ? undefined : keyMismatch();
-  // The key may stand for a release, which has no drawn numbers to check.
-  if (mismatch !== undefined && rules.keyPerCall) return mismatch;
-  return partlyEndedRefusal(state, draw.prefix, earlier, "idempotencyKey") ?? mismatch ?? replay(state, draw, earlier);
+function replayByKey(state: SequenceState, { draw, given }: Attempt, earlier: EarlierDraw): Drawn | Refused {
+  // Compare first, because the key may stand for a release, which has no drawn numbers to check.
+  if (!isSameRequest(earlier.record, draw, given)) return keyMismatch();
+  return partlyEndedRefusal(state, draw.prefix, earlier, "idempotencyKey") ?? replay(state, draw, earlier);
 }
 
 function replayByDocument(
@@ -116,8 +108,7 @@ function replayByDocument(
   context: CommandContext,
 ): Drawn | Refused {
   const refusal =
-    documentMismatch(state, draw, earlier, context.rules) ??
-    partlyEndedRefusal(state, draw.prefix, earlier, "documentRef");
+    documentMismatch(state, draw, earlier) ?? partlyEndedRefusal(state, draw.prefix, earlier, "documentRef");
   if (refusal !== undefined) return refusal;
   // At the limit of idempotency keys, this key isn't stored. That is safe, since the document id still identifies a
   // retry.
@@ -135,22 +126,20 @@ function findDocumentDraw(
   state: SequenceState,
   draw: DocumentAndScope,
   given: DocumentAndScope,
-  rules: Rules,
 ): EarlierDraw | undefined {
   const { prefix, documentRef } = draw;
-  const exact = state.documentDraw(prefix, documentRef) ?? findByOtherSpelling(state, draw, given, rules);
-  const record = currentRecord(state, draw, exact, rules);
+  const exact = state.documentDraw(prefix, documentRef) ?? findByOtherSpelling(state, draw, given);
+  const record = currentRecord(state, draw, exact);
   if (record === undefined) return undefined;
   const earlier = toEarlierDraw(record);
-  return isForgotten(state, draw, earlier, rules) ? undefined : earlier;
+  return isForgotten(state, draw, earlier) ? undefined : earlier;
 }
 
 /** Rejects a draw that asks for something other than what its document already has. */
-function documentMismatch(state: SequenceState, draw: Draw, earlier: EarlierDraw, rules: Rules): Refused | undefined {
+function documentMismatch(state: SequenceState, draw: Draw, earlier: EarlierDraw): Refused | undefined {
   const { fingerprint, ranges } = earlier.record;
   const wanted = documentFingerprint(draw);
   if (fingerprint === wanted) return undefined;
-  if (!rules.documentsKeepNumbers) return anyChangeMismatch(draw.prefix);
   // The date may differ.
   const { size, scope } = parseFingerprint(fingerprint);
   if (size === parseFingerprint(wanted).size && isEqualScope(scope, draw)) return undefined;
@@ -163,22 +152,22 @@ function documentMismatch(state: SequenceState, draw: Draw, earlier: EarlierDraw
 export function numbersOfDocument(
   state: SequenceState,
   { prefix, documentRef }: Pick<Draw, "prefix" | "documentRef">,
-  rules: Rules,
 ): Drawn | undefined {
-  return findDocumentNumbers(
-    state,
-    { prefix, documentRef, scope: EMPTY_SCOPE, ...normalForms(EMPTY_SCOPE, documentRef) },
-    rules,
-  );
+  return findDocumentNumbers(state, {
+    prefix,
+    documentRef,
+    scope: EMPTY_SCOPE,
+    ...normalForms(EMPTY_SCOPE, documentRef),
+  });
 }
 
 /**
  * Like `numbersOfDocument`, but uses the Unicode normal forms that came with the command. Apply must not compute them,
  * because the result can differ between Node.js versions.
  */
-export function findDocumentNumbers(state: SequenceState, given: DocumentAndScope, rules: Rules): Drawn | undefined {
+export function findDocumentNumbers(state: SequenceState, given: DocumentAndScope): Drawn | undefined {
   const { prefix } = given;
-  const earlier = findDocumentDraw(state, { ...given, documentRef: normalizedDocument(given, rules) }, given, rules);
+  const earlier = findDocumentDraw(state, { ...given, documentRef: normalizedDocument(given) }, given);
   if (earlier === undefined) return undefined;
   const { size } = parseFingerprint(earlier.record.fingerprint);
   return replay(state, { prefix, count: size === "" ? 1 : Number(size) }, earlier);

@@ -2,7 +2,6 @@ import type { Message } from "../../lib/messages.js";
 import type { CommandContext } from "../apply-context.js";
 import { daysFromCivil, parseCivilDate } from "../definition/civil-date.js";
 import { indexInAudit } from "../draws/allocate.js";
-import type { Rules } from "../levels.js";
 import { invalid, isRefused, phrase, type Refused, refused } from "../refusal.js";
 import { correctedDay } from "../slots/slot-dates.js";
 import {
@@ -48,15 +47,15 @@ export interface FoundSlot extends Omit<Slots, "stretches"> {
 /**
  * Finds the slot of a number that a command names. Rejects one that was never drawn, or now belongs to another draw.
  */
-export function findNumber(state: SequenceState, ref: NumberRef, rules: Rules): FoundSlot | Refused {
+export function findNumber(state: SequenceState, ref: NumberRef): FoundSlot | Refused {
   const { prefix, counter } = ref;
   if (counter === undefined) return invalid("counter", "numberMissing");
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("NOT_FOUND", "prefix", "noSequence", { prefix });
   const name = ref.fullNumber === "" ? phrase("counterOf", { counter, prefix }) : ref.fullNumber;
-  const series = namedEpoch(state, ref, rules);
+  const series = namedEpoch(state, ref);
   if (series === "forgotten") return refused("CONFLICT", "counter", "forgottenNumber", { name, prefix });
-  const run = series && runOf(state, series, counter, rules);
+  const run = series && runOf(state, series, counter);
   const [slot] = series && run ? stretchesOf(state, series, { first: counter, last: counter, step: run.step }) : [];
   if (series === undefined || slot === undefined) {
     const isGap = series !== undefined && counter <= series.current;
@@ -72,9 +71,9 @@ export function findNumber(state: SequenceState, ref: NumberRef, rules: Rules): 
   return { sequence, series, slot, name, day };
 }
 
-function namedEpoch(state: SequenceState, { prefix, period, scopeKey, epoch }: NumberRef, rules: Rules) {
+function namedEpoch(state: SequenceState, { prefix, period, scopeKey, epoch }: NumberRef) {
   const newest = state.series(prefix, period, scopeKey);
-  if (epoch === undefined || !rules.newSeries) return newest;
+  if (epoch === undefined) return newest;
   return (newest && state.validEpoch(newest, epoch)) ?? "forgotten";
 }
 
@@ -85,7 +84,7 @@ export function settleNumber(
   to: SettledState,
   context: CommandContext,
 ): Settlement | Refused {
-  const found = findNumber(state, ref, context.rules);
+  const found = findNumber(state, ref);
   if (isRefused(found)) return found;
   const { prefix, period, scopeKey } = ref;
   const { sequence, series, slot, name, day } = found;
@@ -104,7 +103,7 @@ export function settleNumber(
   const confirmsReserved = to === "confirmed" && mark?.state === "reserved";
   const refusal =
     settlingRefusal(state, slots, to, context, () => name) ??
-    (confirmsReserved ? missingDocument(state, prefix, context.rules) : undefined);
+    (confirmsReserved ? missingDocument(state, prefix) : undefined);
   if (refusal !== undefined) return refusal;
   const change = settleSlots(state, slots, to, context);
   indexInAudit(state, sequence, context.index);

@@ -6,7 +6,6 @@ import { EMPTY_SCOPE } from "../definition/template/template.js";
 import { indexInAudit, planAllocation, takeNumbers } from "../draws/allocate.js";
 import { dateOf } from "../draws/select-series.js";
 import { numberRenderer } from "../format/render.js";
-import type { Rules } from "../levels.js";
 import { invalid, isRefused, type Refused, refused } from "../refusal.js";
 import { documentFingerprint } from "../retries/earlier-draw.js";
 import { findDocumentNumbers } from "../retries/retry.js";
@@ -74,7 +73,7 @@ export function settleReservation(
   }
   const { drawn, prefix, settled } = reservation;
   const isWhole = ref.counter === undefined && ref.fullNumber === "";
-  if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder, context.rules);
+  if (isWhole && settled !== undefined) return replaySettlement(state, id, reservation, to, holder);
   const sequence = state.sequence(prefix);
   if (sequence === undefined) return refused("CONFLICT", "reservation", "reservationOfDeleted", { prefix });
   if (drawn === undefined) {
@@ -130,7 +129,6 @@ function replaySettlement(
   reservation: Reservation,
   to: Outcome,
   holder: Holder,
-  rules: Rules,
 ): Settlement | Refused {
   const { settled, drawn, prefix } = reservation;
   invariant(settled !== undefined, "the reservation must already be confirmed or released");
@@ -139,7 +137,7 @@ function replaySettlement(
       id,
     });
   }
-  if (to === "confirmed" && !isSameDocument(settled.documentRef, holder.documentRef, rules)) {
+  if (to === "confirmed" && !isSameDocument(settled.documentRef, holder.documentRef)) {
     const { documentRef } = settled;
     if (documentRef === "") return refused("CONFLICT", "documentRef", "confirmedForNoDocument", { id });
     return refused("CONFLICT", "documentRef", "confirmedForDocument", { id, documentRef });
@@ -148,7 +146,7 @@ function replaySettlement(
   const format = reservationFormat(state, reservation, drawn);
   const settlement = settlementOf({ reservation, drawn, ...format }, settled.ranges);
   const series = reservedSeries(state, prefix, drawn);
-  if (to === "released" || !rules.voidStaysVoid || series === undefined) return settlement;
+  if (to === "released" || series === undefined) return settlement;
   const voided = stretchesIn(state, { series, ...format }, settled.ranges).find(({ mark }) => mark?.state === "void");
   if (voided === undefined) return settlement;
   const number = numberRenderer(format.definition, format.date, reservation.scope)(voided.first);
@@ -323,8 +321,8 @@ function expiredRefusal(id: string, freeAt: number, { steadyTime }: CommandConte
 }
 
 /** Why reserved numbers of the sequence cannot be confirmed without a document; undefined if they can. */
-export function missingDocument(state: SequenceState, prefix: string, rules: Rules): Refused | undefined {
-  if (!rules.confirmNeedsDocument || !state.sequence(prefix)?.definition.documentRequired) return undefined;
+export function missingDocument(state: SequenceState, prefix: string): Refused | undefined {
+  if (!state.sequence(prefix)?.definition.documentRequired) return undefined;
   return invalid("documentRef", "confirmNeedsDocument", { prefix });
 }
 
@@ -332,11 +330,11 @@ export function missingDocument(state: SequenceState, prefix: string, rules: Rul
 export function documentHolder(
   state: SequenceState,
   given: NormalForms & { readonly documentRef: string },
-  { rules, index }: Pick<CommandContext, "rules" | "index">,
+  { index }: Pick<CommandContext, "index">,
 ): Holder {
-  const documentRef = normalizedDocument(given, rules);
+  const documentRef = normalizedDocument(given);
   const found = (prefix: string) =>
-    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, prefix, scope: EMPTY_SCOPE }, rules);
+    documentRef === "" ? undefined : findDocumentNumbers(state, { ...given, prefix, scope: EMPTY_SCOPE });
   return {
     documentRef,
     ownsNumbers: ({ prefix, place, ranges }) => {
@@ -349,7 +347,7 @@ export function documentHolder(
       );
     },
     confirmRefusal: (prefix) => {
-      if (documentRef === "") return missingDocument(state, prefix, rules);
+      if (documentRef === "") return missingDocument(state, prefix);
       const drawn = found(prefix);
       if (drawn === undefined) return undefined;
       const number = numberRenderer(drawn.definition, drawn.date, drawn.scope)(drawn.ranges[0]?.first ?? 0);
@@ -357,7 +355,7 @@ export function documentHolder(
     },
     recordNumbers: ({ prefix, scope, documentDate, count, place, time, definitionVersion, epoch, ranges }) => {
       if (documentRef === "") return;
-      state.putDocumentDraw(prefix, storedCase(documentRef, rules), {
+      state.putDocumentDraw(prefix, storedCase(documentRef), {
         fingerprint: documentFingerprint({ count, scope, documentDate }),
         expiresAt: undefined,
         place: { ...place, time },

@@ -4,7 +4,6 @@ import { type CivilDate, civilFromDays, daysFromCivil } from "../definition/civi
 import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod } from "../definition/period.js";
 import { localDate } from "../definition/time-zone.js";
-import type { Rules } from "../levels.js";
 import { phrase, type Refused, refused } from "../refusal.js";
 import { countedAbove, limitLastDay, limitsInOrder, recountDay } from "../slots/date-order.js";
 import {
@@ -12,7 +11,6 @@ import {
   isPoolFull,
   NO_REUSE,
   POOL_RANGES_MAX,
-  pooledDay,
   putIntoPool,
   type ReuseLimits,
   reuseLimits,
@@ -47,7 +45,7 @@ export function settlingRefusal(
   context: CommandContext,
   nameOf: (counter: number) => string | Message,
 ): Refused | undefined {
-  const { steadyTime, rules } = context;
+  const { steadyTime } = context;
   for (const { first, mark } of stretches) {
     const from = stateOf(mark, steadyTime);
     if (!mayBecome(from, to)) return refused("CONFLICT", "counter", REASONS[from], { number: nameOf(first) });
@@ -55,7 +53,7 @@ export function settlingRefusal(
     // report.
     if (from === "reserved" || to === "confirmed") continue;
     const change = phrase(to === "void" ? "cannotVoid" : "cannotRelease", { number: nameOf(first) });
-    const frozen = frozenSlotRefusal(sequence, series, day, { field: "counter", change, rules });
+    const frozen = frozenSlotRefusal(sequence, series, day, { field: "counter", change });
     if (frozen !== undefined) return frozen;
   }
   if (to !== "released" || series.pooled < POOL_RANGES_MAX) return undefined;
@@ -78,12 +76,12 @@ export function settleSlots(
   to: SettledState,
   context: CommandContext,
 ): Pick<Settlement, "earlier" | "isClosed"> {
-  const { index, ordinal, steadyTime, rules } = context;
+  const { index, ordinal, steadyTime } = context;
   // File this command under the numbers' document date, so that the report of that period finds it.
   state.dates.touch(day);
   const change = { index, ordinal };
   const earlier: LastChange[] = [];
-  const limits = limitsOf(sequence, series, rules);
+  const limits = limitsOf(sequence, series);
   const isReusable = to === "released" && sequence.definition.gapPolicy === "reuse";
   if (series.pooled >= POOL_RANGES_MAX) {
     tidyPool(state, series, steadyTime, limitsForTidying(state, sequence, series, context));
@@ -95,12 +93,12 @@ export function settleSlots(
       // `series.gaps` counts the released slots that aren't in the pool. These slots are changing state, so subtract
       // those that the pool didn't have. Stop at 0, because old versions could lose a slot from the pool without
       // counting it (`isTorn` in slots/pool.ts).
-      const pooled = takeFromPool(state, series, slots, rules);
+      const pooled = takeFromPool(state, series, slots);
       series.gaps = Math.max(0, series.gaps - (sizeOf(slots) - pooled));
     }
     if (to === "released") {
-      if (isReusable && first > limits.floor && !precedesRestore(state, series, first, rules)) {
-        putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day: pooledDay(day, rules) }, rules);
+      if (isReusable && first > limits.floor && !precedesRestore(state, series, first)) {
+        putIntoPool(state, series, { ...slots, freeAt: 0, stays: false, day });
       } else series.gaps += sizeOf(slots);
     }
     markSlots(state, series, { ...slots, state: to, drawnBy: mark?.drawnBy ?? FIRST_DRAW, change, freeAt: 0 });
@@ -122,19 +120,18 @@ function forgetDay(
   state: SequenceState,
   { sequence, series, stretches, day }: Slots,
   to: "released" | "void",
-  { time, steadyTime, rules }: CommandContext,
+  { time, steadyTime }: CommandContext,
 ): void {
   const newest = state.series(series.prefix, series.period, series.scopeKey);
-  if (!rules.correctionChecks || newest === undefined || day === undefined) return;
+  if (newest === undefined || day === undefined) return;
   const today = daysFromCivil(localDate(time, sequence.definition.zoneTransitions));
   const isAhead = day > today;
-  if (!isAhead && !rules.reuseInOrder) return;
   for (const stretch of stretches) {
     const { mark } = stretch;
     const isForgotten = mark?.state === "released" || (mark?.state === "reserved" && mark.freeAt === 0);
     if (!isForgotten && (isAhead || stretch.first > countedAbove(newest))) {
       const stillBlocks = to === "void" && !isAhead && stateOf(mark, steadyTime) !== "released";
-      recountDay(newest, rules, day, -sizeOf(stretch), stillBlocks ? sizeOf(stretch) : 0);
+      recountDay(newest, day, -sizeOf(stretch), stillBlocks ? sizeOf(stretch) : 0);
     }
     if (isAhead && series.hasEnded !== true) limitLastDay(newest, stretch.last, today);
   }
@@ -146,22 +143,22 @@ function forgetDay(
  * before the restore and given it to another document. They may also have issued a counter that was imported since,
  * even under another text.
  */
-function precedesRestore(state: SequenceState, series: Series, counter: number, rules: Rules): boolean {
+function precedesRestore(state: SequenceState, series: Series, counter: number): boolean {
   const { firstAfterRestore } = series;
-  if (!rules.restoreEndsReuse || firstAfterRestore === undefined) return false;
+  if (firstAfterRestore === undefined) return false;
   return counter < firstAfterRestore || isImportedSlot(state, series, counter);
 }
 
 /** A full pool also gives up the numbers that don't fit a chronological series' latest date. */
 function limitsForTidying(state: SequenceState, sequence: Sequence, series: Series, context: CommandContext) {
-  const { steadyTime, rules } = context;
-  const limits = limitsOf(sequence, series, rules);
+  const { steadyTime } = context;
+  const limits = limitsOf(sequence, series);
   return limitsInOrder(state, sequence, series, limits, { day: series.lastDay ?? 0, steadyTime });
 }
 
-function limitsOf(sequence: Sequence, series: Series, rules: Rules): ReuseLimits {
+function limitsOf(sequence: Sequence, series: Series): ReuseLimits {
   const date = dayIn(series.period, sequence.definition);
-  return date === undefined ? NO_REUSE : reuseLimits(sequence, series, date, rules);
+  return date === undefined ? NO_REUSE : reuseLimits(sequence, series, date);
 }
 
 /** A day in the period; undefined if the definition no longer has such periods. */

@@ -25,7 +25,7 @@ export interface UnusedNumbers {
 export function recordUnused(
   state: SequenceState,
   sequence: Sequence,
-  { index, ordinal, time, rules }: CommandContext,
+  { index, ordinal, time }: CommandContext,
 ): UnusedNumbers | undefined {
   const { prefix, ranges, start } = sequence.definition;
   const series = ranges.length === 0 ? undefined : state.series(prefix, "", "");
@@ -35,11 +35,11 @@ export function recordUnused(
   // Also consider the counters from `start` up to the series' first slot. `holeAfter` finds them if we pretend that the
   // number just before `start` was imported.
   const range = { first: start - 1, last: start - 1 };
-  const below = series.epoch > 0 ? undefined : holeAfter(state, { sequence, found: series, range }, rules);
+  const below = series.epoch > 0 ? undefined : holeAfter(state, { sequence, found: series, range });
   const unused = [...(below ? [below] : []), ...neverGranted(state, series)]
     .flatMap((counters) => within({ ...counters, step: 1 }, aboveFloor) ?? [])
     .flatMap((counters) => grantedParts(ranges, counters))
-    .flatMap((counters) => splitIntoParts(state, series, { ...counters, step: 1 }, rules).skipped);
+    .flatMap((counters) => splitIntoParts(state, series, { ...counters, step: 1 }).skipped);
   if (unused.length === 0) return undefined;
   const { day, ...moved } = openDay(sequence, ALL_DAYS, time);
   // Mark the counters below the series' first number as never granted, or reports would list them as a jump.

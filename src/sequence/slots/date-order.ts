@@ -1,7 +1,6 @@
 import type { CommandContext } from "../apply-context.js";
 import { type CivilDate, daysFromCivil } from "../definition/civil-date.js";
 import type { Definition } from "../definition/definition.js";
-import type { Rules } from "../levels.js";
 import { BEFORE_ALL_DAYS, type Sequence } from "../state/ledger.js";
 import { type DayCount, NO_DAYS, type NumberRange, type Series } from "../state/series.js";
 import type { PoolRange } from "../state/slot-mark.js";
@@ -15,11 +14,9 @@ import { markSlots, runFrom, stretchesOf } from "./slots.js";
 // and a draw can tell which released numbers fit its date. Days are counted from 1970-01-01.
 
 /** How many of its latest document dates a chronological series counts the numbers of. */
-function recentDaysMax(rules: Rules): number {
-  return rules.remembersTwoMonths ? 62 : 8;
-}
+const RECENT_DAYS_MAX = 62;
 
-type Moment = Pick<CommandContext, "steadyTime" | "rules">;
+type Moment = Pick<CommandContext, "steadyTime">;
 
 interface PlannedDraw {
   readonly sequence: Sequence;
@@ -38,7 +35,7 @@ export function beginDatedDraw(
   { sequence, place: { day }, reuse, fresh }: PlannedDraw,
   now: Moment,
 ): number | undefined {
-  if (!sequence.definition.chronological || !now.rules.reuseInOrder) return undefined;
+  if (!sequence.definition.chronological) return undefined;
   // Most draws add new numbers to the latest date, and needn't scan the pool.
   if (day !== series.lastDay || reuse !== undefined) forgetExpired(state, series, now);
   const first = reuse?.ranges[0]?.first ?? fresh?.first ?? 0;
@@ -55,10 +52,8 @@ export function recordDay(
   day: number,
   count: number,
   highestBefore: number | undefined,
-  rules: Rules,
 ): void {
-  if (!rules.dateRules) return;
-  if (!chronological || !rules.correctionChecks) {
+  if (!chronological) {
     series.recentDays = NO_DAYS;
     series.lastDay = day;
     return;
@@ -67,7 +62,7 @@ export function recordDay(
     const isFirst = series.issued === count;
     series.recentDays = [{ day: series.lastDay ?? (isFirst ? BEFORE_ALL_DAYS : day), count: 0, highestBefore }];
   }
-  recountDay(series, rules, day, count);
+  recountDay(series, day, count);
   if (highestBefore === undefined) return;
   // The bound holds for earlier days too. It lowers theirs if the draw took their last numbers, or began a new epoch.
   const isLowered = (known: DayCount) =>
@@ -80,7 +75,7 @@ export function recordDay(
  * Changes how many numbers are dated on a day, and moves `lastDay` to the latest that has any. The first entry of
  * `recentDays` is a lower bound for all older numbers, so it is never recounted.
  */
-export function recountDay(series: Series, rules: Rules, day: number, change: number, voidChange = 0): void {
+export function recountDay(series: Series, day: number, change: number, voidChange = 0): void {
   const { recentDays } = series;
   if (day <= (recentDays[0]?.day ?? day)) return;
   // Every draw runs this, nearly always for the latest date, so search from the end.
@@ -91,7 +86,7 @@ export function recountDay(series: Series, rules: Rules, day: number, change: nu
   const recounted =
     count + voids > 0 ? [{ day, count, voids: voids || undefined, highestBefore: known?.highestBefore }] : [];
   const days = recentDays.toSpliced(place, known === undefined ? 0 : 1, ...recounted);
-  if (days.length > recentDaysMax(rules) + 1) days.shift();
+  if (days.length > RECENT_DAYS_MAX + 1) days.shift();
   series.recentDays = days;
   series.lastDay = days.at(-1)?.day;
 }
@@ -122,8 +117,8 @@ export function limitLastDay(series: Series, counter: number, today: number): vo
 }
 
 /** The expired reservations that `recentDays` still counts, because no command runs when a reservation expires. */
-function countedExpired(state: SequenceState, series: Series, { steadyTime, rules }: Moment): readonly PoolRange[] {
-  if (!rules.reuseInOrder || series.pooled === 0 || series.recentDays.length === 0) return [];
+function countedExpired(state: SequenceState, series: Series, { steadyTime }: Moment): readonly PoolRange[] {
+  if (series.pooled === 0 || series.recentDays.length === 0) return [];
   const counted = { first: countedAbove(series) + 1, last: Number.MAX_SAFE_INTEGER };
   const expired: PoolRange[] = [];
   for (const range of state.pool(series).ranges) {
@@ -135,28 +130,28 @@ function countedExpired(state: SequenceState, series: Series, { steadyTime, rule
 }
 
 /** Recounts each day once, because every backdated draw does this, and thousands of reservations may have expired. */
-function subtract(series: Series, ranges: readonly PoolRange[], rules: Rules): void {
+function subtract(series: Series, ranges: readonly PoolRange[]): void {
   const counts = new Map<number, number>();
   for (const range of ranges) {
     if (range.day !== undefined) counts.set(range.day, (counts.get(range.day) ?? 0) + sizeOf(range));
   }
-  for (const [day, count] of counts) recountDay(series, rules, day, -count);
+  for (const [day, count] of counts) recountDay(series, day, -count);
 }
 
 /** A copy of the series whose `lastDay` ignores expired reservations. Changes nothing. */
 export function withoutExpired(state: SequenceState, series: Series | undefined, now: Moment): Series | undefined {
   if (series === undefined) return undefined;
   const copy = { ...series };
-  subtract(copy, countedExpired(state, series, now), now.rules);
+  subtract(copy, countedExpired(state, series, now));
   return copy;
 }
 
 /** Stops counting expired reservations. Their `freeAt` becomes 0, so that nothing subtracts them again. */
 export function forgetExpired(state: SequenceState, series: Series, now: Moment): void {
   const expired = countedExpired(state, series, now);
-  subtract(series, expired, now.rules);
+  subtract(series, expired);
   for (const range of expired) {
-    putIntoPool(state, series, { ...range, freeAt: 0 }, now.rules);
+    putIntoPool(state, series, { ...range, freeAt: 0 });
     for (const { mark, ...slots } of [...stretchesOf(state, series, range)]) {
       if (mark !== undefined) markSlots(state, series, { ...mark, ...slots, freeAt: 0 });
     }
@@ -212,8 +207,8 @@ export function limitsOfDraw(
   sequence: Sequence,
   series: Series,
   date: CivilDate,
-  { steadyTime, rules }: Moment,
+  { steadyTime }: Moment,
 ): ReuseLimits {
-  const limits = reuseLimits(sequence, series, date, rules);
+  const limits = reuseLimits(sequence, series, date);
   return limitsInOrder(state, sequence, series, limits, { day: daysFromCivil(date), steadyTime });
 }

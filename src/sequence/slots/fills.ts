@@ -1,4 +1,3 @@
-import type { Rules } from "../levels.js";
 import type { NumberRange, Series } from "../state/series.js";
 import { indexFrom, type SlotRange, sizeOf, within } from "../state/slot-ranges.js";
 import type { SequenceState } from "../state/state.js";
@@ -21,7 +20,7 @@ export interface Parts {
 }
 
 /** Splits the range. Stops after more than PARTS_MAX parts. */
-export function splitIntoParts(state: SequenceState, series: Series, range: SlotRange, rules: Rules): Parts {
+export function splitIntoParts(state: SequenceState, series: Series, range: SlotRange): Parts {
   const { step } = range;
   const known: SlotRange[] = [];
   const skipped: SlotRange[] = [];
@@ -31,7 +30,7 @@ export function splitIntoParts(state: SequenceState, series: Series, range: Slot
     const isKnown = run !== undefined && run.first <= first;
     let until = run === undefined ? end : run.first - 1;
     if (isKnown) {
-      const isOnRun = run.step === step && (!rules.runsKeepSteps || hasSlot(run, first));
+      const isOnRun = run.step === step && hasSlot(run, first);
       until = isOnRun ? run.last : first;
     }
     const last = within(range, { first, last: Math.min(end, until) })?.last ?? first;
@@ -76,7 +75,6 @@ export function findOffStep(
   series: Series,
   list: NumberRange,
   part: SlotRange,
-  rules: Rules,
 ): number | undefined {
   const { first, last, step } = part;
   const has = (counter: number) =>
@@ -89,8 +87,8 @@ export function findOffStep(
   const enclosed = run && within(run, inner);
   if (enclosed !== undefined) return enclosed.first;
   let next = runFrom(state, series, last + 1);
-  // An import from before the rule `offStepChecks` may have put the next run between two steps, so look beyond it too.
-  for (let left = rules.looksPastOffStepRuns ? OFF_STEP_RUNS_MAX : 1; left > 0; left--) {
+  // An import from before level 7 may have put the next run between two steps, so look beyond it too.
+  for (let left = OFF_STEP_RUNS_MAX; left > 0; left--) {
     if (next === undefined || next.first - Math.max(next.step, step) >= first) break;
     const before = next.first - next.step;
     if (before < first && runOf(state, series, before) !== undefined) return first;

@@ -3,7 +3,6 @@ import { type Closing, closingIn, type Days } from "../definition/closed-periods
 import { periodEndDays, periodStartDays } from "../definition/period.js";
 import { rangeHolding } from "../definition/ranges.js";
 import { firstWritable } from "../definition/template/counter.js";
-import { NEWEST_RULES, type Rules } from "../levels.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { NO_FLOOR, type Series } from "../state/series.js";
 import type { ChangePosition, LastChange, Pool, PoolRange } from "../state/slot-mark.js";
@@ -98,7 +97,7 @@ function* freeRanges(
   for (let place = begin; place < ranges.length; place++) {
     const range = ranges[place] as PoolRange;
     if (range.stays || range.freeAt > steadyTime || range.last <= floor || isClosedDay(limits, range.day)) continue;
-    if (limits.rules.offStepChecks && isTorn(range)) continue;
+    if (isTorn(range)) continue;
     const { step, last } = range;
     const passed = range.first > floor ? 0 : Math.floor((floor - range.first) / step) + 1;
     yield { first: range.first + passed * step, last, step };
@@ -133,14 +132,14 @@ function addRanges(ranges: SlotRange[], { first, last, step }: SlotRange, stepIn
 }
 
 /** Adds slots that are not in the pool yet. */
-export function putIntoPool(state: SequenceState, series: Series, range: PoolRange, rules: Rules): void {
-  changePool(state, series, range, range, rules);
+export function putIntoPool(state: SequenceState, series: Series, range: PoolRange): void {
+  changePool(state, series, range, range);
 }
 
 /** Removes slots from the pool, and returns how many were in it. */
-export function takeFromPool(state: SequenceState, series: Series, range: SlotRange, rules: Rules): number {
+export function takeFromPool(state: SequenceState, series: Series, range: SlotRange): number {
   if (series.pooled === 0) return 0;
-  const taken = changePool(state, series, range, undefined, rules);
+  const taken = changePool(state, series, range, undefined);
   // The numbers leave the period of their old document date, so its report must find this command.
   for (const { day } of taken) state.dates.touch(day);
   return taken.reduce((count, item) => count + sizeOf(item), 0);
@@ -152,14 +151,11 @@ function changePool(
   series: Series,
   range: SlotRange,
   by: PoolRange | undefined,
-  rules: Rules,
 ): readonly PoolRange[] {
   const pool = state.pool(series);
-  if (rules.offStepChecks) {
-    if (!pool.isRepaired) dropRanges(state, series, pool, isTorn);
-    pool.isRepaired = true;
-    splitAround(pool.ranges, range.first);
-  }
+  if (!pool.isRepaired) dropRanges(state, series, pool, isTorn);
+  pool.isRepaired = true;
+  splitAround(pool.ranges, range.first);
   const taken = replaceAlignedSlots(pool.ranges, range, by, areAlike);
   const { earliest } = pool;
   if (by !== undefined && !by.stays && earliest !== undefined && by.first < earliest.counter) {
@@ -170,7 +166,7 @@ function changePool(
 }
 
 /**
- * Whether the range is malformed because it doesn't end on one of its steps. Before the rule `offStepChecks`, cutting a
+ * Whether the range is malformed because it doesn't end on one of its steps. Before level 7, cutting a
  * range between two steps could cause that. It is unknown which slots such a range holds, so they are never reused.
  */
 function isTorn({ first, last, step }: SlotRange): boolean {
@@ -274,7 +270,6 @@ export interface ReuseLimits {
   readonly closings: readonly Closing[];
   /** The series' period. */
   readonly days: Days;
-  readonly rules: Rules;
 }
 
 /** No limits: every released number may be reused. */
@@ -282,7 +277,6 @@ export const NO_REUSE_LIMITS: ReuseLimits = {
   floor: NO_FLOOR,
   closings: [],
   days: { first: 0, last: 0 },
-  rules: NEWEST_RULES,
 };
 
 /** The opposite of NO_REUSE_LIMITS: no released number may be reused. */
@@ -293,7 +287,6 @@ export function reuseLimits(
   { definition, template, ledger, closings }: Sequence,
   { current }: Pick<Series, "current">,
   date: CivilDate,
-  rules: Rules,
 ): ReuseLimits {
   const days = { first: periodStartDays(date, definition), last: periodEndDays(date, definition) };
   const { ranges } = definition;
@@ -301,7 +294,7 @@ export function reuseLimits(
   const left = ranges.length === 0 ? NO_FLOOR : (rangeHolding(ranges, current)?.start ?? current + 1) - 1;
   // An earlier format may have released counter 0, for which A..Z has no text.
   const floor = Math.max(reuseFloor(ledger, days.first), left, firstWritable(template.counter) - 1);
-  return { floor, closings: rules.closedNumbersStayGaps ? closings : NO_REUSE_LIMITS.closings, days, rules };
+  return { floor, closings, days };
 }
 
 /**
@@ -317,9 +310,4 @@ export function isClosedDay({ closings, days }: ReuseLimits, day: number | undef
  */
 function closeSameDays(a: Pick<ReuseLimits, "closings" | "days">, b: ReuseLimits): boolean {
   return a.closings === b.closings && a.days.first === b.days.first && a.days.last === b.days.last;
-}
-
-/** The document date to store with a pool range. Old levels store none. */
-export function pooledDay(day: number | undefined, rules: Rules): number | undefined {
-  return rules.closedNumbersStayGaps ? day : undefined;
 }

@@ -6,7 +6,6 @@ import type { Definition } from "../definition/definition.js";
 import { dayOfPeriod, periodEndDays, periodStartDays } from "../definition/period.js";
 import { ungrantedParts } from "../definition/ranges.js";
 import { localDate } from "../definition/time-zone.js";
-import type { Rules } from "../levels.js";
 import { isRefused, phrase, type Refused } from "../refusal.js";
 import { reuseFloor, type Sequence } from "../state/ledger.js";
 import { type NumberRange, planReset, type Series } from "../state/series.js";
@@ -35,9 +34,9 @@ export function frozenSlotRefusal(
   sequence: Sequence,
   series: Series,
   day: number | undefined,
-  { field, change, rules }: { readonly field: string; readonly change: Message; readonly rules: Rules },
+  { field, change }: { readonly field: string; readonly change: Message },
 ): Refused | undefined {
-  if (!rules.hardCloseFreezes || sequence.closings.length === 0) return undefined;
+  if (sequence.closings.length === 0) return undefined;
   const days = day === undefined ? seriesDays(sequence, series) : { first: day, last: day };
   return frozenRefusal(sequence, days, field, change);
 }
@@ -52,9 +51,9 @@ export function dateSkipped(
   state: SequenceState,
   series: Series,
   { first, last }: NumberRange,
-  { day, definition, rules }: { readonly day: number; readonly definition: Definition; readonly rules: Rules },
+  { day, definition }: { readonly day: number; readonly definition: Definition },
 ): void {
-  if (!rules.hardCloseFreezes || first > last) return;
+  if (first > last) return;
   putSkippedDay(state, series, { first, last, day });
   for (const part of ungrantedParts(definition.ranges, { first, last })) {
     putSkippedDay(state, series, { ...part, day, isUngranted: true });
@@ -71,7 +70,7 @@ export function putSkippedDay(state: SequenceState, series: Series, slots: Omit<
 
 /**
  * The days that the skipped slots in these ranges count for. The set includes undefined if a slot has no stored day,
- * because it was skipped before the rule `hardCloseFreezes` (levels.ts). Steps are ignored: importing 10, 20, 30 also
+ * because it was skipped before level 7. Steps are ignored: importing 10, 20, 30 also
  * removes a gap at 15 from the reports, so the day of 15 is included.
  */
 export function skippedDays(
@@ -98,11 +97,11 @@ export function frozenGapRefusal(
   state: SequenceState,
   { sequence, found }: { readonly sequence: Sequence; readonly found: Series | undefined },
   ranges: readonly NumberRange[],
-  { field, rules }: { readonly field: string; readonly rules: Rules },
+  field: string,
 ): Refused | undefined {
   if (found === undefined || sequence.closings.length === 0) return undefined;
   for (const day of skippedDays(state, found, ranges)) {
-    const refusal = frozenSlotRefusal(sequence, found, day, { field, change: phrase("cannotFill"), rules });
+    const refusal = frozenSlotRefusal(sequence, found, day, { field, change: phrase("cannotFill") });
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -120,13 +119,13 @@ export function frozenResetRefusal(
   reset: Parameters<typeof planReset>[3],
 ): Refused | undefined {
   const { sequence, found, days, floor } = target;
-  const { newValue, rules } = reset;
+  const { newValue } = reset;
   // Plan with `force`. Otherwise the caller would first be told to pass `force`, only to be rejected here.
   const plan = planReset(sequence.definition, found, floor, { ...reset, force: true });
-  if (!rules.hardCloseFreezes || isRefused(plan) || plan.isNewSeries) return undefined;
+  if (isRefused(plan) || plan.isNewSeries) return undefined;
   const { oldValue, newEpoch } = plan;
   const field = "newValue";
-  if (!newEpoch) return frozenGapRefusal(state, target, [{ first: newValue + 1, last: oldValue }], { field, rules });
+  if (!newEpoch) return frozenGapRefusal(state, target, [{ first: newValue + 1, last: oldValue }], field);
   // Below a floor, series of other periods may have issued the same texts.
   const atRisk = newValue < reuseFloor(sequence.ledger, days.first) ? ALL_DAYS : days;
   return frozenRefusal(sequence, atRisk, field, phrase("cannotRepeat"));
@@ -142,11 +141,11 @@ export function dateReset(
   state: SequenceState,
   { sequence, series, days }: { readonly sequence: Sequence; readonly series: Series; readonly days: Days },
   skipped: NumberRange,
-  { time, rules }: CommandContext,
+  { time }: CommandContext,
 ): { readonly documentDate?: string } {
-  if (!rules.hardCloseFreezes || skipped.first > skipped.last) return {};
+  if (skipped.first > skipped.last) return {};
   const { day, ...moved } = openDay(sequence, days, time);
-  dateSkipped(state, series, skipped, { day, definition: sequence.definition, rules });
+  dateSkipped(state, series, skipped, { day, definition: sequence.definition });
   return moved;
 }
 

@@ -1,5 +1,4 @@
 import { invariant } from "../../lib/assert.js";
-import { NEWEST_RULES } from "../levels.js";
 import { NO_FLOOR, type Run, type Series } from "../state/series.js";
 import type { ChangePosition, SlotMark } from "../state/slot-mark.js";
 import { indexFrom, replaceAlignedSlots, type SlotRange } from "../state/slot-ranges.js";
@@ -29,11 +28,11 @@ const SLOTS_PER_ROW = 1024;
 type Runs = Pick<SequenceState, "sealedRun"> & { readonly fills: Pick<Fills, "of"> };
 
 /** The run of this epoch in which the number was drawn or imported; undefined if it is in none. */
-export function runOf(state: Runs, series: Series, counter: number, rules = NEWEST_RULES): Run | undefined {
+export function runOf(state: Runs, series: Series, counter: number): Run | undefined {
   const run = runFrom(state, series, counter);
   if (hasSlot(run, counter)) return run;
-  if (!series.hasFills || !rules.offStepChecks) return undefined;
-  // Before the rule `offStepChecks` (levels.ts), an import could add the fill 10, 20, 30 around a run at 15. For 15,
+  if (!series.hasFills) return undefined;
+  // Before level 7, an import could add the fill 10, 20, 30 around a run at 15. For 15,
   // `runFrom` returns that fill, which doesn't have the slot. So search again without the fills.
   const hidden = countedRunFrom(state, series, counter);
   return hasSlot(hidden, counter) ? hidden : undefined;

@@ -20,7 +20,7 @@ export interface IdempotencyRecord {
   /** The entry that confirmed reserved numbers for a document; absent if they were drawn for it. */
   readonly confirmedIndex?: number;
   /**
-   * The operation that used the key (sequence/retries/keys.ts). Absent in records from before the rule `keyPerCall`,
+   * The operation that used the key (sequence/retries/keys.ts). Absent in records from before level 4,
    * which have the operation in their row's key instead.
    */
   readonly call?: string;
@@ -30,7 +30,7 @@ export interface IdempotencyRecord {
 export interface KeyScope {
   readonly principal: string;
   /**
-   * "call": an ordinary key, whichever operation used it. "draw" and "batch": keys from before the rule `keyPerCall`.
+   * "call": an ordinary key, whichever operation used it. "draw" and "batch": keys from before level 4.
    * "lane": a lane, which belongs to no sequence, so its prefix is "".
    */
   readonly operation: "draw" | "batch" | "call" | "lane";
@@ -97,11 +97,11 @@ export interface KeyUsage {
   /** Buckets before this hour are forgotten. */
   hour: number;
   /**
-   * The time by which all keys in the old row format, from before the rule `keyPerCall` (levels.ts), have expired, in
+   * The time by which all keys in the old row format, from before level 4, have expired, in
    * ms. undefined until the first key is stored under that rule.
    */
   olderKeysEnd?: number | undefined;
-  /** Like `olderKeysEnd`, for the keys from before the rule `lanes`. */
+  /** Like `olderKeysEnd`, for the keys from before level 6. */
   lanelessKeysEnd?: number | undefined;
 }
 

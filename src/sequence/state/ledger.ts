@@ -1,7 +1,6 @@
 import type { Closing } from "../definition/closed-periods.js";
 import type { Definition } from "../definition/definition.js";
 import type { Template } from "../definition/template/template.js";
-import type { Rules } from "../levels.js";
 import { NO_FLOOR, type Series } from "./series.js";
 
 /** Totals over all series of a sequence. Changed in place by apply. */
@@ -29,16 +28,16 @@ export interface Ledger {
   readonly firstGeneration: number;
   /** The sequence has always normalized document ids (normalize.ts), so lookups needn't try other spellings. */
   readonly hasEqualTexts: boolean;
-  /** The log entry that created the sequence; 0 if that was before the rule `overlapRecords` (levels.ts). */
+  /** The log entry that created the sequence; 0 if that was before level 9. */
   readonly createdIndex: number;
   /**
    * The last entry in which a caller accepted that existing sequences may produce the same numbers as this one; 0 if
    * none.
    */
   overlapAllowedIndex: number;
-  /** The entry of the last reset; 0 if there was none since the rule `carriesResets` (levels.ts). */
+  /** The entry of the last reset; 0 if there was none since level 15. */
   resetIndex: number;
-  /** The definition's version at an operator's last reset; 0 if there was none since the rule `tiesCarriedCounters`. */
+  /** The definition's version at an operator's last reset; 0 if there was none since level 16. */
   resetVersion: number;
   carried: readonly CarriedCounter[];
   /** Set while the form has changed, and no draw, import or reset has followed. */
@@ -87,7 +86,7 @@ export interface FormerSequence {
   readonly version: number;
   /** The generation of its last floor. */
   readonly generation: number;
-  /** The version of its first definition; 0 if it was deleted before the rule `checksDeletedSeries` (levels.ts). */
+  /** The version of its first definition; 0 if it was deleted before level 7. */
   readonly firstVersion: number;
 }
 
@@ -105,7 +104,7 @@ export interface FormUse {
   highest: number;
   /**
    * Whether every draw in this form updated its series' `lastVersion`. If so, a series whose `lastVersion` is below
-   * `version` has no number in this form. False if the form was first used before the rule `newSeries` (levels.ts),
+   * `version` has no number in this form. False if the form was first used before level 9,
    * which introduced `lastVersion`.
    */
   isTracked: boolean;
@@ -194,8 +193,7 @@ export function unusedForm(version: number, width: number): FormUse {
 }
 
 /** Notes that the series is about to issue numbers in the current form. Call it before `recordDraw` or `recordReach`. */
-export function recordFormat({ definition, ledger: { form } }: Sequence, series: Series, rules: Rules): void {
-  if (!rules.newSeries) return;
+export function recordFormat({ definition, ledger: { form } }: Sequence, series: Series): void {
   if (form.highest === NOTHING_ISSUED) form.isTracked = true;
   series.lastVersion = definition.version;
 }

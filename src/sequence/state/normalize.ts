@@ -1,5 +1,4 @@
 import type { ScopeValues } from "../definition/template/template.js";
-import type { Rules } from "../levels.js";
 
 // Normalizes sites and document ids, so that texts that look the same are treated as equal: Unicode NFC, plain spaces,
 // and no spaces at either end. Unicode tables differ between Node.js versions, so apply must not use them. Instead, the
@@ -47,8 +46,7 @@ interface Worded extends NormalForms {
 }
 
 /** The command's normalized scope. Returns the same object if nothing changes. */
-export function normalizedScope(command: Worded, rules: Rules): ScopeValues {
-  if (!rules.normalizesTexts) return command.scope;
+export function normalizedScope(command: Worded): ScopeValues {
   const { site, partition, documentType } = command.composed ?? command.scope;
   const scope = {
     site: withPlainBlanks(site),
@@ -62,8 +60,8 @@ export function normalizedScope(command: Worded, rules: Rules): ScopeValues {
 }
 
 /** The command's normalized document reference. */
-export function normalizedDocument(draw: NormalForms & Pick<Texts, "documentRef">, rules: Rules): string {
-  if (!rules.normalizesTexts || draw.documentRef === "") return draw.documentRef;
+export function normalizedDocument(draw: NormalForms & Pick<Texts, "documentRef">): string {
+  if (draw.documentRef === "") return draw.documentRef;
   return withPlainBlanks(draw.composed?.documentRef ?? draw.documentRef);
 }
 
@@ -116,13 +114,13 @@ export function comparableDocument(documentRef: string): string {
   return foldedDocument(withPlainBlanks(documentRef.normalize("NFC")));
 }
 
-export function isSameDocument(one: string, other: string, rules: Rules): boolean {
-  return one === other || (rules.uuidsIgnoreCase && foldedDocument(one) === foldedDocument(other));
+export function isSameDocument(one: string, other: string): boolean {
+  return one === other || foldedDocument(one) === foldedDocument(other);
 }
 
 /** The spellings that a lookup tries after the exact one: a UUID in lower case, then in capitals. */
-export function otherCases(documentRef: string, rules: Rules, mayHaveCapitals = true): readonly string[] {
-  const kinds = rules.uuidsIgnoreCase ? uuidDigits(documentRef) : 0;
+export function otherCases(documentRef: string, mayHaveCapitals = true): readonly string[] {
+  const kinds = uuidDigits(documentRef);
   if (!(kinds & UPPER)) return kinds & LOWER && mayHaveCapitals ? [documentRef.toUpperCase()] : NO_SPELLINGS;
   return kinds & LOWER ? [documentRef.toLowerCase(), documentRef.toUpperCase()] : [documentRef.toLowerCase()];
 }
@@ -131,8 +129,8 @@ export function otherCases(documentRef: string, rules: Rules, mayHaveCapitals = 
  * The spelling under which a document's rows are stored. It is the one that was sent, except that a UUID in mixed case
  * is stored in lower case: `otherCases` only tries all lower case and all capitals, and wouldn't find it otherwise.
  */
-export function storedCase(documentRef: string, rules: Rules): string {
-  const kinds = rules.uuidsIgnoreCase ? uuidDigits(documentRef) : 0;
+export function storedCase(documentRef: string): string {
+  const kinds = uuidDigits(documentRef);
   return kinds & LOWER && kinds & UPPER ? documentRef.toLowerCase() : documentRef;
 }
 

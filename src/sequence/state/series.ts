@@ -1,6 +1,5 @@
 import { invariant } from "../../lib/assert.js";
 import type { Definition } from "../definition/definition.js";
-import type { Rules } from "../levels.js";
 import { type Refused, refused } from "../refusal.js";
 
 /** Inclusive, first <= last, in steps of the definition. */
@@ -37,7 +36,7 @@ export interface Series extends SeriesRef {
   forcedEpoch: number;
   /** Set if this object is one of the `keptEpochs`. Its numbers can still be settled, but no more are drawn from it. */
   hasEnded?: true;
-  /** The definition's version when the series last issued a number; 0 if that was before the rule `newSeries`. */
+  /** The definition's version when the series last issued a number; 0 if that was before level 9. */
   lastVersion: number;
   /** The last number drawn, or what a reset set: the next number is one step further. */
   current: number;
@@ -51,10 +50,7 @@ export interface Series extends SeriesRef {
   issued: number;
   /** Entry time of the last draw, ms. */
   lastGenerated: number | undefined;
-  /**
-   * The date that the last draw was for, in days since 1970-01-01; undefined if that draw was before the rule
-   * `dateRules` (levels.ts).
-   */
+  /** The date that the last draw was for, in days since 1970-01-01; undefined if that draw was before level 3. */
   lastDay: number | undefined;
   /** For a chronological series: its latest document dates, so that `lastDay` can go back (slots/date-order.ts). */
   recentDays: readonly DayCount[];
@@ -94,7 +90,7 @@ export interface Series extends SeriesRef {
   loweredVersion: number;
   /**
    * Where a reset had left the counter before a restore's skip moved it on; NO_FLOOR if no reset held it. undefined if
-   * no restore has moved it in this epoch since the rule `tiesCarriedCounters` (levels.ts).
+   * no restore has moved it in this epoch since level 16.
    */
   resetBeforeSkip: number | undefined;
 }
@@ -105,7 +101,7 @@ export interface ListEnd {
   /** The entry in which the import began. */
   readonly since: number;
   /**
-   * The end's audit record. undefined if the end was announced before the rule `recordsListEnds` (levels.ts), or when
+   * The end's audit record. undefined if the end was announced before level 12, or when
    * the series already had a higher end.
    */
   readonly note: EndNote | undefined;
@@ -140,7 +136,7 @@ export interface DrawSkip extends NumberRange {
 /** How many numbers are dated on a day. */
 export interface DayCount {
   readonly day: number;
-  /** The numbers in use. Before the rule `reuseInOrder`, numbers still counted after a release or a void. */
+  /** The numbers in use. Before level 16, numbers still counted after a release or a void. */
   readonly count: number;
   /**
    * How many void numbers block earlier dates, because they may be cancelled invoices; undefined: none. It doesn't say
@@ -277,7 +273,7 @@ export function planReset(
   slots: Slots,
   series: Series | undefined,
   floor: number,
-  reset: { readonly newValue: number; readonly force: boolean; readonly isFormatNew?: boolean; readonly rules: Rules },
+  reset: { readonly newValue: number; readonly force: boolean; readonly isFormatNew?: boolean },
 ): SeriesReset | Refused {
   const { newValue } = reset;
   const guard = Math.max(series?.guard ?? NO_FLOOR, floor);
@@ -295,12 +291,12 @@ function skippedSlots(
   slots: Slots,
   series: Series | undefined,
   floor: number,
-  { newValue, rules }: { readonly newValue: number; readonly rules: Rules },
+  { newValue }: { readonly newValue: number },
 ): NumberRange | undefined {
   const guard = series?.guard ?? NO_FLOOR;
   let drawn = series?.run?.last ?? (series !== undefined && series.epoch > 0 ? guard : undefined);
   let { start } = slots;
-  if (series !== undefined && rules.gapsIgnoreStart) {
+  if (series !== undefined) {
     // An existing series continues from its counter, even if `start` has since been raised above it.
     start = Math.min(start, series.current + slots.step);
     // A recreated sequence's series starts above epoch 0 without any reset, so its guard is unset and nothing was

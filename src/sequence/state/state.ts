@@ -30,7 +30,7 @@ export interface Restore {
   readonly skips: readonly RestoreSkip[];
   /**
    * For each earlier cluster's log that a restore read: its last known entry. The restore recovered or skipped the
-   * numbers up to there. Newest restore first. Empty before the rule `restoreRecordsEnds` (levels.ts).
+   * numbers up to there. Newest restore first. Empty before level 10.
    */
   readonly ends: readonly HistoryEnd[];
 }

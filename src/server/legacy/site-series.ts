@@ -1,6 +1,5 @@
 import { type ScopeValues, scopeKeyOf, scopeValuesOf, seriesFields } from "../../sequence/public/definitions.js";
 import { normalForms, normalizedScope } from "../../sequence/public/names.js";
-import { NEWEST_RULES } from "../../sequence/public/requests.js";
 import type { Backend } from "../api/backend.js";
 import { invalidField } from "../api/schema/problem.js";
 import type { SiteStatistics } from "./site-statistics.js";
@@ -33,7 +32,7 @@ export async function findSeries(
   const { scope } = answer.definition;
   if (scope === "global") return { series: [scopeValues], scopeKey: undefined };
   if (seriesFields(scope).every((field) => scopeValues[field] !== "")) {
-    const normalized = normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") }, NEWEST_RULES);
+    const normalized = normalizedScope({ scope: scopeValues, ...normalForms(scopeValues, "") });
     return { series: [scopeValues], scopeKey: scopeKeyOf(scope, normalized) };
   }
   await statistics.read();

@@ -160,12 +160,3 @@ t.test("audit queries by time also find records written after the clock was set 
   t.same(await timesOf({ to: PRESENT + DAY_MS }), [0, 1000]);
   t.same(await timesOf({ from: PRESENT + DAY_MS }), [YEAR_MS, 1000 + DAY_MS]);
 });
-
-t.test("setting the clock back changes nothing until every member supports the command", async (t) => {
-  const cluster = new SingleNodeCluster(1);
-  cluster.clock += YEAR_MS;
-  cluster.drawn("P");
-  cluster.clock = PRESENT;
-  t.match(cluster.run(SET_BACK), [{ kind: "refused", code: "NOT_EXECUTED" }]);
-  t.equal(cluster.node.replicated.time, PRESENT + YEAR_MS);
-});

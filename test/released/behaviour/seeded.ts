@@ -1,9 +1,8 @@
 import fc from "fast-check";
 import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { type Command, levelOf } from "../../../src/sequence/command.js";
-import { rulesAt } from "../../../src/sequence/levels.js";
 import { type CommandStep, lives, type Scene, toCommand } from "../../sequence/model/generator.js";
-import { Books, type Holding } from "../../sequence/model/reference/books.js";
+import { Books } from "../../sequence/model/reference/books.js";
 import { judge } from "../../sequence/model/reference/commands.js";
 import { type Request as ModelRequest, RestDriver, toRequest } from "../../sequence/model/rest.js";
 import { configure, NOBODY, NumberingWorld } from "../../sequence/world.js";
@@ -83,10 +82,7 @@ class Recorder {
 
   /** @returns whether the command became a call */
   async send(command: Command, allowsOverlap: boolean): Promise<boolean> {
-    const request =
-      levelOf(command) > this.#level || this.#isNewlyAccepted(command)
-        ? undefined
-        : toRequest(command, this.books, allowsOverlap);
+    const request = levelOf(command) > this.#level ? undefined : toRequest(command, this.books, allowsOverlap);
     if (request === undefined) return false;
     const { time, steadyTime, level } = this.world;
     const proposals = await this.#rest.send(this.world, request);
@@ -96,18 +92,6 @@ class Recorder {
     }
     this.calls.push({ ...toCall(request), saves: nameOf(proposals.at(-1)?.id ?? "") });
     return true;
-  }
-
-  /** Whether only today's build accepts the command, so that all later calls would differ. everyday/ has these. */
-  #isNewlyAccepted(command: Command): boolean {
-    if (rulesAt(this.#level).reuseInOrder) return false;
-    if (command.kind === "configure") {
-      const { chronological, gapPolicy } = { ...this.books.sequenceOrNew(command.prefix).settings, ...command.change };
-      return chronological === true && gapPolicy === "reuse";
-    }
-    if (command.kind !== "correctDate") return false;
-    const isNamed = ({ counter, text }: Holding) => counter === command.counter || text === command.fullNumber;
-    return this.books.holdings(command.prefix).some((holding) => holding.state === "void" && isNamed(holding));
   }
 
   read(prefix: string): void {

@@ -5,8 +5,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import ts from "typescript";
 import { rulesAt as numberingRulesAt } from "../../../src/sequence/levels.js";
-import { rulesAt as stockRulesAt } from "../../../src/shop/domain/inventory/levels.js";
-import { rulesAt as orderRulesAt } from "../../../src/shop/domain/orders/levels.js";
+import { rulesAt as shopRulesAt } from "../../../src/shop/domain/levels.js";
 import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import type { Version } from "./replay.js";
 
@@ -14,7 +13,7 @@ const ROOT = fileURLToPath(new URL("../../../../", import.meta.url));
 
 /** Flags of a level that has no release yet, and so no recording. */
 const OPEN_FLAGS = new Set(
-  [numberingRulesAt, stockRulesAt, orderRulesAt]
+  [numberingRulesAt, shopRulesAt]
     .flatMap((rulesAt) => Object.entries(rulesAt(RELEASED_LEVELS.length)))
     .flatMap(([flag, isOn]) => (isOn ? [] : [flag])),
 );
@@ -41,12 +40,6 @@ const UNREACHABLE = [
   /^sequence\/machine\/dry-run\.ts /,
   // Only queries run these. They are in the build because the entry file for hosts exports them.
   /^sequence\/machine\/(queries\/|audit\/month-index\.ts )/,
-  // Only levels with this flag set `wasRestored`.
-  /strictImports is false in rules\.strictImports && series\.wasRestored/,
-  // Only levels with this flag set `firstAfterRestore`.
-  /restoreEndsReuse is false in !rules\.restoreEndsReuse \|\| firstAfterRestore === undefined/,
-  // Only levels with this flag keep a document in an earlier epoch.
-  /newSeries is false in rules\.newSeries && document\.epoch/,
 ];
 
 interface Instrumented {
@@ -108,7 +101,6 @@ function addProbes(path: string, branches: string[]): string {
 }
 
 function readsFlag(node: ts.Node): boolean {
-  if (ts.isCallExpression(node)) return node.expression.getText() === "supports";
   if (!ts.isPropertyAccessExpression(node) || OPEN_FLAGS.has(node.name.text)) return false;
   return /(^|\.)rules$|^rulesAt\(.*\)$/.test(node.expression.getText());
 }

@@ -1,25 +1,20 @@
 import t from "tap";
+import { isLiveLevel } from "../../../src/raft/machine.js";
 import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
 import { instrument } from "../../released/logs/coverage.js";
-import { findDifference, readRecording, replay } from "../../released/logs/replay.js";
+import { findDifference, readRecording, replay, upgradedEarly } from "../../released/logs/replay.js";
 
-t.test("the recorded logs execute every branch that depends on a released feature level", async (t) => {
-  // `version` is a build that notes which way each check of the feature level goes. `findMissed` lists the outcomes
-  // that no replay has reached so far.
+t.test("the recorded logs execute every branch that depends on a released level, or on its rows", async (t) => {
+  // `version` is a build that notes which way each such condition goes. `findMissed` lists the outcomes that no replay
+  // has reached so far.
   const { version, findMissed } = await instrument();
-  t.ok(findMissed().length > 200, "the branches are instrumented");
+  t.match(findMissed().join("\n"), /compat\/keys\.ts olderKeyRecords/, "a branch that hasn't run yet is reported");
   const differences: string[] = [];
   for (const { level } of RELEASED_LEVELS) {
     for (const log of readRecording(level).logs) {
-      differences.push(findDifference(log, await replay(version, log.entries)) ?? "");
+      if (isLiveLevel(level)) differences.push(findDifference(log, await replay(version, log.entries)) ?? "");
+      else await replay(version, upgradedEarly(log.entries));
     }
-    // Check that misses are noticed: the rule `gapsIgnoreStart` begins at level 8, so no log up to level 6 has it on.
-    if (level === 6)
-      t.match(
-        findMissed().join("\n"),
-        /gapsIgnoreStart is true/,
-        "a branch that no recording has reached yet is reported",
-      );
   }
   t.same(differences.filter(Boolean).slice(0, 3), [], "the instrumentation doesn't change the replay");
   t.same(findMissed(), []);

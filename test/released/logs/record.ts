@@ -1,5 +1,6 @@
 /** Records the logs of released levels: `node dist/test/released/logs/record.js LEVEL...`. See README.md. */
 import { Batch, Group, SessionCommand } from "../../../src/generated/folio/log/v1/log.js";
+import { isLiveLevel } from "../../../src/raft/machine.js";
 import { SESSION_MACHINE_ID } from "../../../src/raft/state-machine/replicated-state.js";
 import type { CommandPart } from "../../../src/raft/state-machine/state-machine.js";
 import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
@@ -16,6 +17,7 @@ import {
   replay,
   SESSION,
   toText,
+  upgradedEarly,
   type Version,
   writeRecording,
 } from "./replay.js";
@@ -121,7 +123,8 @@ const say = (line: string) => process.stdout.write(`${line}\n`);
 const releases = await Promise.all(RELEASED_LEVELS.map(({ commit }) => loadRelease(commit)));
 const { version, hits, findMissed } = await instrument();
 for (const { level } of RELEASED_LEVELS.filter(({ level }) => hasRecording(level))) {
-  for (const { entries } of readRecording(level).logs) await replay(version, entries);
+  for (const { entries } of readRecording(level).logs)
+    await replay(version, isLiveLevel(level) ? entries : upgradedEarly(entries));
 }
 for (const argument of process.argv.slice(2)) {
   const level = Number(argument);

@@ -3,6 +3,8 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
+import { LoneSession } from "../../../src/raft/offline/lone-session.js";
+import { OLDEST_LIVE_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
 import type { Machine } from "../../../src/raft/state-machine/state-machine.js";
@@ -149,6 +151,15 @@ export class Replayer {
     }
     return { records: this.#records, rows };
   }
+}
+
+/**
+ * A recorded log whose cluster reaches the oldest live level after a third of its entries. The remaining commands then
+ * run today's rules on old rows. The raise replaces an entry, because commands refer to others by their index.
+ */
+export function upgradedEarly(entries: readonly string[]): string[] {
+  const raise = new LoneSession("").levelRaise(OLDEST_LIVE_LEVEL, 0);
+  return entries.with(Math.ceil(entries.length / 3), raise.kind === "command" ? toText(raise.payload) : "");
 }
 
 /** @param reloadEvery how many entries lie between two reloads */

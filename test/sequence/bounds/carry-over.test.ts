@@ -11,15 +11,10 @@ const YEARLY = { resetRule: "yearly" } as const;
 const NEW_FORM = { template: "RE{YYYY}-{SEQ:4}", ...YEARLY };
 
 /** Runs the first `oldCount` actions at level 15, and the others after an upgrade and a restart. */
-async function play(
-  template: string,
-  actions: readonly Action[],
-  oldCount = 0,
-  level = NEWEST_LEVEL,
-): Promise<ChangingSequence> {
+async function play(template: string, actions: readonly Action[], oldCount = 0): Promise<ChangingSequence> {
   const sequence = await ChangingSequence.define({ template }, 15);
   for (const action of actions.slice(0, oldCount)) await action(sequence);
-  sequence.world.level = level;
+  sequence.world.level = NEWEST_LEVEL;
   for (const action of actions.slice(oldCount)) {
     await sequence.world.restart();
     await action(sequence);
@@ -47,27 +42,32 @@ const change =
     if (!(await sequence.change(settings))) throw new Error(`rejected: ${JSON.stringify(settings)}`);
   };
 
-t.test(
-  "at level 16, a lost change of format and rule that is redone starts the distance above the reset",
-  async (t) => {
-    const next = async (between: readonly Action[], oldCount = 0) =>
-      (await play("RE-{SEQ:4}", [resetTo(470), restore, ...between, change(NEW_FORM)], oldCount, 16)).number();
-    t.equal(await next([]), "RE2026-0571");
-    t.equal(await next([draw]), "RE2026-0571", "also if a client has drawn in the meantime");
-    t.equal(await next([restore]), "RE2026-0671", "two distances add up");
-    t.equal(await next([endSkipping]), "RE2026-0471", "after the skipping, the reset still counts");
-    t.equal(await next([draw, endSkipping]), "RE2026-0001", "until a number beyond it was issued");
-    t.equal(await next([], 1), "RE2026-0571", "with a backup from level 15");
-    t.equal(await next([], 2), "RE2026-0571", "with a restore at level 15");
-    t.equal(await next([], 3), "RE2026-0671", "with the change redone at level 15, which carried the skip");
-  },
-);
+t.test("a lost change of format and rule that is redone starts the distance above the reset", async (t) => {
+  const next = async (between: readonly Action[], oldCount = 0) =>
+    (await play("RE-{SEQ:4}", [resetTo(470), restore, ...between, change(NEW_FORM)], oldCount)).number();
+  t.equal(await next([]), "RE2026-0671");
+  t.equal(await next([draw]), "RE2026-0672", "also if a client has drawn in the meantime");
+  t.equal(await next([restore]), "RE2026-0871", "two distances add up");
+  t.equal(await next([endSkipping]), "RE2026-0471", "after the skipping, the reset still counts");
+  t.equal(await next([draw, endSkipping]), "RE2026-0001", "until a number beyond it was issued");
+  t.equal(await next([], 1), "RE2026-0671", "with a backup from level 15");
+  t.equal(await next([], 2), "RE2026-0671", "with a restore at level 15");
+
+  // Level 15 carried the counter after the restore's skip, where today's dry run proposes the reset's 470.
+  const changeAsLevel15: Action = async ({ world }) => {
+    const command = configure(PREFIX, NEW_FORM);
+    const proposed = (await world.found({ kind: "dryRun", commands: [command] })).outcomes[0]?.resetCounters;
+    const counters = proposed?.counters.map((one) => ({ ...one, counter: 570 })) ?? [];
+    world.apply({ ...command, resetCounters: proposed && { ...proposed, counters } });
+  };
+  const redoneEarlier = await play("RE-{SEQ:4}", [resetTo(470), restore, changeAsLevel15], 3);
+  t.equal(redoneEarlier.number(), "RE2026-0671", "with the change redone at level 15");
+});
 
 t.test("two lost changes with draws in between continue above those draws when they are redone", async (t) => {
   const [format, rule] = [change({ template: "B/{YYYY}-{SEQ}" }), change(YEARLY)];
   const drawMany: Action = ({ world }) => world.drawn(batch(PREFIX, 500));
-  const next = async (actions: readonly Action[], level?: number) =>
-    (await play("A/{YYYY}-{SEQ}", [drawMany, ...actions], 0, level)).number();
+  const next = async (actions: readonly Action[]) => (await play("A/{YYYY}-{SEQ}", [drawMany, ...actions])).number();
   for (const [first, second] of [
     [format, rule],
     [rule, format],
@@ -76,7 +76,6 @@ t.test("two lost changes with draws in between continue above those draws when t
     t.equal(await next([restore, first, second]), "B/2026-701");
     t.equal(await next([restore, draw, first, second]), "B/2026-702", "also after a client's retry");
     t.equal(await next([restore, first, second, endSkipping]), "B/2026-601", "and once the skipping has ended");
-    t.equal(await next([restore, first, second], 16), "B/2026-101", "level 16 starts too low");
   }
   t.equal(await next([restore, change({ template: "B/{YYYY}-{SEQ}", ...YEARLY })]), "B/2026-701", "redone as one");
   t.equal(await next([restore, format]), "B/2026-601", "a new format alone doesn't skip again");
@@ -100,14 +99,12 @@ t.test("a counter that has skipped skips again if a redone change of format rais
 t.test("after a restore and a redone format change, a reset doesn't let lost numbers repeat", async (t) => {
   const [old, other] = [{ template: "A{SEQ}" }, { template: "B{SEQ}" }];
   const backedUp = [resetTo(500), draw, change(other), resetTo(0), draw];
-  const next = async (actions: readonly Action[], level?: number) =>
-    (await play(old.template, [...backedUp, ...actions], 0, level)).number();
+  const next = async (actions: readonly Action[]) => (await play(old.template, [...backedUp, ...actions])).number();
   const redone = [restore, change(old), resetTo(501)];
   t.equal(await next([change(old)]), "A502", "a draw that the restore loses");
   t.equal(await next(redone), "A602");
   t.equal(await next([...redone, draw]), "A603", "the counter skips only once");
   t.equal(await next([...redone, resetTo(510), endSkipping]), "A511", "and not after the skipping has ended");
-  t.equal(await next(redone, 16), "A502", "level 16 repeats the lost number");
 });
 
 t.test("after a restore and a redone format change, a partial import doesn't let lost numbers repeat", async (t) => {
@@ -117,7 +114,6 @@ t.test("after a restore and a redone format change, a partial import doesn't let
   const imported = [resetTo(500), draw, change(other), resetTo(0), restore, change(old), importFirst];
   t.equal((await play(old.template, imported)).number(), "A603");
   t.equal((await play(old.template, [...imported, endSkipping])).number(), "A503", "unless the skipping has ended");
-  t.equal((await play(old.template, imported, 0, 16)).number(), "A503", "level 16 doesn't skip");
 });
 
 t.test("a change that lost draws may have used keeps its floor when it is taken back", async (t) => {
@@ -128,8 +124,8 @@ t.test("a change that lost draws may have used keeps its floor when it is taken 
     };
   const [bySite, back] = [change({ scope: "site" }), change({ scope: "global" })];
   const start = [draw, change(YEARLY), resetTo(500), draw, waitDays(45), draw];
-  const next = async (actions: readonly Action[], level?: number) =>
-    (await play("{SITE}/{YYYY}-{SEQ:4}", [...start, ...actions], 0, level)).number();
+  const next = async (actions: readonly Action[]) =>
+    (await play("{SITE}/{YYYY}-{SEQ:4}", [...start, ...actions])).number();
   t.equal(await next([bySite]), "HQ/2027-0502", "the first draw that a restore loses");
   t.equal(await next([bySite, waitDays(1), restore, back]), "HQ/2027-0602");
   t.equal(
@@ -137,7 +133,6 @@ t.test("a change that lost draws may have used keeps its floor when it is taken 
     "HQ/2027-0602",
   );
   t.equal(await next([restore, waitDays(1), bySite, back]), "HQ/2027-0702", "so does one that may be redone");
-  t.equal(await next([restore, waitDays(1), bySite, back], 16), "HQ/2027-0102", "but not at level 16");
   t.equal(await next([bySite, waitDays(1), back]), "HQ/2027-0002", "or without a restore");
 });
 

@@ -2,7 +2,6 @@ import { readFileSync } from "node:fs";
 import t from "tap";
 import { locate } from "../../../src/sequence/bounds/bounds.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
-import { rulesAt } from "../../../src/sequence/levels.js";
 import type { CarriedCounter } from "../../../src/sequence/state/ledger.js";
 import { NO_FLOOR } from "../../../src/sequence/state/series.js";
 import { scopeKeyOf } from "../../../src/sequence/state/series-identity.js";
@@ -72,14 +71,11 @@ class Example {
   }
 
   #locate(site: string): string {
-    const { machine, level, time } = this.sequence.world;
+    const { machine, time } = this.sequence.world;
     const scope = scopeOf(site);
     const place = { date: TODAY, period: "", scopeKey: scopeKeyOf(this.#stored.definition.scope, scope) };
     const lookup = { place, scope, given: undefined };
-    const { issued, carried, pending } = locate("draw", machine.tables, this.#stored, lookup, {
-      rules: rulesAt(level),
-      time,
-    });
+    const { issued, carried, pending } = locate("draw", machine.tables, this.#stored, lookup, time);
     const shown = (counter: number) => (counter === NO_FLOOR ? "none" : counter);
     const skip = pending?.range ? `${pending.range.first}-${pending.range.last} (${pending.cause})` : "none";
     return `issued ${shown(issued)}, carried ${shown(carried)}, skip ${skip}`;

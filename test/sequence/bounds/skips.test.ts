@@ -11,9 +11,8 @@ const LATER = range(501, 600);
 const YESTERDAY = "2026-11-19";
 
 /** A sequence with some draws, on 20 November 2026. */
-function sequence(settings: DefinitionChange, drawn: number, level = 13) {
+function sequence(settings: DefinitionChange, drawn: number) {
   const world = new NumberingWorld();
-  world.level = level;
   world.configured("FE", { template: "{SEQ}", ...settings });
   if (drawn > 0) world.drawn(batch("FE", drawn));
   return {
@@ -50,29 +49,22 @@ for (const [change, before, after, expected] of [
   });
 }
 
-t.test(
-  "adding ranges to a sequence that expired before the restore skips the distance again, at level 12 too",
-  async (t) => {
-    for (const level of [12, 13]) {
-      // The restore is on 21 November. If the first range has expired by then, the next number is 501 + 20. If not, it
-      // is 131.
-      const numbers = ["2026-11-20", "2026-11-21"].flatMap((validUntil) => {
-        const { world, restoreTo, next } = sequence({ start: 101, maximum: 200, validUntil }, 10, level);
-        world.time += DAY_MS;
-        restoreTo(130);
-        world.configured("FE", { ranges: [range(101, 200, validUntil), LATER] });
-        return next(1);
-      });
-      t.same(numbers, [521, 131]);
-    }
-  },
-);
+t.test("adding ranges to a sequence that expired before the restore skips the distance again", async (t) => {
+  // The restore is on 21 November. If the first range has expired by then, the next number is 501 + 20. If not, it
+  // is 131.
+  const numbers = ["2026-11-20", "2026-11-21"].flatMap((validUntil) => {
+    const { world, restoreTo, next } = sequence({ start: 101, maximum: 200, validUntil }, 10);
+    world.time += DAY_MS;
+    restoreTo(130);
+    world.configured("FE", { ranges: [range(101, 200, validUntil), LATER] });
+    return next(1);
+  });
+  t.same(numbers, [521, 131]);
+});
 
 t.test("a counter that only a restore has moved accepts any first range", async (t) => {
-  const { world, restoreTo, next } = sequence({}, 0, 12);
+  const { world, restoreTo, next } = sequence({}, 0);
   restoreTo(20);
-  t.match(world.refused(configure("FE", { ranges: [LATER] })), { field: "ranges" }, "but not at level 12");
-  world.level = 13;
   world.configured("FE", { ranges: [range(1, 10)] });
   t.match(world.refused(draw("FE")), { code: "EXHAUSTED" }, "the counter doesn't move back");
   world.configured("FE", { ranges: [LATER] });
@@ -83,15 +75,13 @@ t.test("a counter that only a restore has moved accepts any first range", async 
 t.test(
   "a retry that draws right after a restore doesn't block importing lost numbers from a later range",
   async (t) => {
-    const { world, restoreTo, end } = sequence({ maximum: 22, perTenant: true }, 0, 12);
+    const { world, restoreTo, end } = sequence({ maximum: 22, perTenant: true }, 0);
     restoreTo(20);
     t.equal(world.number("acme:FE", { documentRef: "order-1" }), "21");
     world.configured("acme:FE", { ranges: [range(1, 22), LATER] });
     const row = (first: number) =>
       importing("acme:FE", first, { expectedVersion: 2, documentRef: `order-${first - 500}` });
-    t.match(world.refused(row(501)), { detail: /already drawn 21/ }, "it does at level 12");
-    world.level = 13;
-    // Since level 13, the import is accepted. Its result reports that the row's document, order-1, has also drawn 21.
+    // The result reports that the row's document, order-1, has also drawn 21.
     t.match(world.apply(row(501)), { kind: "takenOver", drawnNumber: "21" });
     for (const first of [502, 503]) t.match(world.apply(row(first)), { kind: "takenOver" });
     end();

@@ -1,6 +1,5 @@
 import fc from "fast-check";
 import t from "tap";
-import { levelOf } from "../../../src/sequence/command.js";
 import { type DefinitionChange, defaultDefinition } from "../../../src/sequence/definition/definition.js";
 import { mayOverlap } from "../../../src/sequence/definition/overlap-index.js";
 import { parseLetters, readLetters, writeLetters } from "../../../src/sequence/definition/template/letters.js";
@@ -158,14 +157,4 @@ t.test("a counter without a text is neither imported nor reused", async (t) => {
   t.equal(world.apply(release({ prefix: "D", counter: 0 })).kind, "released");
   world.configured("D", { template: "{SEQ:A..Z}", start: 1 });
   t.equal(world.number("D"), "A");
-});
-
-t.test("letters need level 14, and level 13 rejects them as it always did", async (t) => {
-  const world = new NumberingWorld();
-  world.level = 13;
-  for (const template of [HEX, "{SEQ:a..}"]) {
-    t.equal(levelOf(configure("D", { template })), 14);
-    t.match(world.refused(configure("D", { template })).detail, /must have a width from 1 to 16/);
-  }
-  t.notMatch(world.refused(configure("D", { template: "{X}" })).detail, "AA001");
 });

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import {
   type DefinitionChange,
   defaultDefinition,
@@ -176,7 +177,7 @@ t.test("a country profile has no effect if it was stored before profiles were su
   world.level = 2;
   world.configured("INV", { profile: "atlantis" });
   t.equal(world.number("INV"), "INV000001");
-  world.level = 3;
+  world.level = NEWEST_LEVEL;
   t.equal(world.number("INV"), "INV000002");
   t.match(world.configured("INV", { step: 2 }), { definition: { profile: "atlantis" } });
   t.end();

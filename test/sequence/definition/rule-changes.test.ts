@@ -1,4 +1,5 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { DefinitionChange } from "../../../src/sequence/definition/definition.js";
 import { batch, configure, draw, NumberingWorld, release, voided } from "../world.js";
 
@@ -126,7 +127,7 @@ t.test("switching back to a fiscal year resumes its counter", (t) => {
   t.end();
 });
 
-t.test("before feature level 4, a fiscal year and a calendar year with the same name share one series", (t) => {
+t.test("a series that level 3 shared between a fiscal and a calendar year continues after the upgrade", (t) => {
   const world = new NumberingWorld();
   world.level = 3;
   world.time = Date.UTC(2026, 11, 20);
@@ -135,7 +136,7 @@ t.test("before feature level 4, a fiscal year and a calendar year with the same 
   world.configured("P", { fiscalYearStart: 1 });
   world.time = Date.UTC(2027, 0, 2);
   t.match(world.drawn(draw("P")), { period: "2027", ranges: [{ first: 4 }] });
-  world.level = 4;
+  world.level = NEWEST_LEVEL;
   world.configured("P", { description: "of another level" });
   t.match(world.drawn(draw("P")), { period: "2027", ranges: [{ first: 5 }] });
   t.end();

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { civilFromDays, daysFromCivil, formatCivilDate } from "../../../src/sequence/definition/civil-date.js";
 import { holds } from "../holds.js";
 import { configure, DAY_MS, draw, NumberingWorld, reserve, voided } from "../world.js";
@@ -80,7 +81,7 @@ t.test(
     const world = new NumberingWorld();
     world.level = 2;
     world.number("INV", { documentDate: "2026-11-01" });
-    world.level = 3;
+    world.level = NEWEST_LEVEL;
     world.apply(configure("INV", { chronological: true }));
     t.match(world.refused(draw("INV", { documentDate: "2026-11-19" })), { detail: /earlier than 2026-11-20/ });
     t.equal(world.number("INV"), "INV000002");
@@ -118,8 +119,8 @@ t.test("document dates in a chronological series never decrease, whatever dates 
 
 t.test("voiding a number that was dated ahead lets a chronological sequence continue", (t) => {
   const ahead = { documentDate: "2027-11-20" };
-  // In a chronological sequence, a document that is dated a year ahead blocks every draw with today's date. Since level
-  // 9, voiding its number unblocks them.
+  // In a chronological sequence, a document that is dated a year ahead blocks every draw with today's date. Voiding
+  // its number unblocks them.
   const voidIt = voided("INV", 1, { date: ahead.documentDate });
   const chronological = (level: number) => {
     const world = new NumberingWorld();
@@ -128,18 +129,18 @@ t.test("voiding a number that was dated ahead lets a chronological sequence cont
     return world;
   };
 
-  const current = chronological(9);
+  const current = chronological(NEWEST_LEVEL);
   current.number("INV", ahead);
   t.match(current.apply(voidIt), { kind: "voided" });
-  t.match(current.apply(draw("INV")), { kind: "drawn" }, "a number drawn at level 9 no longer blocks draws");
+  t.match(current.apply(draw("INV")), { kind: "drawn" }, "the number no longer blocks draws");
 
   const upgraded = chronological(8);
   upgraded.number("INV", ahead);
-  upgraded.level = 9;
+  upgraded.level = NEWEST_LEVEL;
   t.match(upgraded.apply(voidIt), { kind: "voided" });
   t.match(upgraded.apply(draw("INV")), { kind: "drawn" }, "a number drawn before the upgrade no longer blocks draws");
 
-  const expired = chronological(9);
+  const expired = chronological(NEWEST_LEVEL);
   expired.apply(reserve("INV", 1000, ahead));
   expired.time += 2000;
   t.match(expired.apply(voidIt), { kind: "voided" });

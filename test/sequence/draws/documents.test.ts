@@ -1,4 +1,5 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { batch, draw, fullNumbers, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 t.test("a document keeps its number when its date changes, even to a different year", async (t) => {
@@ -58,40 +59,27 @@ t.test("a reset only deletes the idempotency records of numbers that will be rei
   t.equal(world.number("INV", { documentRef: "new" }), "INV2026-0002");
 });
 
-t.test(
-  "at feature level 1, a retried draw needs the same document date, and returns its number even after a forced reset",
-  async (t) => {
-    const world = new NumberingWorld();
-    world.level = 1;
-    world.number("T1", { documentRef: "7", documentDate: "2026-11-10" });
-    const other = world.refused(draw("T1", { documentRef: "7", documentDate: "2026-11-11" }));
-    t.match(other, { code: "IDEMPOTENCY_MISMATCH", detail: /were drawn with another request$/ });
-    world.apply(reset("T1", 0, { force: true }));
-    t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000001");
-    world.level = 2;
-    t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
-    t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000002");
-  },
-);
+t.test("a document from level 1 draws again after a forced reset has ended its number", async (t) => {
+  const world = new NumberingWorld();
+  world.level = 1;
+  world.number("T1", { documentRef: "7", documentDate: "2026-11-10" });
+  world.apply(reset("T1", 0, { force: true }));
+  world.level = NEWEST_LEVEL;
+  t.equal(world.number("T1", { documentRef: "8" }), "T1000001");
+  t.equal(world.number("T1", { documentRef: "7", documentDate: "2026-11-10" }), "T1000002");
+});
 
-t.test(
-  "at feature level 5 and above, a draw that omits a required document reference is rejected and consumes no number",
-  (t) => {
-    const world = new NumberingWorld();
-    world.configured("INV", { documentRequired: true });
-    t.match(world.refused(draw("INV")), {
-      code: "VALIDATION_ERROR",
-      field: "documentRef",
-      detail: /requires a document_ref/,
-    });
-    t.match(world.refused(batch("INV", 3)), { field: "documentRef" });
-    t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001");
-    world.configured("INV", { documentRequired: false });
-    t.equal(world.number("INV"), "INV000002");
-    const older = new NumberingWorld();
-    older.level = 4;
-    older.configured("INV", { documentRequired: true });
-    t.equal(older.number("INV"), "INV000001", "level 4 doesn't enforce the setting");
-    t.end();
-  },
-);
+t.test("a draw that omits a required document reference is rejected and consumes no number", (t) => {
+  const world = new NumberingWorld();
+  world.configured("INV", { documentRequired: true });
+  t.match(world.refused(draw("INV")), {
+    code: "VALIDATION_ERROR",
+    field: "documentRef",
+    detail: /requires a document_ref/,
+  });
+  t.match(world.refused(batch("INV", 3)), { field: "documentRef" });
+  t.equal(world.number("INV", { documentRef: "invoice-4711" }), "INV000001");
+  world.configured("INV", { documentRequired: false });
+  t.equal(world.number("INV"), "INV000002");
+  t.end();
+});

@@ -1,4 +1,5 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { batch, draw, fullNumbers, NOWHERE, NumberingWorld, reset } from "../world.js";
 
 // Site names and document ids that differ only in Unicode form or whitespace count as the same, even if an older level
@@ -8,7 +9,7 @@ const COMPOSED = "Z\u00fcrich";
 const DECOMPOSED = "Zu\u0308rich";
 const at = (site: string) => ({ scope: { ...NOWHERE, site } });
 
-// Level 1 stores site names and document ids as they were sent. Level 2 and above normalize them.
+// Level 1 stores site names and document ids as they were sent.
 function worldOfSites(level: number): NumberingWorld {
   const world = new NumberingWorld();
   world.level = level;
@@ -21,7 +22,7 @@ async function nextOf(world: NumberingWorld, site: string): Promise<string | und
 }
 
 t.test("site names that differ only in Unicode form or whitespace share one counter", async (t) => {
-  const world = worldOfSites(2);
+  const world = worldOfSites(NEWEST_LEVEL);
   const spellings = [COMPOSED, DECOMPOSED, ` ${COMPOSED}`, `${DECOMPOSED} `, `${COMPOSED}\u00a0`];
   for (const [index, site] of spellings.entries()) {
     t.equal(await nextOf(world, site), `BX-${COMPOSED}-000${index + 1}`);
@@ -41,7 +42,7 @@ t.test(
     t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0001`);
     for (const counter of [1, 2, 3]) t.equal(world.number("BX", at(DECOMPOSED)), `BX-${DECOMPOSED}-000${counter}`);
     t.equal(world.number("BX", at(`${COMPOSED} `)), `BX-${COMPOSED} -0001`);
-    world.level = 2;
+    world.level = NEWEST_LEVEL;
     t.equal(await nextOf(world, COMPOSED), `BX-${COMPOSED}-0004`);
     t.equal(world.number("BX", at(COMPOSED)), `BX-${COMPOSED}-0004`);
     t.equal(world.number("BX", at(DECOMPOSED)), `BX-${COMPOSED}-0005`);
@@ -70,7 +71,7 @@ t.test(
     const world = worldOfSites(1);
     const first = world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" });
     const several = world.drawn(batch("BX", 2, { ...at(DECOMPOSED), documentRef: DECOMPOSED }));
-    world.level = 2;
+    world.level = NEWEST_LEVEL;
     t.equal(
       world.number("BX", { ...at(DECOMPOSED), documentRef: "order-9 ", idempotencyKey: "k" }),
       first,

@@ -240,12 +240,6 @@ t.test("each tenant's copy can have its own ranges", async (t) => {
   t.same([world.number("acme:FE"), world.number("globex:FE")], ["FE501", "FE101"]);
 });
 
-t.test("before feature level 12, the ranges setting is ignored, as it is by an older node", async (t) => {
-  const world = new NumberingWorld();
-  world.level = 11;
-  t.match(world.configured("FE", { ranges: [FIRST] }).definition, { start: 1, ranges: [] });
-});
-
 t.test("a status and a preview count and show every range that can still be used", async (t) => {
   const world = withRanges([range(1, 1000), range(1001, 1100), range(1201, 1300, "2026-11-01"), range(1501, 1505)]);
   world.drawn(batch("FE", 1000));

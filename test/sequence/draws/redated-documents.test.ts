@@ -1,4 +1,5 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { batch, draw, NumberingWorld, reserve, voided } from "../world.js";
 
 const JANUARY = { documentDate: "2026-01-05" };
@@ -23,7 +24,7 @@ function redatedAndVoided(level: number): NumberingWorld {
 // Up to level 6, once the document had lost its number, a retry looked for the key's counter (2) in the period of its
 // own date (2026), and could find another document's A2026-2. The newest level must get this right, whichever level
 // stored the key.
-for (const level of [3, 6, 7]) {
+for (const level of [3, 6, NEWEST_LEVEL]) {
   t.test(
     `after a document is redated, an idempotency key from feature level ${level} never returns another document's number`,
     async (t) => {
@@ -56,9 +57,3 @@ for (const level of [3, 6, 7]) {
     },
   );
 }
-
-t.test("at feature level 6, a retry for a redated document is still replayed under the old rule", async (t) => {
-  const world = redatedAndVoided(6);
-  world.level = 6;
-  t.match(world.apply(draw("A", RETRY)), { replayed: true, period: "2026" });
-});

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import type { Draw } from "../../../src/sequence/command.js";
 import { holds } from "../holds.js";
 import { batch, DAY_MS, draw, fullNumbers, NOBODY, NOWHERE, NumberingWorld, release, reserve, seed } from "../world.js";
@@ -106,7 +107,7 @@ t.test(
     t.equal(world.number("B", key), "B000001");
     t.match(world.drawn(batch("A", 1, key)), { replayed: false, ranges: [{ first: 2, last: 2 }] });
     world.number("C", { idempotencyKey: "c" });
-    world.level = 4;
+    world.level = NEWEST_LEVEL;
     for (const [prefix, number] of [
       ["A", "A000001"],
       ["B", "B000001"],
@@ -215,7 +216,7 @@ t.test(
     t.equal(number("order-1"), "A000001");
     t.equal(number('"order-1"'), "A000002");
     t.equal(number('"order-2"'), "A000003");
-    world.level = 2;
+    world.level = NEWEST_LEVEL;
     t.equal(number("order-1"), "A000001");
     t.equal(number('"order-1"'), "A000002");
     for (const key of ['"order-2"', "order-2"]) t.equal(number(key), "A000003", key);
@@ -381,16 +382,5 @@ t.test("after a caller is renamed, its idempotency keys still replay its earlier
     "a different request conflicts with the caller's own key",
   );
   t.equal(world.number("SG", by("till", "key:3")), "SG000004");
-  t.end();
-});
-
-t.test("before feature level 3, an idempotency key is scoped to the API key that sent it", (t) => {
-  const world = new NumberingWorld();
-  world.level = 2;
-  const key = { idempotencyKey: "k" };
-  // Since level 3, a caller has a name ("erp"). Before, it was known by its API key ("key:1").
-  const named = draw("SG", { ...key, provenance: { ...NOBODY, principal: "erp" }, earlierPrincipals: ["key:1"] });
-  world.drawn(draw("SG", { ...key, provenance: { ...NOBODY, principal: "key:1" } }));
-  t.match(world.drawn(named), { replayed: false }, "level 2 doesn't match the key to the caller's name");
   t.end();
 });

@@ -1,6 +1,5 @@
 import fc from "fast-check";
 import t from "tap";
-import { NEWEST_RULES } from "../../../src/sequence/levels.js";
 import { isRefused } from "../../../src/sequence/refusal.js";
 import { runOf } from "../../../src/sequence/slots/slots.js";
 import {
@@ -100,7 +99,6 @@ class StoredSeries {
     const plan = planReset(this.slots, this.#exists ? this.series : undefined, NO_FLOOR, {
       newValue,
       force,
-      rules: NEWEST_RULES,
     });
     if (isRefused(plan)) return plan;
     moveCounter(this.series, newValue, plan.newEpoch, (run) => this.sealed.push(run));
@@ -186,7 +184,6 @@ t.test("an unforced reset can't move a series below its floor", (t) => {
     planReset({ start: 1, step: 1, maximum: LAST }, series, NO_FLOOR, {
       newValue: 50,
       force: false,
-      rules: NEWEST_RULES,
     }),
     {
       code: "CONFLICT",

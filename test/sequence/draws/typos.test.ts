@@ -1,4 +1,5 @@
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { configure, draw, NumberingWorld, seed } from "../world.js";
 
 // Input that is probably a typo is rejected, and the error says how to proceed if it was intended.
@@ -31,10 +32,10 @@ t.test(
     // The typo checks came with level 2, so level 1 still creates both SG and sg.
     world.level = 1;
     for (const prefix of ["SG", "sg", "po"]) world.number(prefix);
-    world.level = 2;
+    world.level = NEWEST_LEVEL;
     t.equal(world.number("sg"), "sg000002");
     t.equal(world.number("SG"), "SG000002");
-    t.match(world.refused(draw("PO")), { detail: /there is po/ });
+    t.match(world.refused(draw("PO")), { detail: /Did you mean po/ });
     world.apply(seed({ autoCreate: false }));
     t.match(world.refused(draw("PO")), { code: "NOT_FOUND", detail: "there is no sequence PO" });
   },
@@ -64,17 +65,3 @@ t.test("a document dated years from today is rejected unless the sequence allows
   world.configured("OLD", { anyDate: true });
   t.equal(world.number("OLD", { documentDate: "1926-11-20" }), "OLD000001");
 });
-
-t.test(
-  "at level 1, apply checks neither for implausible dates nor for prefixes that differ only in case",
-  async (t) => {
-    const world = new NumberingWorld();
-    world.level = 1;
-    world.configured("INV", { anyDate: true });
-    t.equal(world.number("inv", { documentDate: "2062-12-18" }), "inv000001");
-    const { answer } = { answer: await world.query({ kind: "definition", prefix: "INV" }) };
-    t.match(answer, { definition: { anyDate: false } }, "the setting is ignored at the older level");
-    world.level = 2;
-    t.match(world.refused(draw("INV", { documentDate: "2062-12-18" })), { field: "documentDate" });
-  },
-);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { rulesAt } from "../../../src/sequence/levels.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { isUuid, otherCases, storedCase } from "../../../src/sequence/state/normalize.js";
 import { confirm, draw, fullNumbers, importing, NOBODY, NumberingWorld, reserve, voided } from "../world.js";
 
@@ -36,7 +36,7 @@ async function audited(world: NumberingWorld, documentRef: string): Promise<read
 
 t.test("a UUID is one document in any letter case, and is shown as it was sent", async (t) => {
   for (const first of SPELLINGS) {
-    const world = worldAt(12);
+    const world = worldAt(NEWEST_LEVEL);
     world.number("INV", { documentRef: first });
     for (const documentRef of SPELLINGS) {
       t.equal(world.number("INV", { documentRef }), "INV2026-1", `${first}, then ${documentRef}`);
@@ -46,14 +46,12 @@ t.test("a UUID is one document in any letter case, and is shown as it was sent",
   }
 });
 
-t.test("letter case still matters in other ids, in idempotency keys and below level 12", async (t) => {
-  const world = worldAt(12);
+t.test("letter case still matters in other ids, and in idempotency keys", async (t) => {
+  const world = worldAt(NEWEST_LEVEL);
   for (const id of [`a-${LOWER}`, `{${LOWER}}`, LOWER.replaceAll("-", ""), `${LOWER}0`, LOWER.replace("b", "g")]) {
     t.not(world.number("INV", { documentRef: id }), world.number("INV", { documentRef: id.toUpperCase() }), id);
   }
   t.not(world.number("INV", { idempotencyKey: LOWER }), world.number("INV", { idempotencyKey: UPPER }));
-  const older = worldAt(11);
-  t.equal(new Set(SPELLINGS.map((documentRef) => older.number("INV", { documentRef }))).size, 3);
 });
 
 t.test("documents, keys and lanes from level 11 are retried in either case after the level rises", async (t) => {
@@ -61,7 +59,7 @@ t.test("documents, keys and lanes from level 11 are retried in either case after
     for (const idempotencyKey of ["", "key", LANE_KEY]) {
       const world = worldAt(11);
       world.number("INV", { documentRef: first, idempotencyKey });
-      world.level = 12;
+      world.level = NEWEST_LEVEL;
       await world.restart();
       for (const documentRef of SPELLINGS) {
         t.equal(world.number("INV", { documentRef, idempotencyKey }), "INV2026-1", `${documentRef} ${idempotencyKey}`);
@@ -76,7 +74,7 @@ t.test("documents, keys and lanes from level 11 are retried in either case after
 t.test(
   "an idempotency key whose request matched a UUID in another letter case can't be reused for another document",
   async (t) => {
-    const world = worldAt(12);
+    const world = worldAt(NEWEST_LEVEL);
     world.number("INV", { documentRef: LOWER });
     world.number("INV", { documentRef: UPPER, idempotencyKey: "key", documentDate: "2027-01-02" });
     t.equal(world.refused(draw("INV", { documentRef: "other", idempotencyKey: "key" })).code, "IDEMPOTENCY_MISMATCH");
@@ -89,7 +87,7 @@ t.test(
     const world = worldAt(11);
     world.number("INV", { documentRef: UPPER, idempotencyKey: "key" });
     world.number("INV", { documentRef: LOWER });
-    world.level = 12;
+    world.level = NEWEST_LEVEL;
     const numbers = () => SPELLINGS.map((documentRef) => world.number("INV", { documentRef }));
     t.same(numbers(), ["INV2026-2", "INV2026-1", "INV2026-2"]);
     t.equal(world.number("INV", { documentRef: LOWER, idempotencyKey: "key" }), "INV2026-1", "a key decides first");
@@ -106,7 +104,7 @@ t.test(
 );
 
 t.test("a UUID that draws again in the other case after a void has only the new number", async (t) => {
-  const world = worldAt(12);
+  const world = worldAt(NEWEST_LEVEL);
   world.number("INV", { documentRef: LOWER, idempotencyKey: "key" });
   world.apply(voided("INV", 1, { period: "2026" }));
   t.equal(world.number("INV", { documentRef: UPPER, documentDate: "2026-11-25" }), "INV2026-2");
@@ -120,7 +118,7 @@ t.test("a UUID that draws again in the other case after a void has only the new 
 });
 
 t.test("a reservation is confirmed once for a UUID in either case", async (t) => {
-  const world = worldAt(12);
+  const world = worldAt(NEWEST_LEVEL);
   const reserved = () => {
     world.apply(reserve("INV", 60_000));
     return { prefix: "INV", reservation: `${world.index}-0` };
@@ -134,7 +132,7 @@ t.test("a reservation is confirmed once for a UUID in either case", async (t) =>
 });
 
 t.test("an import gives a UUID one number in either case", async (t) => {
-  const world = worldAt(12);
+  const world = worldAt(NEWEST_LEVEL);
   world.apply(importing("INV", 1, { documentRef: MIXED }));
   t.match(world.apply(importing("INV", 1, { documentRef: UPPER })), { repeated: true });
   t.match(world.refused(importing("INV", 2, { documentRef: LOWER })).detail, /already has the number INV2026-1/);
@@ -145,14 +143,13 @@ t.test("letter case is only ignored in ids that are exactly a UUID", async () =>
   const isExactly = (text: string) => /^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/.test(text);
   const uuids = fc.constantFrom("12345678-1234-1234-1234-123456789012", ...SPELLINGS);
   const characters = fc.constantFrom("", "aa", ..."/09:@AFG`afg-_ \n\0\u00e1\u0161\uff41");
-  const rules = rulesAt(12);
   // Replace one character of a UUID, mostly with one that is just outside the hex digits.
   const property = fc.property(uuids, fc.nat(36), characters, (uuid, at, character) => {
     const text = uuid.slice(0, at) + character + uuid.slice(at + 1);
     const others = isExactly(text) ? [text.toLowerCase(), text.toUpperCase()].filter((other) => other !== text) : [];
     assert.equal(isUuid(text), isExactly(text));
-    assert.deepEqual(otherCases(text, rules), others);
-    assert.equal(storedCase(text, rules), others.length === 2 ? others[0] : text);
+    assert.deepEqual(otherCases(text), others);
+    assert.equal(storedCase(text), others.length === 2 ? others[0] : text);
   });
   fc.assert(property, { seed: 1, numRuns: 20_000 });
 });

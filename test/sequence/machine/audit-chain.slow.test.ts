@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import fc from "fast-check";
 import t from "tap";
 import { instantText } from "../../../src/lib/time.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { readJournal } from "../../../src/raft/state-machine/journal.js";
 import { canonicalAuditLine } from "../../../src/sequence/audit-line.js";
 import { SETTING_NAMES } from "../../../src/sequence/definition/definition.js";
@@ -79,7 +80,7 @@ t.test("each prefix's hash chain covers exactly the records in its audit trail",
   t.ok(long > 30, "enough of the generated chains were longer than ten records");
 });
 
-t.test("audit hash chains start with the first log entry at feature level 3", async (t) => {
+t.test("after an upgrade from level 2, a hash chain starts with the first new entry", async (t) => {
   const world = new NumberingWorld();
   world.level = 2;
   world.entry([draw("SG"), batch("SG", 3), draw("INV")]);
@@ -91,7 +92,7 @@ t.test("audit hash chains start with the first log entry at feature level 3", as
     earlier.map((row) => ({ key: `m1/a/${row}`, value: "" })),
   );
   t.equal(world.machine.chain.head("SG"), undefined);
-  world.level = 3;
+  world.level = NEWEST_LEVEL;
   world.entry([draw("SG"), reset("SG", 20)]);
   t.match(await kept(), [{}, {}, {}, { key: "m1/a/SG/0000000000000003", value: /^0a20/ }, { key: "m1/h/SG" }]);
 });

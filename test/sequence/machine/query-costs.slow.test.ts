@@ -183,9 +183,8 @@ t.test("a read is cancelled when its caller disconnects, and queued reads procee
     { kind: "export", prefix: "P", after: 0, until: 0 },
   ];
   for (const query of questions) {
-    // The 4 is the feature level.
-    const abandoned = queries.run(query, world.time, 4, left);
-    const waiting = queries.run(query, world.time, 4);
+    const abandoned = queries.run(query, world.time, world.level, left);
+    const waiting = queries.run(query, world.time, world.level);
     await t.rejects(abandoned, { message: "gone" }, query.kind);
     t.equal((await waiting).kind, query.kind);
   }

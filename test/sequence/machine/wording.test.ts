@@ -1,11 +1,12 @@
 import fc from "fast-check";
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { journalLink, readJournal } from "../../../src/raft/state-machine/journal.js";
 import { MESSAGES } from "../../../src/sequence/messages.js";
 import { arbitraryEntry } from "../arbitrary-entries.js";
 import { draw, NumberingWorld, reset } from "../world.js";
 
-// Since level 9, the journal stores a rejection as a message id instead of its text. Nodes with differently worded
+// The journal stores a rejection as a message id instead of its text. Nodes with differently worded
 // messages therefore still compute the same journal hash.
 
 const ENTRIES = fc.sample(arbitraryEntry, { numRuns: 400, seed: 9 });
@@ -17,10 +18,9 @@ async function reworded<Result>(run: () => Promise<Result>): Promise<Result> {
   return run().finally(() => Object.assign(MESSAGES, before));
 }
 
-/** Applies ENTRIES at this level. Returns the rejections' texts, the journal's hash and all rows. */
-async function play(level: number) {
+/** Applies ENTRIES. Returns the rejections' texts, the journal's hash and all rows. */
+async function play() {
   const world = new NumberingWorld();
-  world.level = level;
   const details = ENTRIES.flatMap(({ commands, waitMs }) => {
     world.time += waitMs;
     return world.entry(commands).results.flatMap((result) => (result.kind === "refused" ? [result.detail] : []));
@@ -29,18 +29,11 @@ async function play(level: number) {
 }
 
 t.test("rewording error messages changes responses, but not the journal hash or any stored row", async (t) => {
-  const [before, after] = [await play(9), await reworded(() => play(9))];
+  const [before, after] = [await play(), await reworded(() => play())];
   t.ok(new Set(before.details).size > 20, "the scenario covers enough different rejections");
   t.ok(after.details.every((detail) => detail.startsWith("Sorry: ")));
   t.same(after.stored, before.stored);
 });
-
-t.test(
-  "before feature level 9, rejections keep their original wording even if the messages are reworded",
-  async (t) => {
-    t.same(await reworded(() => play(8)), await play(8));
-  },
-);
 
 t.test(
   "a rejection stored as text keeps its wording, while one stored as a message id uses the current wording",
@@ -48,7 +41,7 @@ t.test(
     const world = new NumberingWorld();
     world.level = 8;
     world.apply(draw("A", { count: 0 }));
-    world.level = 9;
+    world.level = NEWEST_LEVEL;
     world.apply(reset("B", 1));
     const details = await reworded(async () =>
       [1, 2].flatMap((index) =>

@@ -1,47 +1,37 @@
 import type { Mutant } from "../../simulation/mutants/mutant.js";
-
-function mutant(bug: string, name: string, file: string, find: string, replace: string): Mutant {
-  return { bug, name, patches: [{ file: `src/sequence/${file}.js`, find, replace }] };
-}
-
-/**
- * A mutant that switches off one of level 13's rules.
- * @param inReference patches that switch it off in the reference too, so only a violated guarantee reveals the bug
- */
-function withoutRule(bug: string, name: string, flag: string, ...inReference: Mutant["patches"]): Mutant {
-  return { bug, name, patches: [...mutant(bug, name, "levels", `${flag}: 13`, `${flag}: 99`).patches, ...inReference] };
-}
+import { FAMILY_MUTANTS } from "./family-mutants.js";
+import { mutant, unnoticed } from "./rule-mutant.js";
 
 /**
  * Deliberate bugs, patched into the compiled code: some that the numbering rules once had, and others that they could
  * have. The model-based test must detect each one.
  */
 export const RULE_MUTANTS: readonly Mutant[] = [
-  {
-    bug: "order-ignored",
-    name: "a chronological series reuses numbers whatever their dates, and the reference expects that",
-    patches: [
-      { file: "src/sequence/slots/date-order.js", find: 'definition.gapPolicy !== "reuse"', replace: "true" },
-      {
-        file: "test/sequence/model/reference/numbers.js",
-        find: "chronological ? orderFloor",
-        replace: "false ? orderFloor",
-      },
-    ],
-  },
+  unnoticed(
+    mutant(
+      "order-ignored",
+      "a chronological series reuses numbers whatever their dates",
+      "slots/date-order",
+      'definition.gapPolicy !== "reuse"',
+      "true",
+    ),
+    "numbers",
+    "chronological ? orderFloor",
+    "false ? orderFloor",
+  ),
   mutant("order-twice", "a number's date is forgotten twice", "settlement/transitions", "!isForgotten &&", ""),
-  {
-    bug: "resets-forgotten",
-    name: "a new reset rule or scope forgets a reset, and the reference expects that",
-    patches: [
-      {
-        file: "src/sequence/machine/queries/dry-runs/reset-counters.js",
-        find: "[...byPeriod.values()]",
-        replace: "[]",
-      },
-      { file: "test/sequence/model/reference/carried.js", find: 'last !== ""', replace: "false" },
-    ],
-  },
+  unnoticed(
+    mutant(
+      "resets-forgotten",
+      "a new reset rule or scope forgets a reset",
+      "machine/queries/dry-runs/reset-counters",
+      "[...byPeriod.values()]",
+      "[]",
+    ),
+    "carried",
+    'last !== ""',
+    "false",
+  ),
   mutant(
     "resets-hide-carried",
     "a reset doesn't report the carried counter",
@@ -49,40 +39,50 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "carriedValue > oldValue",
     "false",
   ),
-  {
-    bug: "redone-too-low",
-    name: "a restore's skip counts as issued beyond a reset, and the reference expects that",
-    patches: [
-      { file: "src/sequence/levels.js", find: "tiesCarriedCounters: 16", replace: "tiesCarriedCounters: 99" },
-      { file: "src/sequence/levels.js", find: "namesCarriedCounters: 16", replace: "namesCarriedCounters: 99" },
-      { file: "test/sequence/model/reference/carried.js", find: "TIES_LEVEL = 16", replace: "TIES_LEVEL = 99" },
-    ],
-  },
-  {
-    bug: "redone-twice",
-    name: "a redone change ignores the lost draws before it, and the reference expects that",
-    patches: [
-      { file: "src/sequence/levels.js", find: "carriesWhileSkipping: 17", replace: "carriesWhileSkipping: 99" },
-      { file: "test/sequence/model/reference/carried.js", find: "books.level >= 17", replace: "false" },
-    ],
-  },
-  {
-    bug: "redone-reset",
-    name: "a reset cancels the skip after a redone change, and the reference expects that",
-    patches: [
-      { file: "src/sequence/levels.js", find: "keepsSecondSkip: 17", replace: "keepsSecondSkip: 99" },
-      { file: "test/sequence/model/reference/commands.js", find: "if (!keepsSkip)", replace: "if (true)" },
-    ],
-  },
-  {
-    bug: "redone-import",
-    name: "an import cancels the skip after a redone change, and the reference expects that",
-    patches: [
-      { file: "src/sequence/draws/allocate.js", find: "context.rules, allocation.isImport", replace: "context.rules" },
-      { file: "test/sequence/model/reference/imports.js", find: "call.level < 17", replace: "true" },
-    ],
-  },
-  mutant("billing-short", "a series remembers one date too few", "slots/date-order", "? 62", "? 61"),
+  mutant(
+    "redone-too-low",
+    "a restore's skip counts as issued beyond a reset",
+    "machine/queries/dry-runs/reset-counters",
+    "resetBelowSkip(tables, series)",
+    "undefined",
+  ),
+  unnoticed(
+    mutant(
+      "redone-twice",
+      "a redone change ignores the lost draws before it",
+      "commands/configure",
+      "owesRestoreSkip(state, prefix, undefined)",
+      "false",
+    ),
+    "carried",
+    "books.level >= 17",
+    "false",
+  ),
+  unnoticed(
+    mutant(
+      "redone-reset",
+      "a reset cancels the skip after a redone change",
+      "bounds/position",
+      "leavesSkip && found",
+      "false && found",
+    ),
+    "commands",
+    "if (!keepsSkip)",
+    "if (true)",
+  ),
+  unnoticed(
+    mutant(
+      "redone-import",
+      "an import cancels the skip after a redone change",
+      "draws/allocate",
+      "allocation, allocation.isImport",
+      "allocation",
+    ),
+    "imports",
+    "call.level < 17",
+    "true",
+  ),
+  mutant("billing-short", "a series remembers one date too few", "slots/date-order", "= 62", "= 61"),
   mutant(
     "sites-stale",
     "a site settles a number that another site has drawn since",
@@ -90,7 +90,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "belongsToOtherDraw(mark, ref.messageId)",
     "!ref.drawnSite && belongsToOtherDraw(mark, ref.messageId)",
   ),
-  mutant("resets-twice", "a resent reset is applied again", "commands/reset", "!context.rules.resetKeys", "true"),
+  mutant("resets-twice", "a resent reset is applied again", "commands/reset", "resetKey === undefined", "true"),
   mutant(
     "settings-no-room",
     "the maximum of keys is lowered to the number in use",
@@ -108,51 +108,52 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "joined-fills",
     "imported numbers hide a drawn one between them",
-    "levels",
-    "offStepChecks: 7",
-    "offStepChecks: 99",
+    "draws/import-rules",
+    "offStepRefusal(state, list, added) ??",
+    "",
   ),
   mutant(
     "two-systems",
     "after a reset, a list may have numbers that Folio drew",
     "draws/import-rules",
-    "if (rules.strictImports && series.wasRestored)",
+    "if (series.wasRestored)",
     "if (series.wasRestored || wasMoved(series, list.sequence.definition.start))",
   ),
   mutant(
     "void-import",
     "a void number is imported for any document",
     "draws/import-rules",
-    'mark?.state === "void" ? matchVoidNumber(state, list, series, mark.change, rules)',
+    'mark?.state === "void" ? matchVoidNumber(state, list, series, mark.change)',
     'mark?.state === "void" ? "unknown"',
   ),
   mutant(
     "unlisted-hole",
     "an import below the first number leaves a hole",
     "commands/import",
-    "holeAfter(state, list, context.rules)",
+    "holeAfter(state, list)",
     "undefined",
   ),
   mutant(
     "changed-start",
     "resets list the wrong gaps after `start` has changed, or the sequence was created again",
-    "levels",
-    "gapsIgnoreStart: 8",
-    "gapsIgnoreStart: 99",
+    "state/series",
+    "start = Math.min(start, series.current + slots.step);",
+    "",
   ),
-  mutant(
-    "deleted-replay",
-    "a deleted sequence replays void numbers",
-    "levels",
-    "checksDeletedSeries: 7",
-    "checksDeletedSeries: 99",
-  ),
+  {
+    bug: "deleted-replay",
+    name: "a deleted sequence replays void numbers",
+    patches: [
+      { file: "src/sequence/commands/delete.js", find: "sequence, firstVersion)", replace: "sequence, 0)" },
+      { file: "src/sequence/retries/earlier-draw.js", find: "|| !isCheckable", replace: "" },
+    ],
+  },
   mutant(
     "void-confirmed",
     "a reservation is confirmed again after its number was voided",
-    "levels",
-    "voidStaysVoid: 7",
-    "voidStaysVoid: 99",
+    "settlement/reservation",
+    'to === "released" || series === undefined',
+    "true",
   ),
   mutant(
     "void-pooled",
@@ -199,9 +200,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "closed-reuse",
     "released numbers of a closed period are drawn again",
-    "levels",
-    "closedNumbersStayGaps: 6",
-    "closedNumbersStayGaps: 99",
+    "slots/pool",
+    "{ floor, closings, days }",
+    "{ floor, closings: [], days }",
   ),
   mutant(
     "open-last-day",
@@ -282,9 +283,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "old-maximum",
     "a new series can't get a smaller maximum",
-    "levels",
-    "maximumPerSeries: 12",
-    "maximumPerSeries: 99",
+    "commands/configure",
+    "isRefused(form) ? ledger.highest",
+    "true ? ledger.highest",
   ),
   mutant(
     "current-formats",
@@ -315,7 +316,7 @@ export const RULE_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  mutant("clipped-distance", "the maximum cuts a safety distance short for good", "commands/reset", "&& hasRoom", ""),
+  mutant("clipped-distance", "the maximum cuts a safety distance short for good", "commands/reset", "if (hasRoom)", ""),
   mutant(
     "restored-pool",
     "a series that a restore couldn't advance reuses its released numbers",
@@ -326,9 +327,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "restored-release",
     "a number from before a restore is reused once it is released",
-    "levels",
-    "restoreEndsReuse: 9",
-    "restoreEndsReuse: 99",
+    "settlement/transitions",
+    "!precedesRestore(state, series, first)",
+    "true",
   ),
   mutant(
     "restored-import",
@@ -354,9 +355,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "late-arrival",
     "a tenant can't import before its first draw",
-    "levels",
-    "copiesBeforeDraw: 10",
-    "copiesBeforeDraw: 99",
+    "definition-checks/validate",
+    "isPrefix(prefix) ? tenantCopy",
+    "false ? tenantCopy",
   ),
   mutant(
     "stale-copy",
@@ -403,9 +404,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "foreign-suggestion",
     "a suggestion for a tenant's prefix drops the tenant",
-    "levels",
-    "suggestsTenant: 10",
-    "suggestsTenant: 99",
+    "draws/allocate",
+    "withTenant(tenant, namesake)",
+    "namesake",
   ),
   mutant(
     "unnoted-end",
@@ -418,15 +419,15 @@ export const RULE_MUTANTS: readonly Mutant[] = [
     "blocked-rerun",
     "a document that drew during an import blocks the rest of the list",
     "commands/import",
-    "drawnMeanwhile(state, listed, context.rules)",
+    "drawnMeanwhile(state, listed)",
     "undefined",
   ),
   mutant(
     "early-retry",
     "a document that drew after a restore blocks its list",
-    "levels",
-    "importsAfterRetries: 12",
-    "importsAfterRetries: 99",
+    "draws/import-rules",
+    "listedSince, restoredSince(state, found)",
+    "listedSince",
   ),
   mutant(
     "kept-end",
@@ -438,9 +439,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "lost-explanation",
     "an explanation isn't shown with its number",
-    "levels",
-    "explainsNumbers: 11",
-    "explainsNumbers: 99",
+    "commands/explain",
+    "if (explained !== undefined)",
+    "if (false)",
   ),
   mutant(
     "silent-restart",
@@ -452,9 +453,9 @@ export const RULE_MUTANTS: readonly Mutant[] = [
   mutant(
     "uuid-case",
     "a UUID in capitals draws a second number",
-    "levels",
-    "uuidsIgnoreCase: 12",
-    "uuidsIgnoreCase: 99",
+    "retries/documents",
+    "otherCases(draw.documentRef, state.mayHaveCapitalUuids())",
+    "[]",
   ),
   mutant(
     "hidden-uuid",
@@ -477,123 +478,5 @@ export const RULE_MUTANTS: readonly Mutant[] = [
       { file: "src/tools/lists/reconciling/issued-numbers.js", find: "? replayEnded(", replace: "? listEnded(" },
     ],
   },
-  // Only the lives of restore-lives.ts find these.
-  mutant(
-    "disaster-advice",
-    "a rejected draw advises ending the skipping before the import",
-    "messages",
-    "add a range, or import the lost numbers and only then run",
-    "add a range, or run",
-  ),
-  mutant(
-    "disaster-unnamed",
-    "ending the skipping doesn't name a counter whose ranges were redone",
-    "machine/queries/sequences/pending-skips",
-    "|| skipsWithin(",
-    "&& skipsWithin(",
-  ),
-  withoutRule("disaster-retry", "an early retry blocks the import of a later range", "importsPastRetries", {
-    file: "test/sequence/model/reference/imports.js",
-    find: "level < 13",
-    replace: "true",
-  }),
-  withoutRule("disaster-expiry", "a redone change of the ranges leads to lost numbers", "skipsAtChangedRanges", {
-    file: "test/sequence/model/reference/ranges.js",
-    find: "if (books.level < 13)",
-    replace: "if (true)",
-  }),
-  withoutRule("disaster-first-range", "a counter that only a restore has moved blocks a range", "rangesIgnoreRestore"),
-  // Only the lives with granted ranges find these.
-  mutant(
-    "range-typo",
-    "a mistyped date throws a range away",
-    "draws/ranges",
-    ", todayOf(definition, time)].sort()",
-    "]",
-  ),
-  mutant(
-    "range-hole",
-    "a draw ignores the hole between two ranges",
-    "draws/allocate",
-    "Math.max(next ?? maximum + 1, start)",
-    "next ?? maximum + 1",
-  ),
-  mutant("range-span", "a batch runs past the end of its range", "draws/allocate", "if (room < count)", "if (false)"),
-  mutant(
-    "range-pool",
-    "a released number of an earlier range is reused",
-    "slots/pool",
-    "days.first), left,",
-    "days.first), -1,",
-  ),
-  mutant(
-    "range-import",
-    "a number outside all ranges is imported",
-    "draws/ranges",
-    "if (outside !== undefined)",
-    "if (false)",
-  ),
-  mutant(
-    "range-distance",
-    "a safety distance counts expired numbers",
-    "draws/ranges",
-    "if (hasExpired(range, today))",
-    "if (false)",
-  ),
-  mutant(
-    "range-gaps",
-    "numbers that were never granted are listed as gaps",
-    "report/skipped-parts",
-    "of notGranted)",
-    "of [])",
-  ),
-  mutant(
-    "range-late",
-    "a range that is added below the counter leaves no gap",
-    "slots/added-ranges",
-    "unused.length === 0",
-    "true",
-  ),
-  mutant(
-    "range-merged",
-    "a report merges draws across two ranges",
-    "machine/audit/chain",
-    "&& notGranted === undefined",
-    "",
-  ),
-  mutant(
-    "range-not-yet",
-    "a warning counts the numbers of a range that isn't valid yet",
-    "draws/remaining",
-    "last < future.start",
-    "last + 1 === future.start",
-  ),
-  mutant(
-    "letters-spelling",
-    "a change of alphabet counts as a change of padding",
-    "definition/template/counter",
-    "return { kind, letters }",
-    "return { kind }",
-  ),
-  mutant(
-    "letters-no-digit",
-    "a list's rows without a digit are left out",
-    "../tools/lists/number-lists/cell-text",
-    "lettered.some(",
-    "[].some(",
-  ),
-  mutant(
-    "letters-overlap",
-    "the overlap check takes letters for digits",
-    "definition/overlap-index",
-    "cellsOf({ items,",
-    "cellsOf({ items: items.map((item) => ({ ...item, letters: undefined })),",
-  ),
-  mutant(
-    "letters-unused",
-    "a change of alphabet is only compared with formats that have numbers",
-    "commands/configure",
-    "context.rules.letters",
-    "false",
-  ),
+  ...FAMILY_MUTANTS,
 ];

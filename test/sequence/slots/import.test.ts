@@ -52,9 +52,6 @@ t.test("importing the same numbers again changes nothing", (t) => {
   // Folio has drawn number 8 itself. Importing it, or a later number, would mean that two systems are issuing numbers.
   t.match(world.refused(importing("INV", 8, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
   t.match(world.refused(importing("INV", 9, LAST_YEAR)), { detail: /already drawn INV2025-0008/ });
-  // Number 5 is a gap. An import can only fill gaps since level 6, so level 5 rejects it.
-  world.level = 5;
-  t.match(world.refused(importing("INV", 5, LAST_YEAR)), { code: "CONFLICT", field: "first" });
   t.end();
 });
 
@@ -73,10 +70,6 @@ t.test(
     t.match(world.refused(importing("INV", 2, { ...LAST_YEAR, documentRef: "A" })), {
       detail: /the document A already has the number INV2025-0001/,
     });
-    // The reset skips 2 to 10. Before level 6, an import can't fill skipped numbers, so 9 is rejected.
-    world.reset("INV", 10, { period: "2025" });
-    world.level = 5;
-    t.match(world.refused(importing("INV", 9, LAST_YEAR)), { detail: /the counter stands at 10 already/ });
     t.end();
   },
 );

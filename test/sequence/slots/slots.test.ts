@@ -8,7 +8,6 @@ import {
   draw,
   fullNumbers,
   NOBODY,
-  NOWHERE,
   NumberingWorld,
   release,
   reserve,
@@ -262,17 +261,5 @@ t.test("an invalid reservation request is rejected with the name of the invalid 
     field: "reservation",
   });
   t.match(world.refused(reserve(".x", 1000)), { code: "VALIDATION_ERROR" });
-  t.end();
-});
-
-t.test("reserve, confirm, release and void commands are rejected until all cluster members support them", (t) => {
-  const world = reusing();
-  world.drawn(batch("INV", 3));
-  world.level = 2;
-  const later = [reserve("INV", 1000), release({ prefix: "INV", counter: 1 }), voided("INV", 1)];
-  for (const command of [...later, confirm({ prefix: "INV", counter: 1 })]) {
-    t.match(world.refused(command), { code: "NOT_EXECUTED" });
-  }
-  t.equal(world.number("INV", { scope: NOWHERE }), "INV000004");
   t.end();
 });

@@ -17,21 +17,18 @@ t.test("numbers from a closed month are not reused", async (t) => {
     world.entry([batch(prefix, 2, OCTOBER), draw(prefix), draw(prefix, OCTOBER)]);
   };
 
-  await t.test(
-    "at feature level 6 and above, a closed month's numbers aren't reused, even if they were drawn before the upgrade",
-    async (t) => {
-      world.level = 5;
-      begin("OLD");
-      world.apply(closePeriod("OLD", "2026-10", "hard"));
-      t.equal((await giveBack("OLD", 1))["note"], undefined);
-      t.match((await request("GET", "/status/OLD")).body, { released: 1 });
-      t.same(next("OLD"), [1], "level 5 still reuses the number");
-      await giveBack("OLD", 2);
-      world.level = NEWEST_LEVEL;
-      for (const counter of [3, 4]) await giveBack("OLD", counter);
-      t.same(next("OLD", 2), [3, 5]);
-    },
-  );
+  await t.test("a closed month's numbers aren't reused, even if they were drawn before the upgrade", async (t) => {
+    world.level = 5;
+    begin("OLD");
+    world.apply(closePeriod("OLD", "2026-10", "hard"));
+    t.equal((await giveBack("OLD", 1))["note"], undefined);
+    t.match((await request("GET", "/status/OLD")).body, { released: 1 });
+    t.same(next("OLD"), [1], "level 5 still reuses the number");
+    await giveBack("OLD", 2);
+    world.level = NEWEST_LEVEL;
+    for (const counter of [3, 4]) await giveBack("OLD", counter);
+    t.same(next("OLD", 2), [3, 5]);
+  });
 
   await t.test(
     "a released number from a closed period isn't reused, whether it was released before or after closing",
@@ -80,17 +77,6 @@ t.test("numbers from a closed month are not reused", async (t) => {
     }
     t.same(next("INVOICE", 2), [2, 3]);
   });
-});
-
-t.test("before feature level 6, the date in a release command doesn't affect stored rows", async (t) => {
-  const rows = (more: { readonly date?: string }) => {
-    const world = new NumberingWorld();
-    world.level = 5;
-    world.configured("INV", { gapPolicy: "reuse" });
-    world.entry([draw("INV"), release({ prefix: "INV", counter: 1, ...more })]);
-    return world.rows();
-  };
-  t.same(await rows({ date: "1969-12-31" }), await rows({}));
 });
 
 t.test("when the pool of reusable numbers is full, numbers from closed months are evicted", (t) => {

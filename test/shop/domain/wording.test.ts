@@ -1,21 +1,14 @@
 import t from "tap";
 import { Batch, Group, SessionCommand } from "../../../src/generated/folio/log/v1/log.js";
+import { NEWEST_LEVEL } from "../../../src/raft/state-machine/feature-levels.js";
 import { MESSAGES as NUMBERING } from "../../../src/sequence/messages.js";
 import { MESSAGES as STOCK } from "../../../src/shop/domain/inventory/messages.js";
 import { MESSAGES as ORDERS } from "../../../src/shop/domain/orders/messages.js";
-import {
-  findDifference,
-  type Outcome,
-  Replayer,
-  readRecording,
-  replay,
-  THIS_VERSION,
-  toText,
-} from "../../released/logs/replay.js";
+import { type Outcome, Replayer, readRecording, THIS_VERSION, toText } from "../../released/logs/replay.js";
 import { MemoryInventory } from "./inventory/memory-inventory.js";
 
 // Nodes of different versions must store identical rows, so rewording an error message must not change what is stored.
-// From feature level 9, the shop stores a message's id and values instead of its text.
+// The shop stores a message's id and values instead of its text.
 
 /**
  * The Raft logs that were recorded at feature level 8 and that changed the stock. "m2" is the key prefix of the rows of
@@ -34,12 +27,9 @@ async function reworded<Result>(run: () => Promise<Result>): Promise<Result> {
   });
 }
 
-/**
- * Replays each log with an extra entry near its start that raises the level to 9.
- * @returns the error texts that callers would see, and what each replay stored
- */
-async function playAtLevel9() {
-  const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level: 9 } } }).finish();
+/** @returns the error texts that callers would see at the newest level, and what each replay stored */
+async function play() {
+  const payload = SessionCommand.encode({ body: { $case: "raiseLevel", value: { level: NEWEST_LEVEL } } }).finish();
   const group = Group.encode({ session: 0, lowWater: 0, commands: [{ request: 0, machine: 0, payload }] }).finish();
   const raise = toText(Batch.encode({ time: 0, groups: [group] }).finish());
   const details: string[] = [];
@@ -58,7 +48,7 @@ async function playAtLevel9() {
 }
 
 t.test("rewording the shop's messages changes responses, but nothing that is stored", async (t) => {
-  const [before, after] = [await playAtLevel9(), await reworded(playAtLevel9)];
+  const [before, after] = [await play(), await reworded(play)];
   t.ok(new Set(before.details).size > 30, "the scenario covers enough different rejections");
   t.same(
     after.details.filter((detail) => !detail.startsWith("Sorry: ")),
@@ -66,14 +56,6 @@ t.test("rewording the shop's messages changes responses, but nothing that is sto
   );
   t.equal(JSON.stringify(after.stored), JSON.stringify(before.stored));
 });
-
-t.test(
-  "before feature level 9, the shop stores the original wording of its messages even if they are reworded",
-  async (t) => {
-    for (const log of LOGS)
-      t.equal(findDifference(log, await reworded(() => replay(THIS_VERSION, log.entries))), undefined);
-  },
-);
 
 t.test(
   "stored error text isn't decoded as a message id, even if it contains a product id that looks like one",

@@ -17,13 +17,13 @@ const ALGORITHMS = {
   /** ISO 7064 MOD 97-10, which also uses the letters A to Z in either case (A = 10 … Z = 35). */
   mod97: { width: 2, digitsOf: mod97, coversLetters: true },
   /** GS1 General Specifications, section 7.9.1. */
-  gs1: { width: 1, digitsOf: gs1, needs: "referenceChecks", hasFixedLength: true },
+  gs1: { width: 1, digitsOf: gs1, hasFixedLength: true },
   /** The Swiss QR reference: modulo 10, recursive. */
-  qr: { width: 1, digitsOf: qr, needs: "referenceChecks", hasFixedLength: true },
+  qr: { width: 1, digitsOf: qr, hasFixedLength: true },
   /** The Belgian structured reference. */
-  ogm: { width: 2, digitsOf: ogm, needs: "referenceChecks", hasFixedLength: true },
+  ogm: { width: 2, digitsOf: ogm, hasFixedLength: true },
   /** ISO 11649. The only check that covers the text after it. */
-  rf: { width: 2, digitsOf: (text) => mod97(`${text}RF`), needs: "referenceChecks", coversLetters: true },
+  rf: { width: 2, digitsOf: (text) => mod97(`${text}RF`), coversLetters: true },
 } satisfies Record<string, Check>;
 
 export type CheckAlgorithm = keyof typeof ALGORITHMS;

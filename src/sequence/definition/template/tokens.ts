@@ -34,13 +34,13 @@ export const TOKENS: readonly Token[] = [
   { names: ["PREFIX"], read: (_, prefix) => [literal(prefix)] },
   plain("SEQ", { kind: "counter", width: 0 }),
   { names: ["SEQ:6"], pattern: /^SEQ:[1-9]\d?$/, read: paddedCounter },
-  { names: ["SEQ:AA001..ZZ999"], pattern: /^SEQ:.*\.\./, needs: "letters", read: letteredCounter },
+  { names: ["SEQ:AA001..ZZ999"], pattern: /^SEQ:.*\.\./, read: letteredCounter },
   ...(["YYYY", "YY", "MM", "DD", "DOY", "WW", "Q", "FY"] as const).map((name) => date(name, name)),
-  date("FY:YY", "FYYY", "calendars"),
-  date("FY:START", "FYSTART", "calendars"),
-  date("FY:START:YY", "FYSTARTYY", "calendars"),
-  ...(["IYYY", "IY", "BBBB", "BB", "G", "E", "EE"] as const).map((name) => date(name, name, "calendars")),
-  { names: ["FY:YY-YY", "FY:YYYY-YY", "FY:YYYY-YYYY"], pattern: BOTH_YEARS, needs: "calendars", read: bothYears },
+  date("FY:YY", "FYYY"),
+  date("FY:START", "FYSTART"),
+  date("FY:START:YY", "FYSTARTYY"),
+  ...(["IYYY", "IY", "BBBB", "BB", "G", "E", "EE"] as const).map((name) => date(name, name)),
+  { names: ["FY:YY-YY", "FY:YYYY-YY", "FY:YYYY-YYYY"], pattern: BOTH_YEARS, read: bothYears },
   scope("SITE", "site"),
   scope("PARTITION", "partition"),
   scope("TYPE", "documentType"),
@@ -53,8 +53,8 @@ function plain(name: string, item: TemplateItem, needs?: Rule): Token {
   return { names: [name], needs, read: () => [item] };
 }
 
-function date(name: string, token: DateToken, needs?: Rule): Token {
-  return plain(name, { kind: "date", token }, needs);
+function date(name: string, token: DateToken): Token {
+  return plain(name, { kind: "date", token });
 }
 
 function scope(name: string, field: ScopeField): Token {
@@ -100,11 +100,7 @@ function unknownToken(name: string, rules: Rules): TemplateProblem {
   const valid = TOKENS.flatMap(({ names, needs }) => (supports(rules, needs) ? names : []));
   const algorithms = valid.filter((other) => other.startsWith(CHECK)).map((check) => check.slice(CHECK.length));
   const checks = `{${CHECK}${algorithms.join("|")}}`;
-  if (word === "CHECK") {
-    return rules.referenceChecks
-      ? problem("unknownCheck", { text, tokens: checks })
-      : problem("invalidCheckToken", { text });
-  }
+  if (word === "CHECK") return problem("unknownCheck", { text, tokens: checks });
   const others = valid.filter((other) => !other.startsWith(CHECK)).map((other) => `{${other}}`);
   return problem("unknownToken", { text, tokens: [...others, checks].join(" ") });
 }

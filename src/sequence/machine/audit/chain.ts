@@ -5,7 +5,6 @@ import { instantText } from "../../../lib/time.js";
 import { type CommandContext, type StateStore, scanRows, Table } from "../../../raft/machine.js";
 import { type AuditEntry, canonicalAuditLine } from "../../audit-line.js";
 import { dayText } from "../../definition/closed-periods.js";
-import { rulesAt } from "../../levels.js";
 import type { ChainHead } from "../../query-types/audit.js";
 import { monthText } from "../../report/records.js";
 import { auditHeadKey, auditHeadRange, auditKey, monthKey, prefixOfKey } from "../codec/row-keys.js";
@@ -118,13 +117,13 @@ export class AuditChain {
         month,
         endedMonths: undefined,
         run,
-        continuesRun: rulesAt(level).monthIndex,
+        continuesRun: true,
       };
       this.#openLinks.set(prefix, open);
     }
     open.records++;
     open.lines += `${canonicalAuditLine(command, { record: open.records, instant: this.#entry.instant })}\n`;
-    if (rulesAt(level).monthIndex) this.#index(open, command, days);
+    this.#index(open, command, days);
   }
 
   /** Updates the open month and the run of draws for one more record. */

@@ -1,7 +1,6 @@
 import { type AuditKind, DOCUMENT_KINDS } from "../../audit-trail.js";
 import { otherSpellings } from "../../compat/spellings.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
-import { NEWEST_RULES } from "../../levels.js";
 import type { AuditFilter } from "../../query-types/audit.js";
 import { normalForms, normalizedDocument, otherCases } from "../../state/normalize.js";
 import { isOneSequence } from "../../tenants.js";
@@ -40,10 +39,10 @@ export class DocumentEntries {
     if (documentRef === undefined || documentRef === "") return undefined;
     if (kinds.some((kind) => DOCUMENT_KINDS.includes(kind) && !REMEMBERED_KINDS.includes(kind))) return undefined;
     const forms = normalForms(EMPTY_SCOPE, documentRef);
-    const normalized = normalizedDocument({ documentRef, ...forms }, NEWEST_RULES);
+    const normalized = normalizedDocument({ documentRef, ...forms });
     const spellings = [
       normalized,
-      ...otherCases(normalized, NEWEST_RULES),
+      ...otherCases(normalized),
       ...otherSpellings(normalized, documentRef, forms.decomposed?.documentRef),
     ];
     const entries = new Set<number>();

@@ -8,7 +8,7 @@ export class EarlierHeads {
   /** Caches the hash of each prefix's records from before the chain. They never change, and take a while to read. */
   readonly #earlier = new Map<string, Promise<ChainHead>>();
 
-  /** Counts and hashes a sequence's records from before the cluster had audit chains (the rule `auditChain`). */
+  /** Counts and hashes a sequence's records from before the cluster had audit chains (level 3). */
   async of(reading: Reading, prefix: string): Promise<ChainHead> {
     const [first] = await reading.page({
       ...auditRange(prefix, { first: 0, last: reading.node.appliedIndex() }),

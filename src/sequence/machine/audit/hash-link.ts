@@ -31,7 +31,7 @@ export function withoutLinks(line: string): { readonly record: string; readonly 
 }
 
 /**
- * Hashes a sequence's records from before the cluster had audit chains (the rule `auditChain`). They have no links, so
+ * Hashes a sequence's records from before the cluster had audit chains (level 3). They have no links, so
  * they are hashed together, oldest first, as if they were one entry.
  */
 export class EarlierRecords {

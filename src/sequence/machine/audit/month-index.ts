@@ -1,7 +1,7 @@
 import { invariant } from "../../../lib/assert.js";
 import { DAY_MS } from "../../../lib/time.js";
 import type { StateRow } from "../../../raft/machine.js";
-import { rulesAt } from "../../levels.js";
+import { indexedMonths } from "../../levels.js";
 import { NumbersByDate } from "../../report/numbers-by-date.js";
 import { type ExportedRecord, monthText, readDay, readRanges } from "../../report/records.js";
 import { auditIndexOf, auditRange, monthOfKey, monthRange } from "../codec/row-keys.js";
@@ -29,7 +29,7 @@ type SpansByMonth = ReadonlyMap<string, readonly Span[]>;
 
 /**
  * Finds the records that affect some months without reading the others. The audit chain writes the index. Entries from
- * before the rule `monthIndex` aren't in it. They are indexed in memory instead, on first use after the node starts.
+ * before level 7 aren't in it. They are indexed in memory instead, on first use after the node starts.
  */
 export class MonthIndex {
   readonly #unindexed = new Map<string, { readonly until: number; readonly months: SpansByMonth }>();
@@ -80,7 +80,7 @@ export class MonthIndex {
     return mergeSpans(spans.flat());
   }
 
-  /** Builds the in-memory index for the sequence's entries from before the rule `monthIndex`. */
+  /** Builds the in-memory index for the sequence's entries from before level 7. */
   async #readUnindexed(reading: Reading, prefix: string): Promise<SpansByMonth> {
     if (!(await hasUnindexed(reading, prefix))) return new Map();
     const known = this.#unindexed.get(prefix);
@@ -93,7 +93,7 @@ export class MonthIndex {
     const read = entryReader(reading, prefix);
     scan: for await (const rows of auditRows(reading, prefix, [{ first: 1, last: newest }])) {
       for (const row of rows) {
-        if (rulesAt(decodeAuditRow(row).level).monthIndex) {
+        if (indexedMonths(decodeAuditRow(row).level)) {
           until = Number.POSITIVE_INFINITY;
           break scan;
         }
@@ -162,7 +162,7 @@ async function hasUnindexed(reading: Reading, prefix: string): Promise<boolean> 
     ...auditRange(prefix, { first: 0, last: reading.node.appliedIndex() }),
     limit: 1,
   });
-  return head !== undefined && !rulesAt(decodeAuditRow(head).level).monthIndex;
+  return head !== undefined && !indexedMonths(decodeAuditRow(head).level);
 }
 
 /** Returns a function that reads an entry's records, and pauses now and then. */

@@ -1,7 +1,6 @@
 import { type JournalEntry, type JournaledCommand, journalKey } from "../../../raft/machine.js";
 import { type AuditKind, type AuditRecord, COMMAND_FAILED, isOfCluster } from "../../audit-trail.js";
 import { EMPTY_SCOPE } from "../../definition/template/template.js";
-import { NEWEST_RULES } from "../../levels.js";
 import type { Query } from "../../query.js";
 import { type AuditFilter, type EventRecord, LATEST } from "../../query-types/audit.js";
 import { messageIdOf } from "../../state/idempotency-record.js";
@@ -314,5 +313,5 @@ function equalDocument(documentRef: string): string {
 
 /** Normalizes a document or site, so that spellings that look equal compare equal. */
 function equalText(documentRef: string): string {
-  return normalizedDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) }, NEWEST_RULES);
+  return normalizedDocument({ documentRef, ...normalForms(EMPTY_SCOPE, documentRef) });
 }

@@ -5,16 +5,14 @@ import { decodeStored, encodeMessage, renderStored } from "../../../lib/messages
 import type { CommandPlace } from "../../apply-context.js";
 import { type Command, type CommandResult, kindNamed, kindOfResult } from "../../command.js";
 import type { History, ResultMessage } from "../../command-kind.js";
-import { frozenSentence } from "../../compat/messages.js";
-import type { Rules } from "../../levels.js";
 import { MESSAGES } from "../../messages.js";
 import { isRefusalCode, messageOf, type Refused } from "../../refusal.js";
 
 /** The journal record of a result. Together with the command, it is enough to rebuild the result. */
-export function recordOf(result: CommandResult, command: Command, rules: Rules): ResultMessage {
+export function recordOf(result: CommandResult, command: Command): ResultMessage {
   const value =
     result.kind === "refused"
-      ? { ...result, detail: storedText(result, rules) }
+      ? { ...result, detail: storedText(result) }
       : kindOfResult(result.kind).toRecord(result, command);
   // Each kind produces the record named after its result.
   return { $case: result.kind, value } as ResultMessage;
@@ -54,6 +52,6 @@ export function outcomeOf(
 }
 
 /** A rejection's message as the journal and other machines store it. */
-export function storedText(refusal: Refused, rules: Rules): string {
-  return rules.messageIds ? encodeMessage(messageOf(refusal)) : frozenSentence(refusal, rules);
+export function storedText(refusal: Refused): string {
+  return encodeMessage(messageOf(refusal));
 }

@@ -30,11 +30,11 @@ import { ANY, localName, sortKey, tenantOf, withTenant } from "../../tenants.js"
  * | m1/z/prefix/period/scope/epoch | StoredSeries of an epoch that ended when the counter restarted in a new format |
  * | m1/formats, m1/y/offset | StoredFormatChanges, and a ring of the newest StoredFormats |
  * | m1/g/prefix/period/scope/epoch/ordinal | Segment: a finished run of the series |
- * | m1/k//call/principal/key | StoredMemo under an idempotency key; before `keyPerCall` m1/k/prefix/operation/principal/key |
+ * | m1/k//call/principal/key | StoredMemo under an idempotency key; before level 4 m1/k/prefix/operation/principal/key |
  * | m1/k//lane/principal/lane | StoredMemo of a lane's newest draw |
  * | m1/r/prefix/document | StoredMemo of a document, forever |
  * | m1/resets/prefix/key | StoredKeyedReset, forever |
- * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before `auditChain` |
+ * | m1/a/prefix/entry | the entry has something for the audit trail: StoredAuditLink; empty before level 3 |
  * | m1/h/prefix | StoredAuditHead |
  * | m1/n/prefix/entry | the entry explains something about a document; empty |
  * | m1/notes/entry-ordinal/counter/entry/ordinal | a note on one number of a draw, or on all if there is no counter; empty |

@@ -36,6 +36,6 @@ export function unsavedCopy(reading: Reading, query: Query, prefix: string): Seq
   // Closing a period doesn't recreate a deleted sequence, so the queries that prepare a close mustn't find one
   // either.
   if ((kind === "period" || kind === "periodReport") && wasUsed(reading, prefix)) return undefined;
-  const copy = unusedCopy(reading.tables, prefix, { index: 0, time: reading.now, rules: reading.rules });
+  const copy = unusedCopy(reading.tables, prefix, { index: 0, time: reading.now });
   return copy && { ...copy, definition: { ...copy.definition, version: 0 } };
 }

@@ -60,7 +60,7 @@ export const HANDLERS: { readonly [Kind in QueryKind]: Handler<Kind> } = {
   keyHolders: ({ tables }, { kind }) => ({ kind, holders: tables.keyRing().holders }),
 
   document: ofSequence(async (reading, _, query) => {
-    const drawn = numbersOfDocument(reading.tables, query, reading.rules);
+    const drawn = numbersOfDocument(reading.tables, query);
     const use = query.withState && drawn && (await findDocumentState(reading, drawn));
     return { kind: "document", drawn, ...(use && { use }) };
   }),

@@ -9,7 +9,6 @@ import { countUngranted } from "../../definition/ranges.js";
 import { localDate } from "../../definition/time-zone.js";
 import { distanceInSlots } from "../../draws/ranges.js";
 import { reaches } from "../../draws/select-series.js";
-import { NEWEST_RULES } from "../../levels.js";
 import type { CommandResult, NumberRange, RefusalCode } from "../../result.js";
 import { NO_FLOOR, roomFrom, type SeriesRef } from "../../state/series.js";
 import { scopeValuesOf } from "../../state/series-identity.js";
@@ -220,9 +219,9 @@ function planReset(
     "a series that still accepts draws must have a date and a scope",
   );
   // Each stored spelling of a site is a candidate itself, and all their resets go to the normalized series. So the
-  // highest of them wins without a lookup of the others, which is all that `rules` would decide.
+  // highest of them wins without a lookup of the others.
   const lookup = { place: { date, period, scopeKey }, scope, given: undefined };
-  const position = locate("draw", tables, sequence, lookup, { rules: NEWEST_RULES, time: options.window.to });
+  const position = locate("draw", tables, sequence, lookup, options.window.to);
   const { found: series, floor } = position;
   const first = firstSlot(definition, position);
   const { provenance, reason } = options;

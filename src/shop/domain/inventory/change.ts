@@ -1,7 +1,7 @@
 import type { Change, Outcome } from "../../../generated/folio/inventory/v1/inventory.js";
 import { recordChange } from "./history.js";
 import { CHANGE_KEY_TTL_MS, findKey, keyedRequest, keyRefusal, REFUSAL_KEY_TTL_MS } from "./keyed-request.js";
-import { outcomeOf, refused, say, storable, versionConflict } from "./outcome.js";
+import { outcomeOf, refused, say, versionConflict } from "./outcome.js";
 import type { Product, StockContext, StockState } from "./state.js";
 import { changeShare, shareInUse } from "./stores.js";
 
@@ -59,9 +59,7 @@ export function decide(state: StockState, request: ChangeRequest, context: Stock
   const product = state.product(productId);
   if (product === undefined) return refuses(refused("product_not_found", say("stockNoProduct", { productId })));
   if (version !== product.version && !anyVersion) return refuses(versionConflict(product, version));
-  // `rules.shelves` turns on the extra checks of stock counts and transfers. They came with level 6, and entries from
-  // lower levels must still be applied without them.
-  const shelfError = context.rules.shelves ? shelfRefusal(state, request.change, product) : undefined;
+  const shelfError = shelfRefusal(state, request.change, product);
   if (shelfError !== undefined) return refuses(shelfError);
   const moves = planMoves(request.change, product);
   const problem = moves.map((move) => checkMove(state, product, move)).find((found) => found !== undefined);
@@ -130,13 +128,11 @@ function checkMove(state: StockState, product: Product, { storeId, amount }: Mov
 function replayDecision(
   state: StockState,
   { change, storeId }: ChangeRequest,
-  { steadyTime, rules }: StockContext,
+  { steadyTime }: StockContext,
 ): Decision | undefined {
   const stored = findKey(state, { key: change.idempotencyKey, storeId, now: steadyTime });
   if (stored === undefined) return undefined;
-  const problem = rules.keysMatchRequests
-    ? keyRefusal(stored.request, keyedRequest(change, storeId, steadyTime))
-    : undefined;
+  const problem = keyRefusal(stored.request, keyedRequest(change, storeId, steadyTime));
   return problem === undefined
     ? { verdict: "repeats", isKeyTaken: true, outcome: stored.outcome, effect: undefined }
     : { verdict: "refuses", isKeyTaken: true, outcome: problem, effect: undefined };
@@ -171,7 +167,7 @@ function kindOf({ counted, transfer }: Change): "changed" | "counted" | "transfe
  * stored under the change's idempotency key, so that a retry gets the same response.
  */
 export function abortChange(state: StockState, request: ChangeRequest, why: string, context: StockContext): Outcome {
-  const known = context.rules.keysMatchRequests ? replayDecision(state, request, context) : undefined;
+  const known = replayDecision(state, request, context);
   if (known !== undefined) return known.outcome;
   const outcome = refused("document_refused", why);
   storeOutcome(state, request, outcome, context);
@@ -186,16 +182,12 @@ function storeOutcome(state: StockState, request: ChangeRequest, outcome: Outcom
   const { change, storeId } = request;
   const { productId, idempotencyKey } = change;
   if (productId === "" || idempotencyKey === "" || outcome.refusal === STALE_COUNT) return;
-  const { steadyTime, rules } = context;
+  const { steadyTime } = context;
   // An order's stock changes need no stored key, because the orders machine already detects retries.
-  if (request.ofOrder === true && rules.ordersNeedNoKeys) return;
-  const fingerprint = rules.keysMatchRequests ? keyedRequest(change, storeId, steadyTime) : undefined;
-  const expires = steadyTime + (rules.keysMatchRequests ? keyTtlMs(request, outcome) : request.keyRetentionMs);
-  state.putIdempotencyEntry(
-    idempotencyKey,
-    { outcome: storable(outcome, rules), expires, request: fingerprint },
-    steadyTime,
-  );
+  if (request.ofOrder === true) return;
+  const fingerprint = keyedRequest(change, storeId, steadyTime);
+  const expires = steadyTime + keyTtlMs(request, outcome);
+  state.putIdempotencyEntry(idempotencyKey, { outcome, expires, request: fingerprint }, steadyTime);
 }
 
 function keyTtlMs({ change, keyRetentionMs }: ChangeRequest, { refusal }: Outcome): number {

@@ -1,10 +1,10 @@
 import type { Command, Outcome, ProductChange } from "../../../generated/folio/inventory/v1/inventory.js";
 import { invariant } from "../../../lib/assert.js";
 import { decodeStored } from "../../../lib/messages.js";
+import { levelFor } from "../levels.js";
 import { abortChange, applyChange, type ChangeRequest, type Decision, decide } from "./change.js";
 import { causeOf } from "./history.js";
 import { keyProblemsIn } from "./keyed-request.js";
-import { levelFor } from "./levels.js";
 import { refused, say } from "./outcome.js";
 import { PRODUCT_FIELDS } from "./product-fields.js";
 import { createProduct, deleteProduct, setProduct } from "./products.js";
@@ -13,10 +13,7 @@ import { allot, openStore, settle } from "./stores.js";
 
 export type StockCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
-/**
- * The lowest level that supports this command. Only rules above OLDEST_LIVE_LEVEL must be listed, because nothing is
- * proposed below it.
- */
+/** The lowest level that supports this command. */
 export function levelOf({ body }: StockCommand): number {
   const products: readonly ProductChange[] = "products" in body.value ? body.value.products : [];
   const fields = PRODUCT_FIELDS.filter(({ key }) => products.some((product) => product[key] !== undefined));
@@ -33,12 +30,11 @@ export function* applying(
   asked: StockContext,
 ): Generator<void, Outcome[], void> {
   const { body } = command;
-  // From level 5 on (`rules.history`), each change records its cause: who made it, and why.
-  const context = asked.rules.history ? { ...asked, cause: causeOf(command) } : asked;
+  const context = { ...asked, cause: causeOf(command) };
   switch (body.$case) {
     case "update": {
       if (body.value.ofOrder === true) return applyAtomically(state, command, context);
-      const problems = context.rules.keysMatchRequests ? keyProblemsIn(body.value.changes) : [];
+      const problems = keyProblemsIn(body.value.changes);
       return yield* applyEach(
         changesOf(command),
         (change, index) => problems[index] ?? applyChange(state, change, context),

@@ -1,4 +1,5 @@
 import type { Command, Held, Movement, ProductDetails } from "../../../generated/folio/inventory/v1/inventory.js";
+import { invariant } from "../../../lib/assert.js";
 import type { EventKind, Product, StockContext, StockEvent, StockState } from "./state.js";
 
 export type { Held, Movement, ProductDetails };
@@ -49,19 +50,15 @@ export function recordChange(state: StockState, change: ProductChange, context: 
   const exists = kind !== "deleted" && change.isUnknown !== true;
   if (exists) state.putProduct(after, before === undefined);
   const event = { product: after, time, documentNumber };
-  // Below level 5, events don't record who changed what (`movement`).
-  if (cause === undefined) {
-    state.addEvent({ ...event, kind: EVENT_KINDS[kind] });
-    return;
-  }
+  invariant(cause !== undefined, "an applied change must have a cause");
   const by = { ...cause, reference: order ?? cause.reference };
   const movement = {
     ...by,
     kind,
     available: (exists ? after.available : 0) - (before?.available ?? 0),
     setAside: (exists ? after.setAside : 0) - (before?.setAside ?? 0),
-    moved: context.rules.shelves ? change.moved : undefined,
-    sold: context.rules.recordsOfflineSales ? change.sold : undefined,
+    moved: change.moved,
+    sold: change.sold,
   };
   // Programs copy the products from these events. Any kind but a deletion would make them create an unknown product.
   state.addEvent({ ...event, kind: EVENT_KINDS[exists ? kind : "deleted"], movement });

@@ -1,5 +1,5 @@
 import type { ProductChange, ProductDetails } from "../../../generated/folio/inventory/v1/inventory.js";
-import type { Rule } from "./levels.js";
+import type { Rule } from "../levels.js";
 
 interface FieldRule {
   /** The field's name in REST and in exported lists. */

@@ -35,7 +35,7 @@ export function setProduct(state: StockState, change: ProductChange, context: St
   const problem = validateFields(change);
   if (problem !== undefined) return problem;
   const { version = product.version } = change;
-  if (version !== product.version && context.rules.checksEditVersions) return versionConflict(product, version);
+  if (version !== product.version) return versionConflict(product, version);
   const changed = {
     ...product,
     name: change.name ?? product.name,
@@ -56,7 +56,7 @@ export function deleteProduct(state: StockState, productId: string, context: Sto
     return refused("validation_error", say("stockStillAllotted", { setAside: product.setAside, productId }));
   }
   state.deleteProduct(productId);
-  if (context.rules.remembersDeletions) state.markDeleted(productId, context.time);
+  state.markDeleted(productId, context.time);
   const deleted = { ...product, version: product.version + 1, lastUpdated: context.time };
   recordChange(state, { kind: "deleted", before: product, after: deleted }, context);
   return outcomeOf(deleted);

@@ -4,7 +4,7 @@ import type {
   Outcome,
   ProductDetails,
 } from "../../../generated/folio/inventory/v1/inventory.js";
-import type { Rules } from "./levels.js";
+import type { Rules } from "../levels.js";
 
 export interface Product {
   readonly productId: string;
@@ -89,7 +89,7 @@ export interface StockContext {
   readonly earlierOutputs?: readonly string[];
   /** The order that takes or returns the pieces, such as "order 7". */
   readonly order?: string | undefined;
-  /** Who sent the command and why. Absent below level 5, and while a command is only planned. */
+  /** Who sent the command and why. Absent while a command is only planned. */
   readonly cause?: Omit<Movement, "kind" | "available" | "setAside">;
 }
 

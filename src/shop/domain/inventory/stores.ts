@@ -112,18 +112,16 @@ function settleSale(
 ): Outcome {
   const { productId, quantity, idempotencyKey } = sale;
   const { storeId, keyRetentionMs } = settlement;
-  const { steadyTime, rules } = context;
-  const request = rules.keysMatchRequests ? requestOfSale(sale, storeId) : undefined;
+  const { steadyTime } = context;
+  const request = requestOfSale(sale, storeId);
   const kept = findKey(state, { key: idempotencyKey, storeId, now: steadyTime });
   // The cluster may have booked this sale already, if the store lost its connection before the response and then sold
   // offline. Versions aren't compared, because the store may have been behind when it recorded the sale. `keyRefusal`
   // tells such a duplicate from a different request that used the same idempotency key.
-  const differs = request !== undefined && keyRefusal(kept?.request, { ...request, version: undefined }) !== undefined;
+  const differs = keyRefusal(kept?.request, { ...request, version: undefined }) !== undefined;
   if (kept?.outcome.refusal === "" && !differs) return kept.outcome;
   const known = state.product(productId);
   const isUnknown = known === undefined;
-  if (isUnknown && !rules.recordsOfflineSales)
-    return refused("product_not_found", say("stockNoProduct", { productId }));
   // A product that was deleted, or lost in a restore, has no stock, so the whole sale is recorded as missing.
   const product = known ?? { productId, name: "", available: 0, setAside: 0, price: 0, version: 0, lastUpdated: 0 };
   // The share is only too small if an administrator or a restore has lowered it since the sale.

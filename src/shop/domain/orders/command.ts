@@ -1,6 +1,6 @@
 import type { Command } from "../../../generated/folio/orders/v1/orders.js";
+import { levelFor } from "../levels.js";
 import { planCreditOrder, planVoidCreditNote } from "./credits.js";
-import { levelFor } from "./levels.js";
 import { planChangeOrder, planCreateOrder, planDeleteOrder } from "./orders.js";
 import { acts, type Decision, type Outcome } from "./outcome.js";
 import type { OrdersContext, OrdersState } from "./state.js";
@@ -8,10 +8,7 @@ import { planChangeUser, planCreateUser, planDeleteUser, planRestoreUser } from 
 
 export type OrdersCommand = Omit<Command, "body"> & { readonly body: NonNullable<Command["body"]> };
 
-/**
- * The lowest level that supports this command. Only rules above OLDEST_LIVE_LEVEL must be listed, because nothing is
- * proposed below it.
- */
+/** The lowest level that supports this command. */
 export function levelOf(_command: OrdersCommand): number {
   return levelFor([]);
 }

@@ -1,5 +1,4 @@
 import type { CreditOrder, Order, VoidCreditNote } from "../../../generated/folio/orders/v1/orders.js";
-import type { Rules } from "./levels.js";
 import { creditedPieces } from "./money.js";
 import { changedMeanwhile, liveNotes, liveOrder, noOrder } from "./orders.js";
 import { acts, type Decision, refuses, say } from "./outcome.js";
@@ -21,7 +20,7 @@ export function planCreditOrder(state: OrdersState, credit: CreditOrder, context
     return { verdict: "repeats", outcome: { refusal: "", detail: "", user: undefined, order } };
   }
   if (order.revision !== revision) return changedMeanwhile(id);
-  const problem = creditRefusal(order, lines, context.rules);
+  const problem = creditRefusal(order, lines);
   if (problem !== undefined) return refuses("conflict", problem);
   const { time, by, earlierOutputs } = context;
   // The credit note's number is the output of the draw that precedes this command in its transaction.
@@ -33,7 +32,7 @@ export function planCreditOrder(state: OrdersState, credit: CreditOrder, context
     reference,
     lines,
     restocks,
-    notRestocked: context.rules.voidsCreditNotes ? credit.notRestocked : [],
+    notRestocked: credit.notRestocked,
   };
   const creditNotes = [...order.creditNotes, note];
   return acts({ order: { ...order, creditNotes, updatedAt: time, updatedBy: by, revision: revision + 1 } });
@@ -75,9 +74,8 @@ export function uncreditedLines(order: Order): CreditOrder["lines"] {
 /**
  * Why these lines can't be credited, as a message from messages.ts; undefined if they can. `cart` holds the line items.
  */
-function creditRefusal(order: Order, lines: CreditOrder["lines"], rules: Rules) {
+function creditRefusal(order: Order, lines: CreditOrder["lines"]) {
   const { id, cart, status, invoiceNumber, creditNotes } = order;
-  if (cart === undefined && !rules.creditsWithoutLines) return say("creditNeedsLines", { id });
   if (status === "cancelled") return say("creditOfCancelled", { id });
   if (invoiceNumber === "") return say("creditNeedsInvoice", { id });
   if (creditNotes.length >= CREDIT_NOTES_MAX) return say("creditLimit", { id, max: CREDIT_NOTES_MAX });

@@ -20,7 +20,6 @@ export const MESSAGES = {
   orderHasCredits: "order {id} has credit notes, so it can't be cancelled: credit the remaining items instead",
   orderFullyCredited: "order {id} was credited in full, so there is nothing left to cancel",
   creditKeyTaken: "this idempotency key was already used for a different credit note ({number})",
-  creditNeedsLines: "order {id} was placed without line items, so it can't be credited: cancel it instead",
   creditOnlyInFull: "order {id} was placed without line items, so it can only be credited in full: omit lines",
   creditOfCancelled: "order {id} was cancelled: its invoice is void",
   creditNeedsInvoice: "order {id} has no invoice yet: cancel it instead",

@@ -62,17 +62,18 @@ export function planCreateOrder(state: OrdersState, created: CreateOrder, contex
     createdBy: by,
     updatedBy: by,
     askedProductId,
-    ...(context.rules.invoices ? { cart, customer } : {}),
+    cart,
+    customer,
   };
   if (holdMs === undefined) return acts({ order: { ...order, ...invoiced(created, context) } });
   return acts({ order: { ...order, hold: { until: time + holdMs, freeAt: steadyTime + holdMs } } });
 }
 
 /** The fields that an order gets with its invoice: number, seller and time. */
-function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, earlierOutputs, rules }: OrdersContext) {
+function invoiced({ seller }: Pick<CreateOrder, "seller">, { time, earlierOutputs }: OrdersContext) {
   // The number is the output of the draw that precedes this command in its transaction.
   const invoiceNumber = earlierOutputs?.[0] ?? "";
-  return rules.invoices ? { invoiceNumber, seller, invoicedAt: time } : { invoiceNumber };
+  return { invoiceNumber, seller, invoicedAt: time };
 }
 
 /** Whether a request with a known reference is a retry of that order. `cart.request` is a hash of the request. */
@@ -122,8 +123,8 @@ export function planChangeOrder(state: OrdersState, change: ChangeOrder, context
       takesStock: isRevived ? change.movesStock : order.takesStock,
       cart: change.cart ?? order.cart,
       uncheckedUser: order.uncheckedUser && !change.userChecked,
-      ...(context.rules.invoices ? { customer: order.customer ?? change.customer } : {}),
-      ...(context.rules.cancellations ? { cancellation } : {}),
+      customer: order.customer ?? change.customer,
+      cancellation,
     },
   });
 }
@@ -139,7 +140,7 @@ function isHeld(status: string): boolean {
 }
 
 /** Explains why the status can't change. Orders without lines may change to any status, unless they were credited. */
-function statusRefusal(order: Order, change: ChangeOrder, { steadyTime, rules }: OrdersContext) {
+function statusRefusal(order: Order, change: ChangeOrder, { steadyTime }: OrdersContext) {
   const { status, endsHold, invoiceVoid } = change;
   const { id, cart, hold } = order;
   const creditNotes = liveNotes(order);
@@ -148,11 +149,11 @@ function statusRefusal(order: Order, change: ChangeOrder, { steadyTime, rules }:
     return status === CANCELLED && creditNotes.length > 0 ? say("orderFullyCredited", { id }) : undefined;
   if (status === order.status) return undefined;
   // Don't reopen an order whose invoice was cancelled: a payment provider may resend "paid" even after a refund.
-  if (order.status === CANCELLED && order.invoiceNumber !== "" && rules.cancellations) {
+  if (order.status === CANCELLED && order.invoiceNumber !== "") {
     return say("orderCancelled", { id, invoiceNumber: order.invoiceNumber });
   }
   // A void invoice can't be credited, so cancelling is the only way to end its order.
-  if (status === CANCELLED && invoiceVoid === true && rules.cancelsVoidInvoices) return undefined;
+  if (status === CANCELLED && invoiceVoid === true) return undefined;
   if (order.status === "delivered") return say("orderDelivered", { id });
   return status === CANCELLED && creditNotes.length > 0 ? say("orderHasCredits", { id }) : undefined;
 }

@@ -1,7 +1,5 @@
 import type { Order, Outcome, User } from "../../../generated/folio/orders/v1/orders.js";
 import { type Catalog, encodeMessage, renderStored, type ValuesFor } from "../../../lib/messages.js";
-import { frozenSentence } from "./compat/messages.js";
-import type { Rules } from "./levels.js";
 import { MESSAGES, type MessageId } from "./messages.js";
 
 export type { Outcome };
@@ -48,9 +46,4 @@ export function refuses(refusal: Refusal, detail: string): Decision {
 /** Gives an outcome the wording that callers read. @param catalog adds the messages of other machines */
 export function readable(outcome: Outcome, catalog: Catalog = MESSAGES): Outcome {
   return outcome.detail === "" ? outcome : { ...outcome, detail: renderStored(catalog, outcome.detail) };
-}
-
-/** Converts an outcome to its stored form: a message id, or below level 9 the fixed sentence of older versions. */
-export function storable(outcome: Outcome, rules: Rules): Outcome {
-  return rules.messageIds || outcome.detail === "" ? outcome : { ...outcome, detail: frozenSentence(outcome.detail) };
 }

@@ -1,5 +1,5 @@
 import type { Cart, CreditedLine, CreditNote, Line, Order, User } from "../../../generated/folio/orders/v1/orders.js";
-import type { Rules } from "./levels.js";
+import type { Rules } from "../levels.js";
 
 export type { Cart, CreditedLine, CreditNote, Line, Order, User };
 

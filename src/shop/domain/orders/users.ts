@@ -13,24 +13,18 @@ export function versionOf({ revision, updatedAt }: Pick<User, "revision" | "upda
   return revision === 0 ? updatedAt : revision;
 }
 
-/** The next revision. Below level 4, users have no revisions, and it stays 0. */
-function revisionAfter({ revision }: Pick<User, "revision">, { rules }: OrdersContext): number {
-  return rules.userRevisions ? revision + 1 : revision;
-}
-
 export function planCreateUser(state: OrdersState, { email, name, age }: CreateUser, context: OrdersContext): Decision {
   const { time, by } = context;
   // A deleted user's email address stays taken, since invoices may still be sent there.
   const holder = state.userWithEmail(email);
   if (holder !== undefined) {
-    const isRestorable = context.rules.restoresUsers && state.user(holder)?.deleted === true;
+    const isRestorable = state.user(holder)?.deleted === true;
     if (isRestorable) return refuses("conflict", say("userEmailOfDeleted", { email, id: holder }));
     return refuses("conflict", say("userEmailTaken", { email }));
   }
   const id = state.nextUserId();
   const stamps = { createdAt: time, updatedAt: time, createdBy: by, updatedBy: by };
-  const revision = revisionAfter({ revision: 0 }, context);
-  return acts({ user: { id, email, name, age, active: true, ...stamps, deleted: false, revision } });
+  return acts({ user: { id, email, name, age, active: true, ...stamps, deleted: false, revision: 1 } });
 }
 
 export function planChangeUser(state: OrdersState, change: ChangeUser, context: OrdersContext): Decision {
@@ -50,7 +44,7 @@ export function planRestoreUser(state: OrdersState, { id }: RestoreUser, context
   // A retry finds the user already restored.
   if (!user.deleted) return acts({ user });
   const { time: updatedAt, by: updatedBy } = context;
-  return acts({ user: { ...user, deleted: false, updatedAt, updatedBy, revision: revisionAfter(user, context) } });
+  return acts({ user: { ...user, deleted: false, updatedAt, updatedBy, revision: user.revision + 1 } });
 }
 
 /**
@@ -67,7 +61,7 @@ function planUpdate(
   const current = versionOf(user);
   if (seen !== undefined && seen !== current) return refuses("outdated", say("userOutdated", { id, version: current }));
   const { time: updatedAt, by: updatedBy } = context;
-  return acts({ user: { ...user, ...change(user), updatedAt, updatedBy, revision: revisionAfter(user, context) } });
+  return acts({ user: { ...user, ...change(user), updatedAt, updatedBy, revision: user.revision + 1 } });
 }
 
 export function noUser(id: number): Decision {

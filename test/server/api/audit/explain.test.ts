@@ -1,6 +1,5 @@
 import t from "tap";
 import { positionOf } from "../../../../src/sequence/report/records.js";
-import { firstLevelOf } from "../../../sequence/model/first-level.js";
 import { batch, draw, NOBODY, NumberingWorld, release } from "../../../sequence/world.js";
 import { openClient } from "../../../support/client.js";
 import { domainBackend } from "../harness/domain-backend.js";
@@ -30,18 +29,6 @@ t.test("an explanation appears in the audit records of both its sequence and its
   t.match(await client.audit({ prefix: "INV", newestFirst: true }), {
     records: [{ kind: "explained", messageId, documentRef: "", details: { reason: "the year was audited" } }, {}, {}],
   });
-});
-
-t.test("below level 5, apply rejects an explanation", (t) => {
-  const world = new NumberingWorld();
-  world.drawn(draw("INV"));
-  const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "" } as const;
-  // Explanations were introduced at level 5.
-  world.level = 4;
-  t.match(world.apply(command), { kind: "refused", code: "NOT_EXECUTED" });
-  world.level = 5;
-  t.match(world.apply(command), { kind: "explained" });
-  t.end();
 });
 
 t.test("an explanation stays with its number, and appears in the report of its month", async (t) => {
@@ -85,18 +72,10 @@ t.test("an explanation stays with its number, and appears in the report of its m
   t.match(await explain({ message_id: "2-0" }), { status: 400, errors: [{ field: "full_number" }] });
 });
 
-t.test("explaining a number needs level 11, and below it apply ignores the number, as older versions do", async (t) => {
+t.test("apply rejects the explanation of a number whose date is invalid", async (t) => {
   const world = new NumberingWorld();
-  world.level = 10;
   const { messageId } = world.drawn(draw("INV", { documentRef: "bill" }));
   const number = { fullNumber: "INV000001", counter: 1, date: "2026-05-04", ...positionOf(messageId) };
   const command = { kind: "explain", provenance: NOBODY, prefix: "INV", reason: "x", documentRef: "", number } as const;
-  t.equal(firstLevelOf(command), 11);
-  t.same(Object.keys(world.apply(command)), ["kind", "messageId"]);
-  world.apply({ ...command, number: undefined, documentRef: "bill" });
-  t.match(await world.query({ kind: "number", prefix: "INV", fullNumber: "INV000001", withReasons: true }), {
-    numbers: [{ explanations: [] }],
-  });
-  world.level = 11;
   t.match(world.apply({ ...command, number: { ...number, date: "May" } }), { code: "VALIDATION_ERROR" });
 });

@@ -82,8 +82,7 @@ t.test("an import without concurrent draws leaves the same gaps, totals and resp
     const rows = [await world.scan("m1/listed/", "m1/listed0"), await world.scan("m1/s/", "m1/s0")];
     return JSON.stringify([bodies, rows], (name, value) => (name === "request_id" ? undefined : value));
   };
-  // Level 10 has no list ends. Level 11 introduced them, and level 12 added their audit records.
-  for (const level of [11, 12, NEWEST_LEVEL]) t.equal(await play(level), await play(10), `level ${level}`);
+  t.equal(await play(NEWEST_LEVEL), await play(10));
 });
 
 t.test("a dry run, an invalid list, or a list that conflicts with drawn numbers moves no counter", async (t) => {

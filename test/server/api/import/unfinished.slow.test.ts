@@ -58,11 +58,8 @@ t.test(
     await noteRestore();
     t.equal(world.number("INV", { documentRef: "b" }), "2026-102");
     const list = ["2026-1 a", "2026-2 b", "2026-3 c"];
-    // Since level 12, a document that drew again after a restore keeps its new number, and its listed number is
+    // A document that drew again after a restore keeps its new number, and its listed number is
     // imported without a document.
-    world.level = 11;
-    t.match(await send(list), { status: 409 }, "level 11 rejects the list");
-    world.level = NEWEST_LEVEL;
     const drawnMeanwhile = {
       drawn_meanwhile: [{ document_ref: "b", listed_number: "2026-2", drawn_number: "2026-102" }],
     };
@@ -109,8 +106,8 @@ t.test("setting a list end writes an audit record, and the resulting gap refers 
 });
 
 // Level 11 introduced list ends. Level 12 also records who set them, and lets an operator give them up.
-t.test("a status shows every year's list end until it is imported, whether it was set at level 11 or 12", async (t) => {
-  for (const level of [11, 12]) {
+t.test("a status shows every year's list end until it is imported, even one from level 11", async (t) => {
+  for (const level of [11, NEWEST_LEVEL]) {
     const { send, world, callRest, ends, giveUp } = await startWithInvoices(t);
     world.level = level;
     await send(["2025-1"], { last_numbers: ["2025-500", "2026-7", "2027-4001"] });
@@ -120,7 +117,7 @@ t.test("a status shows every year's list end until it is imported, whether it wa
     t.match(body["unfinished_imports"], [
       { period: "2025", last_counter: 500, last_full_number: "2025-500", skipped: false },
       { last_full_number: "2026-7", skipped: true },
-      { last_full_number: "2027-4001", skipped: false, noted_by: level === 12 ? /./ : /^$/ },
+      { last_full_number: "2027-4001", skipped: false, noted_by: level === 11 ? /^$/ : /./ },
     ]);
     t.same(await ends("?prefix=INV&period=2025-12"), ["2025-500"]);
     // The draw on 20 November skipped the missing numbers up to 2026-7, so none of them can be dated in December.
@@ -147,7 +144,7 @@ t.test("giving up a list end works under a country profile, moves no counter, an
 });
 
 t.test("giving up a list end restores the lower one that it replaced", async (t) => {
-  for (const level of [11, 12]) {
+  for (const level of [11, NEWEST_LEVEL]) {
     const { send, world, giveUp, ends } = await startWithInvoices(t);
     world.level = level;
     await send(["2026-1"], { last_numbers: ["2026-500", "2027-40"] });

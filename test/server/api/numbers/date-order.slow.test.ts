@@ -3,7 +3,7 @@ import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.
 import type { DefinitionChange } from "../../../../src/sequence/definition/definition.js";
 import { POOL_RANGES_MAX } from "../../../../src/sequence/slots/pool.js";
 import { addDays } from "../../../sequence/model/reference/calendar.js";
-import { batch, configure, importing, NumberingWorld, release, reserve } from "../../../sequence/world.js";
+import { batch, importing, NumberingWorld, release, reserve } from "../../../sequence/world.js";
 import { domainBackend } from "../harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../harness/rest.js";
 
@@ -96,7 +96,7 @@ t.test("no draw reuses a number below one that was corrected to an earlier date"
 });
 
 t.test("releasing a number that the series never counted doesn't unblock another one's date", async (t) => {
-  for (const level of [15, 16]) {
+  for (const level of [15, NEWEST_LEVEL]) {
     const { world, draw, end } = await chronological(t, {}, level);
     world.apply(importing("INV", 1, { documentDate: MONDAY }));
     world.apply(importing("INV", 2, { documentDate: WEDNESDAY, isDateAssumed: true }));
@@ -142,7 +142,6 @@ t.test("released numbers that no longer fit don't fill the pool for good", async
 
 t.test("numbers that were released below level 16 block and aren't reused", async (t) => {
   const { world, draw, end } = await chronological(t, { profile: "gapless" }, 15);
-  t.match(world.refused(configure("INV", { gapPolicy: "reuse" })), { field: "gapPolicy", detail: /upgrade/ });
   await draw(MONDAY, TUESDAY, TUESDAY, WEDNESDAY);
   await end("void", 1);
   await end("release", 2);

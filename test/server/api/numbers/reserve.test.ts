@@ -11,9 +11,8 @@ const prefix = "BILL";
  * `hold` reserves numbers under an idempotency key. It uses the legacy multi-site route, where the invoice type
  * "suppressed" makes a reservation that expires after the sequence's suppressed_seconds.
  */
-async function billing(t: Test, level = NEWEST_LEVEL) {
+async function billing(t: Test) {
   const world = new NumberingWorld();
-  world.level = level;
   const { app } = await startTestServer(t, { backend: await domainBackend(t, world) });
   world.configured(prefix, { suppressedSeconds: HELD_MS / 1000, gapPolicy: "reuse" });
   const url = `/api/v1/sequence/next?prefix=${prefix}&siteId=s&partitionId=p&invoiceType=suppressed`;
@@ -22,21 +21,13 @@ async function billing(t: Test, level = NEWEST_LEVEL) {
   return { world, hold };
 }
 
-t.test(
-  "at feature level 6 and above, retrying a reservation returns the same number after it was confirmed by counter value",
-  async (t) => {
-    for (const [level, retry] of [
-      [5, { sequenceNumbers: [2], replayed: false }],
-      [NEWEST_LEVEL, { sequenceNumbers: [1], replayed: true }],
-    ] as const) {
-      const { world, hold } = await billing(t, level);
-      await hold("bill-17");
-      t.equal(world.apply(confirm({ prefix, counter: 1 })).kind, "confirmed");
-      world.time += HELD_MS;
-      t.match(await hold("bill-17"), retry, `level ${level}`);
-    }
-  },
-);
+t.test("retrying a reservation returns the same number after it was confirmed by counter value", async (t) => {
+  const { world, hold } = await billing(t);
+  await hold("bill-17");
+  t.equal(world.apply(confirm({ prefix, counter: 1 })).kind, "confirmed");
+  world.time += HELD_MS;
+  t.match(await hold("bill-17"), { sequenceNumbers: [1], replayed: true });
+});
 
 t.test(
   "a retry with the same idempotency key never returns reserved numbers that have expired or been released",
@@ -69,7 +60,7 @@ t.test("retrying a reservation returns the same number even if suppressed_second
   }
 });
 
-t.test("at feature level 6 and above, document_required also applies when a reservation is confirmed", (t) => {
+t.test("document_required also applies when a reservation is confirmed", (t) => {
   const ways = {
     "the whole reservation": (reservation: string) => confirm({ prefix, reservation }),
     // A late reservation draws its number only when it is confirmed.
@@ -85,11 +76,11 @@ t.test("at feature level 6 and above, document_required also applies when a rese
     t.match(world.apply(command), { code: "VALIDATION_ERROR", field: "documentRef" }, way);
     world.level = 5;
     t.match(world.apply(command), { kind: "confirmed", repeated: false });
-    world.level = 6;
+    world.level = NEWEST_LEVEL;
     t.match(
       world.apply(command),
       { kind: "confirmed", repeated: true },
-      "a confirmation from level 5 can be retried at level 6",
+      "a confirmation from level 5 can be retried after the upgrade",
     );
   }
   const world = new NumberingWorld();

@@ -80,14 +80,6 @@ t.test("a hard-closed month can't be modified, except to finalize its open reser
   t.same(descriptions(after.after_close), ["H2020-6 confirmed (its reservation was open at the close)"]);
 });
 
-t.test("before feature level 7, a hard close blocks only draws", async (t) => {
-  const old = new NumberingWorld();
-  old.level = 6;
-  old.entry([draw("A"), closePeriod("A", "2026-11", "hard")]);
-  t.match(old.apply(voided("A", 1, { date: "2026-11-20" })), { kind: "voided" });
-  t.match(old.apply(closePeriod("A", "2026-11-30", "open")), { detail: /^A is closed for good/ });
-});
-
 t.test(
   "the report for a soft-closed period lists every change made after closing, including changes to gaps",
   async (t) => {

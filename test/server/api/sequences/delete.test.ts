@@ -1,7 +1,5 @@
 import t, { type Test } from "tap";
-import { applyCommand } from "../../../../src/sequence/command.js";
 import type { Delete } from "../../../../src/sequence/commands/delete.js";
-import { rulesAt } from "../../../../src/sequence/levels.js";
 import { configure, draw, fullNumbers, NOBODY, NumberingWorld, voided } from "../../../sequence/world.js";
 import { openClient } from "../../../support/client.js";
 import { folio } from "../../../tools/cli/harness/command-line.js";
@@ -94,16 +92,6 @@ t.test(
     t.match(world.drawn(draw("INV")), { created: true, epoch: 1, ranges: [{ first: 1 }], definition: { version: 4 } });
   },
 );
-
-t.test("at level 1, apply rejects the deletion of a sequence", async (t) => {
-  const world = new NumberingWorld();
-  world.configured("A", {});
-  const { time } = world;
-  const place = { index: 2, ordinal: 0, time, steadyTime: time, stamp: time };
-  // Deleting needs level 2.
-  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, rules: rulesAt(1) }), { code: "NOT_EXECUTED" });
-  t.match(applyCommand(world.machine.tables, deletion("A"), { ...place, rules: rulesAt(2) }), { kind: "deleted" });
-});
 
 t.test(
   "after a sequence is deleted, drawing again for the same document returns its original number unless it was voided",

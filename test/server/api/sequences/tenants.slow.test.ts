@@ -82,12 +82,6 @@ t.test(
   },
 );
 
-t.test("below level 9, apply rejects a prefix with a tenant", async (t) => {
-  const world = new NumberingWorld();
-  world.level = 8;
-  t.match(world.refused(draw("acme:INV")), { code: "VALIDATION_ERROR", field: "prefix" });
-});
-
 t.test("overlap and typo checks are scoped to a single tenant", async (t) => {
   const { callRest, next } = await withTenants(t);
   const define = (prefix: string, template: string, more = {}) =>

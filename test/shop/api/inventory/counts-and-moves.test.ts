@@ -90,17 +90,14 @@ t.test("transfers from before level 6 weren't validated, and their history doesn
   ]);
 });
 
-t.test("at feature level 6 and above, orders don't store idempotency keys in the inventory", async (t) => {
-  const keysAt = async (level: number) => {
-    const { place, setStatus, orders, replica } = await openShop(t, { level });
-    await place();
-    await setStatus(1, "cancelled");
-    await orders("POST", "/api/v1/orders", { ...SINGLE, user_id: 9 });
-    replica.inventory.writeBack();
-    // `nextKey` is the number of idempotency keys that the inventory has stored so far.
-    return StoredCounts.decode(replica.state.get(COUNTS_KEY) ?? new Uint8Array()).nextKey;
-  };
-  t.strictSame([await keysAt(5), await keysAt(6)], [3, 0]);
+t.test("orders don't store idempotency keys in the inventory", async (t) => {
+  const { place, setStatus, orders, replica } = await openShop(t);
+  await place();
+  await setStatus(1, "cancelled");
+  await orders("POST", "/api/v1/orders", { ...SINGLE, user_id: 9 });
+  replica.inventory.writeBack();
+  // `nextKey` is the number of idempotency keys that the inventory has stored so far.
+  t.equal(StoredCounts.decode(replica.state.get(COUNTS_KEY) ?? new Uint8Array()).nextKey, 0);
 });
 
 t.test(

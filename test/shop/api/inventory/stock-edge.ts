@@ -7,7 +7,7 @@ import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import type { SequenceMachine } from "../../../../src/sequence/machine/sequence-machine.js";
 import type { RestApp } from "../../../../src/server/api/rest/types.js";
 import type { AdmitDraw } from "../../../../src/server/node/replica-calls.js";
-import { mountMachines } from "../../../../src/server/recovery/state-machines.js";
+import type { mountMachines } from "../../../../src/server/recovery/state-machines.js";
 import { StockAccess } from "../../../../src/shop/api/inventory/access.js";
 import { buildStockApp, type StockServerOptions } from "../../../../src/shop/api/inventory/app.js";
 import { StockBackend } from "../../../../src/shop/backend/stock-backend.js";
@@ -16,6 +16,7 @@ import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/
 import type { OrdersMachine } from "../../../../src/shop/domain/orders/machine/orders-machine.js";
 import { OrdersQueries } from "../../../../src/shop/domain/orders/machine/queries.js";
 import { recordResponses } from "../../../server/api/harness/documented-responses.js";
+import { replicaWithOldLevels } from "../../../support/old-levels.js";
 
 export type AppliedState = Pick<
   MemoryReplica<ReturnType<typeof mountMachines>>,
@@ -38,7 +39,7 @@ export class LoneReplica {
 
   /** @param existing a state to continue with, which has its own level */
   constructor(level: number, existing?: AppliedState) {
-    this.#memory = existing ?? new MemoryReplica(mountMachines, { now: () => this.time, level, defer: queueMicrotask });
+    this.#memory = existing ?? replicaWithOldLevels({ now: () => this.time, level, defer: queueMicrotask });
     const { state, machines } = this.#memory;
     this.state = state;
     this.inventory = machines.inventory;

@@ -85,19 +85,6 @@ t.test("the stock and order histories record why units were returned to stock", 
 });
 
 t.test(
-  "below level 6, apply lets a cancelled invoice be reopened, and doesn't store the cancellation reason",
-  async (t) => {
-    const { place, setStatus, replica, operate, lamps } = await openShop(t, { level: 5 });
-    await place();
-    await setStatus(1, "cancelled", "wrong colour");
-    t.match(replica.orders.tables.order(1), { status: "cancelled", cancellation: undefined });
-    t.match((await setStatus(1, "confirmed")).body, { data: { invoice_number: "INV000002" } });
-    operate(RESET);
-    t.strictSame([(await setStatus(1, "cancelled")).status, lamps()], [200, 10]);
-  },
-);
-
-t.test(
   "an order in a hard-closed period can be credited but not cancelled, even if it has no line items",
   async (t) => {
     const { place, setStatus, lamps, operate, numbers, orders, replica } = await openShop(t);

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import type { Change, Outcome } from "../../../../src/generated/folio/inventory/v1/inventory.js";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { MemoryInventory } from "./memory-inventory.js";
 
 const MINUTE_MS = 60_000;
@@ -91,7 +92,7 @@ t.test(
     const stock = inventory(3);
     stock.update(taking({}));
     t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
-    stock.level = 4;
+    stock.level = NEWEST_LEVEL;
     t.match(stock.update(taking({ productId: "CUP" })), { refusal: "", quantity: 4 });
     stock.time += 1000;
     t.match(

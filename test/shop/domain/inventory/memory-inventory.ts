@@ -1,13 +1,14 @@
 import type { Change, Outcome } from "../../../../src/generated/folio/inventory/v1/inventory.js";
 import type { SenderCheck } from "../../../../src/lib/sender.js";
 import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
-import type { Applied, CommandContext } from "../../../../src/raft/state-machine/state-machine.js";
+import type { Applied, CommandContext, Machine } from "../../../../src/raft/state-machine/state-machine.js";
 import { MemoryDisk } from "../../../../src/raft/storage/memory/disk.js";
 import { openMemoryStateStore } from "../../../../src/raft/storage/memory/state-store.js";
 import type { StateStore } from "../../../../src/raft/storage/state-store.js";
 import type { StockCommand } from "../../../../src/shop/domain/inventory/command.js";
 import { encodeCommand, InventoryMachine } from "../../../../src/shop/domain/inventory/machine/inventory-machine.js";
 import { InventoryQueries } from "../../../../src/shop/domain/inventory/machine/queries.js";
+import { withOldLevels } from "../../../support/old-levels.js";
 
 /** The stock machine on an in-memory disk, with one command per entry. */
 export class MemoryInventory {
@@ -15,6 +16,8 @@ export class MemoryInventory {
   readonly #deferred: (() => void)[] = [];
   readonly #state: StateStore;
   readonly machine: InventoryMachine;
+  /** `machine` as a node mounts it, with the frozen rules for old levels. */
+  readonly #mounted: Machine;
   readonly queries: InventoryQueries;
   /** ms since the epoch. */
   time = Date.UTC(2026, 10, 20, 8);
@@ -31,6 +34,7 @@ export class MemoryInventory {
     };
     this.#state = openMemoryStateStore({ disk, nodeId: 1, storeId: "0".repeat(32), defer });
     this.machine = new InventoryMachine(this.#state, senderRefusal);
+    this.#mounted = withOldLevels(this.#state, this.machine);
     this.queries = new InventoryQueries(this.#state, this.machine, () => Promise.resolve());
   }
 
@@ -40,19 +44,19 @@ export class MemoryInventory {
 
   /** Applies a command, and returns the outcomes as decoded from its journal record. */
   run(command: StockCommand): readonly Outcome[] {
-    return this.#enter(command, (payload, context) => this.machine.apply(payload, context));
+    return this.#enter(command, (payload, context) => this.#mounted.apply(payload, context));
   }
 
   /** Applies a command as part of an order. @param name such as "order 7" */
   order(command: StockCommand, name: string): readonly Outcome[] {
     return this.#enter(command, (payload, context) =>
-      this.machine.apply(payload, { ...context, earlierOutputs: [name] }),
+      this.#mounted.apply(payload, { ...context, earlierOutputs: [name] }),
     );
   }
 
   /** Aborts a command, as if another part of its transaction had been rejected. */
   abort(command: StockCommand, why: string): readonly Outcome[] {
-    return this.#enter(command, (payload, context) => this.machine.abort(payload, context, why));
+    return this.#enter(command, (payload, context) => this.#mounted.abort?.(payload, context, why) as Applied);
   }
 
   #enter(command: StockCommand, act: (payload: Uint8Array, context: CommandContext) => Applied): readonly Outcome[] {
@@ -60,7 +64,7 @@ export class MemoryInventory {
     const { time, level } = this;
     const context = { index: ++this.#index, ordinal: 0, time, steadyTime: time, stamp: time, level };
     const { record } = act(payload, context);
-    this.machine.endEntry();
+    this.#mounted.endEntry?.();
     return this.machine.outcomeOf(payload, record);
   }
 

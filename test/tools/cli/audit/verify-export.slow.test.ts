@@ -1,6 +1,7 @@
 import { deepStrictEqual as deepEqual, notDeepStrictEqual as notDeepEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import { NEWEST_LEVEL } from "../../../../src/raft/state-machine/feature-levels.js";
 import { nextLink, withLinks, withoutLinks } from "../../../../src/sequence/machine/audit/hash-link.js";
 import type { QueryAnswer } from "../../../../src/sequence/query.js";
 import type { ChainHead } from "../../../../src/sequence/query-types/audit.js";
@@ -172,7 +173,7 @@ t.test("verify detects any edit within the verified portion of an export", async
     const world = new NumberingWorld();
     world.level = 2;
     applyHistory(world, first);
-    world.level = 3;
+    world.level = NEWEST_LEVEL;
     const [checkpoint] = await checkpointOf(applyHistory(world, then), "A");
     fc.pre(checkpoint !== undefined);
     const lines = await exported(applyHistory(world, last), "A");

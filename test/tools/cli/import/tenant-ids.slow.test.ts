@@ -67,17 +67,15 @@ t.test("commands that would recreate a deleted tenant explain how to continue it
   t.equal(world.number("acme:INV"), "INV2026-0004");
 });
 
-t.test("a reset of a deleted sequence needs force below that series' last number, from level 11", async (t) => {
+t.test("a reset of a deleted sequence needs force below that series' last number", async (t) => {
   const { script, world } = await tenantOffice(t);
-  for (const tenant of ["a", "b", "c"]) {
+  for (const tenant of ["a", "b"]) {
     world.number(`${tenant}:INV`);
     await script(`config delete ${tenant}:INV --force --reason left`);
   }
   t.match(world.refused(reset("a:INV", 0)), { code: "CONFLICT", field: "newValue" });
   t.match(world.reset("a:INV", 0, { force: true }), { newValue: 0 });
   t.match(world.reset("b:INV", 0, { period: "2025" }), { newValue: 0 });
-  world.level = 10;
-  t.match(world.reset("c:INV", 0), { newValue: 0 });
 });
 
 t.test("an import suggests --only if a list's column has company names instead of tenant ids", async (t) => {

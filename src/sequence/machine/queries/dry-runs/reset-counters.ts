@@ -11,7 +11,6 @@ import { daysFromCivil } from "../../../definition/civil-date.js";
 import { dayOfPeriod, periodEndDays } from "../../../definition/period.js";
 import { localDate } from "../../../definition/time-zone.js";
 import { reaches } from "../../../draws/select-series.js";
-import type { Rules } from "../../../levels.js";
 import { BEFORE_ALL_DAYS, type DatedCounter, type Sequence } from "../../../state/ledger.js";
 import type { Series } from "../../../state/series.js";
 import { IDENTITY_SETTINGS } from "../../../state/series-identity.js";
@@ -25,7 +24,7 @@ export async function readResetCounters(
   reading: Reading,
   { prefix, change }: Configure,
 ): Promise<ResetCounters | undefined> {
-  const { tables, now, rules } = reading;
+  const { tables, now } = reading;
   const named = IDENTITY_SETTINGS.filter((name) => change[name] !== undefined);
   if (named.length === 0) return undefined;
   const sequence = tables.sequence(prefix);
@@ -42,7 +41,7 @@ export async function readResetCounters(
     const series = seriesOfRow(row);
     if (series.floorGeneration < ledger.firstGeneration || !reaches(definition, series.period, series.scopeKey))
       continue;
-    const found = counterToCarry(tables, sequence, series, { today, start, rules });
+    const found = counterToCarry(tables, sequence, series, { today, start });
     if (found !== undefined) byPeriod.set(series.period, covering(found, byPeriod.get(series.period) ?? found));
   }
   return { ...point, counters: withinLimit([...byPeriod.values()], covering) };
@@ -53,10 +52,9 @@ function counterToCarry(
   tables: SequenceTables,
   { definition, ledger }: Sequence,
   series: Series,
-  { today, start, rules }: { readonly today: number; readonly start: number; readonly rules: Rules },
+  { today, start }: { readonly today: number; readonly start: number },
 ): DatedCounter | undefined {
-  // No node reads this below level 16, but the tests of level 15's stored data build their commands with it.
-  const belowSkip = rules.tiesCarriedCounters ? resetBelowSkip(tables, series) : undefined;
+  const belowSkip = resetBelowSkip(tables, series);
   const counter = belowSkip ?? series.current;
   const begin = dayOfPeriod(series.period, definition);
   const firstDay = begin === undefined ? BEFORE_ALL_DAYS : daysFromCivil(begin);

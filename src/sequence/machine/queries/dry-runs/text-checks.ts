@@ -4,7 +4,6 @@ import { lettersOf } from "../../../definition/definition-template.js";
 import { periodEndDays, periodStartDays } from "../../../definition/period.js";
 import { dateText } from "../../../definition/template/date-tokens.js";
 import { resolveDrawTarget } from "../../../draws/select-series.js";
-import { NEWEST_RULES } from "../../../levels.js";
 import type { Found, Query } from "../../../query.js";
 import type { OtherText } from "../../../query-types/dry-runs.js";
 import type { FoundNumber } from "../../../query-types/numbers.js";
@@ -42,7 +41,7 @@ export async function findOtherText(
   const history = new SlotHistory(reading);
   const listedBySeries = new Map<string, (SlotRange & Texts)[]>();
   for (const [command, { first, count, documentDate, scope: given }] of commands.entries()) {
-    const scope = normalizedScope({ scope: given }, NEWEST_RULES);
+    const scope = normalizedScope({ scope: given });
     const place = resolveDrawTarget(definition, template, { documentDate, scope }, reading.now);
     if (isRefused(place) || hasOneText(sequence, place.date)) continue;
     const { period, scopeKey, date } = place;

@@ -26,13 +26,13 @@ export async function findFutureDate(
   { kind, prefix, ...query }: Query<"futureDate">,
   lookups: NumberLookups,
 ): Promise<Found<"futureDate">> {
-  const { tables, now, rules } = reading;
+  const { tables, now } = reading;
   const today = localDate(now, definition.zoneTransitions);
   const wanted = parseCivilDate(query.documentDate ?? "") ?? today;
   const period = periodOf(wanted, definition);
   const scope = (query.reservation ? tables.reservation(query.reservation) : query)?.scope ?? EMPTY_SCOPE;
   const scopeKey =
-    query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }, rules));
+    query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }));
   const series = withoutExpired(tables, tables.series(prefix, period, scopeKey), reading);
   if (!definition.chronological || series?.lastDay === undefined) return { kind, date: undefined };
   const date = period === periodOf(today, definition) ? futureDateLimit(definition, series, today)?.date : undefined;

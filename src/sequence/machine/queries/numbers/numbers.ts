@@ -41,12 +41,12 @@ export async function findCounter(
   query: Query<"counter">,
   lookups: NumberLookups,
 ): Promise<Found<"counter">> {
-  const { now, rules } = reading;
+  const { now } = reading;
   const { counter, scope } = query;
   const isCurrent = query.period === "" && query.scopeKey === undefined;
   const period = isCurrent ? periodOf(localDate(now, definition.zoneTransitions), definition) : query.period;
   const scopeKey =
-    query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }, rules));
+    query.scopeKey ?? scopeKeyOf(definition.scope, normalizedScope({ scope, ...normalForms(scope, "") }));
   const slot = { period, scopeKey, counter };
   return { kind: "counter", numbers: await lookups.findSlot(reading, query, slot) };
 }

@@ -54,7 +54,7 @@ async function* candidates(
   for await (const { key, value } of rowsOf("unfinished")) {
     yield { ...seriesOfKey(key), ...StoredUnfinished.decode(value) };
   }
-  // List ends from before the rule `recordsListEnds` aren't in that index. Search where they are stored: in "listed"
+  // List ends from before level 12 aren't in that index. Search where they are stored: in "listed"
   // rows if their series doesn't exist yet, and otherwise in the series' own rows (the table "s").
   for await (const { key } of rowsOf("listed")) yield seriesOfKey(key);
   for await (const rows of reading.lastPages({ ...rangeBySeries("s", only), limit: ROWS_PER_SCAN }, seriesMax)) {

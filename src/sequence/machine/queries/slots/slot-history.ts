@@ -6,7 +6,7 @@ import { type CivilDate, parseCivilDate } from "../../../definition/civil-date.j
 import type { Definition } from "../../../definition/definition.js";
 import type { ScopeValues } from "../../../definition/template/template.js";
 import type { NumberSlot } from "../../../format/parse.js";
-import { type Rules, rulesAt } from "../../../levels.js";
+import { indexedEveryReset } from "../../../levels.js";
 import type { FoundNumber } from "../../../query-types/numbers.js";
 import { compareMessageIds, positionOf } from "../../../report/records.js";
 import { EXPIRED_REASON, type SkippedPart, skippedParts } from "../../../report/skipped-parts.js";
@@ -222,7 +222,7 @@ export class SlotHistory {
         const { kind, period, scopeKey, epoch } = event.record;
         if (period !== series.period || scopeKey !== series.scopeKey || epoch !== series.epoch) continue;
         if (kind !== "reset") moves.push(event);
-        else if (!this.#rulesOfEntry(prefix, index).indexesEveryReset) moves.push({ ...event, isOldReset: true });
+        else if (!indexedEveryReset(this.#levelOfEntry(prefix, index))) moves.push({ ...event, isOldReset: true });
       }
     }
     const resets = { ...resetRange(series, hole.first), limit: ROWS_PER_SCAN };
@@ -245,9 +245,9 @@ export class SlotHistory {
     return events;
   }
 
-  #rulesOfEntry(prefix: string, index: number): Rules {
+  #levelOfEntry(prefix: string, index: number): number {
     const link = this.#reading.get(auditKey(prefix, index));
-    return rulesAt(link?.length ? StoredAuditLink.decode(link).level : 1);
+    return link?.length ? StoredAuditLink.decode(link).level : 1;
   }
 
   async #slotRows(series: Series, { first, last }: NumberRange): Promise<readonly StateRow[]> {
@@ -266,7 +266,7 @@ export class SlotHistory {
   }
 
   /**
-   * Whether the sequence has records from before the rule `indexesResets` (levels.ts), when resets weren't indexed by
+   * Whether the sequence has records from before level 3, when resets weren't indexed by
    * slot. Audit rows from that time are empty: the hash chain that they hold now came with the same level.
    */
   async mayHaveUnindexedResets(prefix: string): Promise<boolean> {
@@ -405,7 +405,7 @@ export class SlotHistory {
 }
 
 /**
- * Merges a reset from before the rule `indexesEveryReset` into the skipped slots. Such a reset could overwrite the slot
+ * Merges a reset from before level 9 into the skipped slots. Such a reset could overwrite the slot
  * row of an earlier one. Its record also lists what the earlier resets skipped, and may be the only trace of them, so
  * its whole range is used. The exception is a change of step: after a reset that skipped 5 to 10, a reset to 20 with a
  * step of 2 records 6, 8, … 20. Then 5 to 10 stay as they are, and only 12 to 20 are added.

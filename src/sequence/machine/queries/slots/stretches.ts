@@ -156,7 +156,7 @@ async function* betweenRuns(walk: Walk, before: Run | undefined, next: Run): Asy
     if (index % RUNS_PER_SLICE === 0) await reading.pause();
     for await (const part of importsOf(walk, fill, skipped, bounds.first)) {
       yield* partsWithin(skipped, { first: gapFrom, last: part.first - 1 });
-      // A fill from before `offStepChecks` may span the next run (slots/slots.ts). Its rest follows that run.
+      // A fill from before level 7 may span the next run (slots/slots.ts). Its rest follows that run.
       const own = { first: Math.max(bounds.first, part.first), last: Math.min(bounds.last, part.last, fill.last) };
       yield* inFill(walk, fill, own);
       gapFrom = Math.max(gapFrom, part.last + 1);

@@ -12,10 +12,10 @@ import {
   type StateStore,
   type Steps,
 } from "../../../../raft/machine.js";
+import { rulesAt } from "../../levels.js";
 import { abortCommand, applying, prepareCommand, refuseCommand, type StockCommand } from "../command.js";
-import { rulesAt } from "../levels.js";
 import { MESSAGES } from "../messages.js";
-import { readable, storable } from "../outcome.js";
+import { readable } from "../outcome.js";
 import type { StockContext } from "../state.js";
 import { StockTables } from "./stock-tables.js";
 
@@ -56,9 +56,9 @@ export class InventoryMachine implements Machine {
   *applying(payload: Uint8Array, context: CommandContext): Steps<Applied> {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
-    if (problem !== undefined) return this.#applied(refuseCommand(command, problem), context);
+    if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
     this.tables.movements = [];
-    const applied = this.#applied(yield* applying(this.tables, command, withRules(context)), context);
+    const applied = this.#applied(yield* applying(this.tables, command, withRules(context)));
     this.#movements.set(Object(applied.result), this.tables.movements);
     return applied;
   }
@@ -74,7 +74,7 @@ export class InventoryMachine implements Machine {
     const problem = this.#problemOf(command, context);
     if (problem !== undefined) return { verdict: "refuses", output: problem };
     const { verdict, outcome } = prepareCommand(this.tables, command, withRules(context));
-    return { verdict, output: storable(outcome, rulesAt(context.level)).detail };
+    return { verdict, output: outcome.detail };
   }
 
   /** Called instead of `apply` if another part of the transaction was rejected for the reason `why`. */
@@ -82,17 +82,16 @@ export class InventoryMachine implements Machine {
     const command = decodeCommand(payload);
     const problem = this.#problemOf(command, context);
     // If the sender isn't authenticated, don't store the rejection, so that a valid caller can still use the key.
-    if (problem !== undefined) return this.#applied(refuseCommand(command, problem), context);
-    return this.#applied(abortCommand(this.tables, command, why, withRules(context)), context);
+    if (problem !== undefined) return this.#applied(refuseCommand(command, problem));
+    return this.#applied(abortCommand(this.tables, command, why, withRules(context)));
   }
 
-  #problemOf({ author }: StockCommand, { steadyTime, level }: CommandContext): string | undefined {
-    return author && this.#senderRefusal(author, steadyTime, level);
+  #problemOf({ author }: StockCommand, { steadyTime }: CommandContext): string | undefined {
+    return author && this.#senderRefusal(author, steadyTime);
   }
 
   /** Returns the outcomes twice: worded for the caller (`result`), and encoded for the journal (`record`). */
-  #applied(decided: readonly Outcome[], { level }: CommandContext): Applied {
-    const outcomes = decided.map((outcome) => storable(outcome, rulesAt(level)));
+  #applied(outcomes: Outcome[]): Applied {
     return { result: this.#readable(outcomes), record: Result.encode({ outcomes }, this.#writer).finish() };
   }
 

@@ -17,10 +17,10 @@ import {
   type StateStore,
   Table,
 } from "../../../../raft/machine.js";
+import { rulesAt } from "../../levels.js";
 import { applyCommand, decideCommand, type OrdersCommand } from "../command.js";
-import { rulesAt } from "../levels.js";
 import { MESSAGES } from "../messages.js";
-import { type Decision, readable, refuses, storable } from "../outcome.js";
+import { type Decision, readable, refuses } from "../outcome.js";
 import type { HighestIds, OrdersState } from "../state.js";
 import { COUNTS_KEY, emailKey, holdKey, orderKey, referenceKey, userKey } from "./keys.js";
 
@@ -52,9 +52,8 @@ export class OrdersMachine implements Machine {
   apply(payload: Uint8Array, context: CommandContext): Applied {
     const command = decodeCommand(payload);
     const rules = rulesAt(context.level);
-    const decided =
+    const outcome =
       this.#checkSender(command, context)?.outcome ?? applyCommand(this.tables, command, { ...context, rules });
-    const outcome = storable(decided, rules);
     // The caller gets the outcome in words, and the journal only stores the key of that text in the catalog.
     return { result: readable(outcome, this.#catalog), record: Outcome.encode(outcome).finish() };
   }
@@ -65,14 +64,14 @@ export class OrdersMachine implements Machine {
     const rules = rulesAt(context.level);
     const { verdict, outcome } =
       this.#checkSender(command, context) ?? decideCommand(this.tables, command, { ...context, rules });
-    const { order, detail } = storable(outcome, rules);
+    const { order, detail } = outcome;
     // Pass the order's name to the stock part of the transaction, which records it in the stock history.
-    const namesOrder = verdict === "acts" && order !== undefined && rules.invoices;
+    const namesOrder = verdict === "acts" && order !== undefined;
     return { verdict, output: namesOrder ? `order ${order.id}` : detail };
   }
 
-  #checkSender({ author }: OrdersCommand, { steadyTime, level }: CommandContext): Decision | undefined {
-    const problem = author && this.#senderRefusal(author, steadyTime, level);
+  #checkSender({ author }: OrdersCommand, { steadyTime }: CommandContext): Decision | undefined {
+    const problem = author && this.#senderRefusal(author, steadyTime);
     return problem === undefined ? undefined : refuses("unauthorized", problem);
   }
 

@@ -1,0 +1,145 @@
+import type { Mutant } from "../../simulation/mutants/mutant.js";
+import { mutant, unnoticed } from "./rule-mutant.js";
+
+/** Bugs that only the lives with a disaster, granted ranges or letters find. */
+export const FAMILY_MUTANTS: readonly Mutant[] = [
+  // Only the lives of restore-lives.ts find these.
+  mutant(
+    "disaster-advice",
+    "a rejected draw advises ending the skipping before the import",
+    "messages",
+    "add a range, or import the lost numbers and only then run",
+    "add a range, or run",
+  ),
+  mutant(
+    "disaster-unnamed",
+    "ending the skipping doesn't name a counter whose ranges were redone",
+    "machine/queries/sequences/pending-skips",
+    "|| skipsWithin(",
+    "&& skipsWithin(",
+  ),
+  unnoticed(
+    mutant(
+      "disaster-retry",
+      "an early retry blocks the import of a later range",
+      "bounds/since-restore",
+      "if (isSkipping(state.restore()))\n        return false",
+      "if (false) return false",
+    ),
+    "imports",
+    "level < 13",
+    "true",
+  ),
+  unnoticed(
+    mutant(
+      "disaster-expiry",
+      "a redone change of the ranges leads to lost numbers",
+      "commands/configure",
+      "addSkipPoints(state, before, next, context)",
+      "",
+    ),
+    "ranges",
+    "if (books.level < 13)",
+    "if (true)",
+  ),
+  mutant(
+    "disaster-first-range",
+    "a counter that only a restore has moved blocks a range",
+    "commands/configure",
+    "issuedBelowDistance(state, series)",
+    "undefined",
+  ),
+  // Only the lives with granted ranges find these.
+  mutant(
+    "range-typo",
+    "a mistyped date throws a range away",
+    "draws/ranges",
+    ", todayOf(definition, time)].sort()",
+    "]",
+  ),
+  mutant(
+    "range-hole",
+    "a draw ignores the hole between two ranges",
+    "draws/allocate",
+    "Math.max(next ?? maximum + 1, start)",
+    "next ?? maximum + 1",
+  ),
+  mutant("range-span", "a batch runs past the end of its range", "draws/allocate", "if (room < count)", "if (false)"),
+  mutant(
+    "range-pool",
+    "a released number of an earlier range is reused",
+    "slots/pool",
+    "days.first), left,",
+    "days.first), -1,",
+  ),
+  mutant(
+    "range-import",
+    "a number outside all ranges is imported",
+    "draws/ranges",
+    "if (outside !== undefined)",
+    "if (false)",
+  ),
+  mutant(
+    "range-distance",
+    "a safety distance counts expired numbers",
+    "draws/ranges",
+    "if (hasExpired(range, today))",
+    "if (false)",
+  ),
+  mutant(
+    "range-gaps",
+    "numbers that were never granted are listed as gaps",
+    "report/skipped-parts",
+    "of notGranted)",
+    "of [])",
+  ),
+  mutant(
+    "range-late",
+    "a range that is added below the counter leaves no gap",
+    "slots/added-ranges",
+    "unused.length === 0",
+    "true",
+  ),
+  mutant(
+    "range-merged",
+    "a report merges draws across two ranges",
+    "machine/audit/chain",
+    "&& notGranted === undefined",
+    "",
+  ),
+  mutant(
+    "range-not-yet",
+    "a warning counts the numbers of a range that isn't valid yet",
+    "draws/remaining",
+    "last < future.start",
+    "last + 1 === future.start",
+  ),
+  mutant(
+    "letters-spelling",
+    "a change of alphabet counts as a change of padding",
+    "definition/template/counter",
+    "return { kind, letters }",
+    "return { kind }",
+  ),
+  mutant(
+    "letters-no-digit",
+    "a list's rows without a digit are left out",
+    "../tools/lists/number-lists/cell-text",
+    "lettered.some(",
+    "[].some(",
+  ),
+  mutant(
+    "letters-overlap",
+    "the overlap check takes letters for digits",
+    "definition/overlap-index",
+    "cellsOf({ items,",
+    "cellsOf({ items: items.map((item) => ({ ...item, letters: undefined })),",
+  ),
+  mutant(
+    "letters-unused",
+    "a change of alphabet is only compared with formats that have numbers",
+    "commands/configure",
+    "alphabetRefusal(state, next)",
+    "undefined",
+  ),
+];
