@@ -98,7 +98,7 @@ export interface KeyUsage {
   hour: number;
   /**
    * The time by which all keys in the old row format, from before level 4, have expired, in
-   * ms. undefined until the first key is stored under that rule.
+   * ms. undefined until the first key is stored in the new format.
    */
   olderKeysEnd?: number | undefined;
   /** Like `olderKeysEnd`, for the keys from before level 6. */
