@@ -252,7 +252,7 @@ module.exports = {
         "^src/server/recovery/archive/(layout|histories)\\.ts$",
         raftMachine,
         raftOffline,
-        "^src/server/recovery/state-machines\\.ts$",
+        "^src/server/recovery/(state-machines|frozen-rules)\\.ts$",
         "^src/sequence/",
         "^src/lib/(advice|assert|recovery-errors|shell-word|time)\\.ts$",
       ],

@@ -2,7 +2,7 @@
 import type { Machine, StateStore } from "../../src/raft/machine.js";
 import { type MemoryOptions, MemoryReplica } from "../../src/raft/offline/memory-replica.js";
 import { withFrozenRules } from "../../src/server/recovery/frozen-rules.js";
-import { allMachines, mountMachines } from "../../src/server/recovery/state-machines.js";
+import { mountMachines } from "../../src/server/recovery/state-machines.js";
 
 export function withOldLevels(state: StateStore, machine: Machine): Machine {
   return withFrozenRules(state, [machine])[0] as Machine;
@@ -13,7 +13,9 @@ export function replicaWithOldLevels(options: MemoryOptions): MemoryReplica<Retu
   let machines!: ReturnType<typeof mountMachines>;
   const replica = new MemoryReplica((state) => {
     machines = mountMachines(state);
-    return Object.fromEntries(allMachines(state, machines).map((machine) => [machine.name, machine]));
+    return Object.fromEntries(
+      withFrozenRules(state, Object.values(machines)).map((machine) => [machine.name, machine]),
+    );
   }, options);
   return Object.assign(replica, { machines });
 }

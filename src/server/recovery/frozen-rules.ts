@@ -23,22 +23,35 @@ export class FrozenRulesMissing extends StorageFailure {
 }
 
 /**
- * Lets the frozen machines apply the commands of old levels, on the same rows. After each such entry they write their
- * caches back and today's machines reload, so other code can read today's machines between any two entries. A level
- * raise has its own entry, so no entry needs both kinds.
+ * Lets the frozen machines apply the commands of old levels, on the same rows. Today's machines see their changes once
+ * they have written their caches back. A level raise has its own entry, so no entry needs both kinds.
+ * @param areRead whether other code reads `machines` between entries. Each old entry is then written back at once,
+ * which can make a replay several times slower
  */
-export function withFrozenRules(state: StateStore, machines: readonly Machine[]): Machine[] {
+export function withFrozenRules(
+  state: StateStore,
+  machines: readonly Machine[],
+  { areRead } = { areRead: true },
+): Machine[] {
   /** Set from an old command until the next new one, or a reload. All are mounted, because the shop reads API keys. */
   let frozen: readonly Machine[] | undefined;
   let lastOldIndex = 0;
 
   function select(index: number, isOld: boolean): void {
     if (isOld) lastOldIndex = Math.max(lastOldIndex, index);
+    else if (frozen) for (const today of machines) catchUp(today);
     frozen = isOld ? (frozen ?? mountFrozen(state)) : undefined;
   }
 
+  const activeFor = (today: Machine) => frozen?.find(({ id }) => id === today.id) ?? today;
+
+  function catchUp(today: Machine): void {
+    activeFor(today).writeBack();
+    today.reload();
+  }
+
   return machines.map((today): Machine => {
-    const active = () => frozen?.find(({ id }) => id === today.id) ?? today;
+    const active = () => activeFor(today);
     const machineFor = ({ index, level }: CommandContext) => {
       select(index, !isLiveLevel(level));
       return active();
@@ -69,16 +82,13 @@ export function withFrozenRules(state: StateStore, machines: readonly Machine[])
         if (frozen && error && today instanceof SequenceMachine) today.onFailure?.(failure, error);
       },
       endEntry() {
-        const machine = active();
-        machine.endEntry?.();
-        if (machine === today) return;
-        machine.writeBack();
-        today.reload();
+        active().endEntry?.();
+        if (frozen && areRead) catchUp(today);
       },
       get lastLinks() {
         return active().lastLinks ?? "";
       },
-      writeBack: () => today.writeBack(),
+      writeBack: () => (frozen ? catchUp(today) : today.writeBack()),
       reload() {
         frozen = undefined;
         today.reload();

@@ -14,6 +14,6 @@ export function mountMachines(state: StateStore) {
 }
 
 /** The machines that apply a stored log, which may have commands of any level. */
-export function allMachines(state: StateStore, machines = mountMachines(state)): readonly Machine[] {
-  return withFrozenRules(state, Object.values(machines));
+export function allMachines(state: StateStore): readonly Machine[] {
+  return withFrozenRules(state, Object.values(mountMachines(state)), { areRead: false });
 }

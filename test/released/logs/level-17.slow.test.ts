@@ -2,7 +2,15 @@ import { createRequire } from "node:module";
 import t from "tap";
 import type { Machine, StateStore } from "../../../src/raft/machine.js";
 import { RELEASED_LEVELS } from "../../cluster/harness/earlier-version.js";
-import { findDifference, readRecording, replay, THIS_VERSION, upgradedEarly, type Version } from "./replay.js";
+import {
+  AS_IN_RESTORE,
+  findDifference,
+  readRecording,
+  replay,
+  THIS_VERSION,
+  upgradedEarly,
+  type Version,
+} from "./replay.js";
 
 // The frozen rules replay most of the recorded logs, so those logs alone would check little of the source. But the
 // frozen machines have level 17 too, and can say what the same commands must do there.
@@ -22,7 +30,7 @@ t.test("after an early upgrade, the source applies every recorded log as release
       const entries = upgradedEarly(log.entries);
       const expected = await replay(RELEASE, entries);
       const name = `${log.name} of level ${level}`;
-      differences.push(findDifference({ name, entries, ...expected }, await replay(THIS_VERSION, entries)) ?? "");
+      differences.push(findDifference({ name, entries, ...expected }, await replay(AS_IN_RESTORE, entries)) ?? "");
       if (log.records.at(-1)?.join() !== expected.records.at(-1)?.join()) changed++;
     }
   }

@@ -1,5 +1,5 @@
 import t from "tap";
-import { findDifference, readRecording, replay, THIS_VERSION } from "./replay.js";
+import { AS_IN_RESTORE, findDifference, readRecording, replay, THIS_VERSION } from "./replay.js";
 
 export function testRecordedLogs({ level, commit }: { readonly level: number; readonly commit: string }): void {
   t.test(
@@ -11,8 +11,9 @@ export function testRecordedLogs({ level, commit }: { readonly level: number; re
       const differences: string[] = [];
       for (const [offset, log] of recording.logs.entries()) {
         // No outcome may depend on what is cached, so every other log is replayed with restarts.
-        // The last argument is the number of entries between restarts.
-        const difference = findDifference(log, await replay(THIS_VERSION, log.entries, offset % 2 ? 7 : Infinity));
+        const restartEvery = offset % 2 ? 7 : Infinity;
+        const version = offset % 4 < 2 ? THIS_VERSION : AS_IN_RESTORE;
+        const difference = findDifference(log, await replay(version, log.entries, restartEvery));
         if (difference !== undefined) differences.push(difference);
       }
       t.same(differences.slice(0, 3), []);

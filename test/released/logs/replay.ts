@@ -35,6 +35,12 @@ export const THIS_VERSION: Version = {
   withFrozenRules,
 };
 
+/** As a restore mounts the machines. The frozen ones then keep their changes in their caches for many entries. */
+export const AS_IN_RESTORE: Version = {
+  ...THIS_VERSION,
+  withFrozenRules: (state, machines) => withFrozenRules(state, machines, { areRead: false }),
+};
+
 /** What applying a log produced. Bytes are latin1 strings, which compress well. */
 export interface Outcome {
   /** For each entry, the journal's record of each command. */

@@ -5,6 +5,7 @@ import { type Stores, writeLog } from "../../../src/raft/offline/stores.js";
 import { ReplicatedState } from "../../../src/raft/state-machine/replicated-state.js";
 import { MemoryDisk } from "../../../src/raft/storage/memory/disk.js";
 import { MemoryStateDisks, openMemoryStateStore } from "../../../src/raft/storage/memory/state-store.js";
+import { withFrozenRules } from "../../../src/server/recovery/frozen-rules.js";
 import { allMachines, mountMachines } from "../../../src/server/recovery/state-machines.js";
 import { within } from "../../cluster/harness/wait.js";
 import { openMemoryLogStore } from "../../simulation/engine/memory-log-store.js";
@@ -109,7 +110,7 @@ export async function leave(
 /** Builds the replicated state over the stores, without a session. */
 export function replicatedOf({ state }: Stores) {
   const machines = mountMachines(state);
-  const replicated = new ReplicatedState(state, allMachines(state, machines));
+  const replicated = new ReplicatedState(state, withFrozenRules(state, Object.values(machines)));
   const own = { session: 0, nonce: "nobody's", registered: () => undefined, completed: () => undefined };
   return {
     machine: machines.sequence,

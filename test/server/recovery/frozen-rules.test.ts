@@ -1,10 +1,12 @@
 import { createRequire } from "node:module";
 import t, { type Test } from "tap";
 import { NEWEST_LEVEL, OLDEST_LIVE_LEVEL, readLastFailure } from "../../../src/raft/machine.js";
+import { Replay } from "../../../src/raft/offline/replay.js";
 import { ledgerKey } from "../../../src/sequence/machine/codec/row-keys.js";
 import type { RecoveryPorts } from "../../../src/server/recovery/ports.js";
 import type { RestorePoint } from "../../../src/server/recovery/rebuild/issued.js";
 import { readReplaced } from "../../../src/server/recovery/replaced-data.js";
+import { allMachines } from "../../../src/server/recovery/state-machines.js";
 import { LogWriter } from "../../raft/state-machine/sequence-node.js";
 import { levelRaise } from "../../raft/state-machine/tally-node.js";
 import { draw } from "../../sequence/world.js";
@@ -58,6 +60,24 @@ t.test("today's machine sees each old entry at once, and continues after the upg
   apply(log.raise(levelRaise(NEWEST_LEVEL)));
   drawFrom("INV", "Inv");
   t.same([issued("INV"), issued("Inv")], [3, undefined], "today's rules don't");
+});
+
+t.test("a restore's replay writes old entries back together, and stores the same rows", async (t) => {
+  const node = nodeAt(t, OLD_LEVEL);
+  for (let entry = 0; entry < 3; entry++) node.drawFrom("INV");
+  const stores = new Directory().open();
+  t.teardown(() => close(stores));
+  const replay = new Replay(stores.state, allMachines);
+  await replay.apply(node.log.entries);
+  t.equal(stores.state.get(ledgerKey("INV")), undefined, "encoding a row for every entry would be slow");
+  await replay.flush();
+  t.same(stores.state.get(ledgerKey("INV")), node.state.get(ledgerKey("INV")) ?? "missing");
+});
+
+t.test("consistency checks still skip the rows that each node deletes on its own", async (t) => {
+  const { machine, replicated } = nodeAt(t, NEWEST_LEVEL);
+  t.ok(machine.localRanges.length > 0);
+  t.same(replicated.machine(machine.id).localRanges, machine.localRanges);
 });
 
 t.test("an old command that throws is skipped and reported, and the rest of its entry is applied", async (t) => {

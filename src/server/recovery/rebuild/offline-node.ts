@@ -2,7 +2,8 @@ import { type OfflineOptions, OfflineReplica, type Stores } from "../../../raft/
 import { encodeCommand, SEQUENCE_MACHINE_ID, type SequenceMachine } from "../../../sequence/public/host.js";
 import type { EncodedCommands } from "../../../sequence/public/offline.js";
 import type { Command, CommandResult } from "../../../sequence/public/requests.js";
-import { allMachines, mountMachines } from "../state-machines.js";
+import { withFrozenRules } from "../frozen-rules.js";
+import { mountMachines } from "../state-machines.js";
 
 /** Lets a restore or recovery apply sequence commands directly to a stopped node's data, without a network or peers. */
 export class OfflineNode extends OfflineReplica {
@@ -11,7 +12,7 @@ export class OfflineNode extends OfflineReplica {
 
   constructor(stores: Stores, options: OfflineOptions) {
     const machines = mountMachines(stores.state);
-    super(stores, allMachines(stores.state, machines), options);
+    super(stores, withFrozenRules(stores.state, Object.values(machines)), options);
     this.machine = machines.sequence;
   }
 

@@ -1,6 +1,6 @@
 /**
  * The wording of everything that apply tells a caller. Reword freely: only an id and its values are stored. Renaming an
- * id or its placeholders changes what apply stores, so that needs a new level (levels.ts).
+ * id or its placeholders changes what apply stores, so that needs a new level (../levels.ts).
  */
 // biome-ignore format: one message a line
 export const MESSAGES = {

@@ -20,7 +20,7 @@ interface FieldRule {
    */
   readonly columnsForNew?: readonly RegExp[];
   /**
-   * The rule (levels.ts) that introduced the field. Until the cluster reaches that level, commands with the field are
+   * The rule (../levels.ts) that introduced the field. Until the cluster reaches that level, commands with the field are
    * rejected, because older nodes would drop it.
    */
   readonly needs?: Rule;
