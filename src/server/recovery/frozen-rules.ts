@@ -70,7 +70,7 @@ export function withFrozenRules(
       apply: (payload, context) => machineFor(context).apply(payload, context),
       // Only a machine that pauses gets this method, so that a draw doesn't pay for a generator.
       ...(today.applying && pausing),
-      // A transaction checks that there is a result.
+      // If the machine has no `prepare`, `applyTransaction` throws.
       prepare: (payload, context) => machineFor(context).prepare?.(payload, context) as PrepareResult,
       abort: (payload, context, why) => machineFor(context).abort?.(payload, context, why),
       describe: (payload) => active().describe?.(payload),

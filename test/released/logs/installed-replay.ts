@@ -15,6 +15,7 @@ export function replaysRecordedLogs(t: Test, node: { program: string; parameters
   const logs = RELEASED_LEVELS.filter(({ level }) => !isLiveLevel(level)).flatMap(
     ({ level }) => readRecording(level).logs,
   );
+  t.not(logs.length, 0, "the recorded logs were found");
   const contents = `
     import { findDifference, replay, THIS_VERSION } from "./replay.js";
     export async function replayAll(logs) {

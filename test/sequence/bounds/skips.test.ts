@@ -49,7 +49,7 @@ for (const [change, before, after, expected] of [
   });
 }
 
-t.test("adding ranges to a sequence that expired before the restore skips the distance again", async (t) => {
+t.test("adding ranges to a sequence that expired before a restore skips the safety distance again", async (t) => {
   // The restore is on 21 November. If the first range has expired by then, the next number is 501 + 20. If not, it
   // is 131.
   const numbers = ["2026-11-20", "2026-11-21"].flatMap((validUntil) => {

@@ -74,37 +74,40 @@ t.test("a restore's replay writes old entries back together, and stores the same
   t.same(stores.state.get(ledgerKey("INV")), node.state.get(ledgerKey("INV")) ?? "missing");
 });
 
-t.test("consistency checks still skip the rows that each node deletes on its own", async (t) => {
+t.test("a wrapped machine keeps its list of rows that may differ between nodes", async (t) => {
   const { machine, replicated } = nodeAt(t, NEWEST_LEVEL);
   t.ok(machine.localRanges.length > 0);
   t.same(replicated.machine(machine.id).localRanges, machine.localRanges);
 });
 
-t.test("an old command that throws is skipped and reported, and the rest of its entry is applied", async (t) => {
-  const { drawFrom, issued, machine, replicated, state } = nodeAt(t, OLD_LEVEL);
-  const reported: string[] = [];
-  machine.onFailure = ({ description }, error) => reported.push(`${description}: ${error.message}`);
-  drawFrom("INV", "BROKEN");
-  replicated.writeBack();
-  state.delete(ledgerKey("BROKEN"));
-  replicated.reload();
-  drawFrom("INV", "BROKEN", "INV");
-  t.equal(issued("INV"), 3);
-  drawFrom("BROKEN");
-  drawFrom("INV");
-  t.equal(issued("INV"), 4);
-  t.match(reported, [/^draw BROKEN: a definition and its ledger/, /^draw BROKEN: /]);
-  t.match(readLastFailure(state), { index: 5, ordinal: 0 });
-});
+t.test(
+  "a command that throws in the frozen rules is skipped and reported, and the rest of its log entry is applied",
+  async (t) => {
+    const { drawFrom, issued, machine, replicated, state } = nodeAt(t, OLD_LEVEL);
+    const reported: string[] = [];
+    machine.onFailure = ({ description }, error) => reported.push(`${description}: ${error.message}`);
+    drawFrom("INV", "BROKEN");
+    replicated.writeBack();
+    state.delete(ledgerKey("BROKEN"));
+    replicated.reload();
+    drawFrom("INV", "BROKEN", "INV");
+    t.equal(issued("INV"), 3);
+    drawFrom("BROKEN");
+    drawFrom("INV");
+    t.equal(issued("INV"), 4);
+    t.match(reported, [/^draw BROKEN: a definition and its ledger/, /^draw BROKEN: /]);
+    t.match(readLastFailure(state), { index: 5, ordinal: 0 });
+  },
+);
 
-t.test("without the frozen rules, an old command stops the replay instead of being skipped", async (t) => {
+t.test("if the frozen rules are missing, the replay stops instead of skipping an old command", async (t) => {
   breakFrozenRules(t);
   const { drawFrom, replicated, state } = nodeAt(t, OLD_LEVEL);
   t.throws(() => drawFrom("INV"), MISSING);
   t.same([replicated.applied.index, readLastFailure(state)], [2, undefined]);
 });
 
-t.test("without the frozen rules, a restore stops instead of taking the replaced data for damaged", async (t) => {
+t.test("if the frozen rules are missing, a restore fails instead of reporting the old data as damaged", async (t) => {
   const directory = new Directory();
   const { storeId } = directory;
   const members = [{ id: 1, kind: "voter", storeId, address: "node-1:7070" }] as const;
