@@ -33,7 +33,12 @@ const command = new Command("npm test --")
   .addOption(new Option("--quick", "leave out the .slow.test.ts files").conflicts("slow"))
   .option("--slow", "run only the .slow.test.ts files")
   .option("--except <path>", "leave out a file or folder; can be repeated", append)
-  .option("--jobs <count>", "how many files run at the same time", count, JOBS)
+  .option(
+    "--jobs <count>",
+    "the most files at the same time; more than one for each core only while cores are idle",
+    count,
+    JOBS,
+  )
   .option("--timeout <seconds>", "the time limit for each file", count, 1200)
   .option("--grep <pattern>", "run only the top-level tests whose name matches")
   .option("--verbose", "print every assertion")

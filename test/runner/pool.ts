@@ -1,9 +1,11 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { CoreGate } from "./core-gate.js";
 import { type FileResult, WorkerProcess } from "./worker-process.js";
 
 export interface PoolOptions {
+  /** The most files that run at the same time. */
   readonly jobs: number;
   /** For each file. */
   readonly timeoutSeconds: number;
@@ -21,27 +23,40 @@ export async function runFiles(files: readonly string[], options: PoolOptions): 
   const waiting = [...files];
   const workers = new Set<WorkerProcess>();
   const logs = mkdtempSync(join(tmpdir(), "folio-tests-"));
-
-  /** A worker is replaced after a failure: a test that stopped halfway may have left anything behind. */
-  async function useUntilFailure(worker: WorkerProcess): Promise<void> {
-    for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) {
-      const result = await worker.run(file, timeoutSeconds);
-      onResult(result);
-      if (!result.ok) return;
-      if (OWN_WORKER.test(file) || OWN_WORKER.test(waiting[0] ?? "")) break;
-    }
-    const failure = await worker.finish(Math.min(timeoutSeconds, EXIT_SECONDS_MAX));
-    if (failure !== undefined) onResult(failure);
-  }
+  const gate = new CoreGate();
+  let forked = 0;
 
   async function job(): Promise<void> {
-    while (waiting.length > 0) {
-      const worker = new WorkerProcess(join(logs, `${waiting.length}.tap`), env);
-      workers.add(worker);
-      await useUntilFailure(worker);
+    let worker: WorkerProcess | undefined;
+
+    function killWorker(): void {
+      if (worker === undefined) return;
       worker.kill();
       workers.delete(worker);
+      worker = undefined;
     }
+
+    async function finishWorker(): Promise<void> {
+      const failure = await worker?.finish(Math.min(timeoutSeconds, EXIT_SECONDS_MAX));
+      if (failure !== undefined) onResult(failure);
+      killWorker();
+    }
+
+    async function runNextFile(): Promise<void> {
+      const file = waiting.shift();
+      if (file === undefined) return;
+      if (OWN_WORKER.test(file)) await finishWorker();
+      worker ??= new WorkerProcess(join(logs, `${++forked}.tap`), env);
+      workers.add(worker);
+      const result = await worker.run(file, timeoutSeconds);
+      onResult(result);
+      // A test that stopped halfway may have left anything behind.
+      if (!result.ok) killWorker();
+      if (OWN_WORKER.test(file)) await finishWorker();
+    }
+
+    while (waiting.length > 0) await gate.run(runNextFile);
+    await finishWorker();
   }
 
   function cleanUp(): void {

@@ -183,6 +183,7 @@ t.test("a passing test leaves no logs behind", async (t) => {
 t.test("test files can be selected by source path, compiled path or folder, and slow files run first", async (t) => {
   t.same(testsAt("./test/runner/"), [
     "test/runner/bundles.test.ts",
+    "test/runner/core-gate.test.ts",
     "test/runner/essential.test.ts",
     "test/runner/exact-lengths.test.ts",
     "test/runner/late-cleanup.test.ts",
