@@ -6,7 +6,7 @@ import { DRAWS_PAUSED } from "../../src/lib/restore-rule.js";
 import { GrpcCaller, protocolOf } from "../released/behaviour/grpc-caller.js";
 import { withFurtherCases } from "../support/further-cases.js";
 import { folio } from "../tools/cli/harness/command-line.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../tools/console/browser.js";
+import { noBrowser, openBrowser } from "../tools/console/browser.js";
 import { InProcessNode } from "./harness/in-process-node.js";
 import { ADMIN_KEY, HOST, realClusterIn } from "./harness/real-cluster.js";
 import { fetch, until } from "./harness/wait.js";
@@ -229,7 +229,6 @@ t.test("the console says that draws are paused, until they no longer are", { ski
   const { cluster } = await afterDisaster(t, "restore");
   await Promise.all(cluster.ids.map((id) => cluster.restart(id)));
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   await page.goto(`${cluster.rest(1)}/console/#/sequences?key=${ADMIN_KEY}`);
   await page.locator(".health", { hasText: /^Draws are paused/ }).waitFor();
   const notice = page.locator(".outage");

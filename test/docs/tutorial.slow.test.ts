@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../tools/console/browser.js";
+import { camera, noBrowser, openBrowser } from "../tools/console/browser.js";
 import { clusterEnvironment, typist } from "./desk.js";
 import { root } from "./page.js";
 import { followTutorial, TUTORIAL } from "./tutorial.js";
@@ -23,7 +23,6 @@ const numbersIn = (text: string) => [
 async function buyInBrowser(t: Test, shop: string): Promise<void> {
   const steps = readFileSync(join(root, TUTORIAL), "utf8").match(/^\d\. .*/gm) ?? [];
   const page = await (await openBrowser(t)).newPage({ viewport: PHONE, isMobile: true });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   const shoot = camera(page, { isViewport: true });
   const shelf = page.getByRole("heading", { name: "Shop" });
   const press = (name: string) =>

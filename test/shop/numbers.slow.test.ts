@@ -6,7 +6,7 @@ import { readUnsettled, SHOWN } from "../../src/tools/api-calls/unconfirmed.js";
 import { ADMIN_KEY } from "../cluster/harness/real-cluster.js";
 import { stopClock } from "../support/clock.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "../tools/console/browser.js";
+import { camera, noBrowser, openBrowser } from "../tools/console/browser.js";
 import { CART } from "./api/whole-shop.js";
 import { numberStockChange, startShopNode } from "./shop-node.js";
 
@@ -109,7 +109,6 @@ t.test("a close explains the shop's share of the unconfirmed numbers, which is n
     await call("POST /periods/INV/close", { period: "2026-11", mode: "open", reason: "one more" });
     await call("POST /next", { prefix: "INV" });
     const page = await (await openBrowser(t)).newPage();
-    page.setDefaultTimeout(STEP_TIMEOUT_MS);
     const shoot = camera(page);
     const see = async (text: RegExp, name: string) => {
       await page.getByText(text).first().waitFor();

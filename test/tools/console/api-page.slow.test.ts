@@ -2,7 +2,7 @@ import t, { type Test } from "tap";
 import { fetch } from "../../cluster/harness/wait.js";
 import { startTestServer } from "../../server/api/harness/rest.js";
 import { nginx, withoutNginx } from "../../support/nginx.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test(
   "the Swagger page has Folio's name, and lists the current API before the legacy calls",
@@ -11,7 +11,6 @@ t.test(
     const { app } = await startTestServer(t);
     const server = await app.listen({ host: "127.0.0.1", port: 0 });
     const page = await (await openBrowser(t)).newPage();
-    page.setDefaultTimeout(STEP_TIMEOUT_MS);
     page.on("pageerror", (error) => t.fail(error.message));
     await page.goto(`${server}/swagger/`);
     const groups = page.locator(".opblock-tag-section");

@@ -3,7 +3,7 @@ import type { Request } from "playwright-core";
 import t from "tap";
 import { draw, NOBODY, release } from "../../sequence/world.js";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 
 // An attempt is a draw of `FolioTransactions`, whose id the application doesn't store.
 
@@ -11,7 +11,6 @@ t.test("an accountant can act on attempts and reused numbers", { skip: noBrowser
   const { app, world, make } = await startServerWithKeys(t);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const shoot = camera(page);
   const go = (route: string) => page.goto(`${home}#/${route}`);

@@ -29,12 +29,19 @@ export const noBrowser: string | false =
  */
 export const STEP_TIMEOUT_MS = 90_000;
 
-export async function openBrowser(t: Test): Promise<Browser> {
+/** Its pages wait STEP_TIMEOUT_MS for each action. */
+export async function openBrowser(t: Test): Promise<Pick<Browser, "newPage">> {
   if (executablePath === undefined) throw new Error("there is no Chromium");
   // Chromium's sandbox doesn't work as root or in most containers. Going without is safe, since we only load Folio.
   const browser = await chromium.launch({ executablePath, args: ["--no-sandbox"] });
   t.teardown(() => browser.close());
-  return browser;
+  return {
+    newPage: async (options) => {
+      const page = await browser.newPage(options);
+      page.setDefaultTimeout(STEP_TIMEOUT_MS);
+      return page;
+    },
+  };
 }
 
 const HEIGHT_MAX = 1600;

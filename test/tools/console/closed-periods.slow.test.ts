@@ -1,13 +1,12 @@
 import t from "tap";
 import { closePeriod, confirm, draw } from "../../sequence/world.js";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test("the console only offers the changes that a closed period allows", { skip: noBrowser }, async (t) => {
   const { app, world, callRest } = await startServerWithKeys(t);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
 
   await callRest("POST", "/sequences/INV", { format_template: "I-{SEQ}", time_zone: "Pacific/Auckland" });

@@ -5,7 +5,7 @@ import type { Cluster } from "../../../src/tools/api-calls/responses.js";
 import { ADMIN_KEY, agreedLeader, getJson, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 /** The most that the console's first page may download, including the API's responses. */
 const BYTES_MAX = 200_000;
@@ -26,7 +26,6 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
 
   // One tab for all tests: each new one starts several browser processes.
   const tab = await browser.newPage();
-  tab.setDefaultTimeout(STEP_TIMEOUT_MS);
   tab.on("pageerror", (error) => complaints.push(error.message));
   tab.on("console", (message) => {
     if (message.type() === "error" && !REFUSED.test(message.text())) complaints.push(message.text());
@@ -93,10 +92,8 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
   });
 
   await t.test("the console is small and loads no third-party resources", async (t) => {
-    const context = await browser.newContext();
-    context.setDefaultTimeout(STEP_TIMEOUT_MS);
-    t.teardown(() => context.close());
-    const page = await context.newPage();
+    const page = await browser.newPage();
+    t.teardown(() => page.close());
     const urls: string[] = [];
     // The page polls, so counting a URL each time would measure how long this machine takes to show it.
     page.on("request", (request) => urls.includes(request.url()) || urls.push(request.url()));
@@ -106,14 +103,14 @@ t.test("the console in a browser", { skip: noBrowser }, async (t) => {
     const later = await page.evaluate<string[]>(
       `[...document.querySelectorAll("[rel=modulepreload]")].map((link) => link.href)`,
     );
-    await page.close();
+    await page.goto("about:blank");
     const thirdParty = urls.filter((url) => new URL(url).origin !== cluster.rest(1));
     if (!t.same(thirdParty, [])) return;
     // The console cancels requests that it no longer needs, and the browser drops their bodies. So download each again.
     const sizes = await Promise.all(
       urls
         .filter((url) => !later.includes(url))
-        .map(async (url) => (await (await context.request.get(url, { failOnStatusCode: true })).body()).length),
+        .map(async (url) => (await (await page.request.get(url, { failOnStatusCode: true })).body()).length),
     );
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     t.ok(bytes < BYTES_MAX, `${bytes} bytes`);

@@ -2,7 +2,7 @@ import type { Test } from "tap";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { yearsAgo } from "../../support/clock.js";
-import { openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { openBrowser } from "./browser.js";
 import { lossyProxyTo } from "./lossy-proxy.js";
 
 // Every write that the console offers, in an order in which each builds on the previous ones.
@@ -96,7 +96,6 @@ export async function openEveryWrite(t: Test) {
   for (const request of SETUP) await api(...request);
   const proxy = await lossyProxyTo(t, cluster.rest(1));
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const go = (path: string) => page.goto(`${proxy.origin}/console/#/${path}`);
   const see = (text: string | RegExp) => page.getByText(text).first().waitFor();

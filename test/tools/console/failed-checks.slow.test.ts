@@ -8,7 +8,6 @@ t.test("the Cluster page says what it couldn't check", { skip: noBrowser }, asyn
   const browser = await openBrowser(t);
   const attention = async (key: string, failing = "") => {
     const page = await browser.newPage();
-    page.setDefaultTimeout(20_000);
     await page.route(
       ({ pathname }) => pathname === `/api/v1/${failing}`,
       (route) => route.fulfill({ status: 503, json: { code: "NOT_EXECUTED", detail: "timed out" } }),
@@ -25,6 +24,7 @@ t.test("the Cluster page says what it couldn't check", { skip: noBrowser }, asyn
     const card = await attention(ADMIN_KEY, path);
     await t.resolves(card.getByText(`couldn't check for ${what}: timed out`).waitFor(), path);
     t.equal(await card.getByText("No problems found").count(), 0);
+    await card.page().close();
   }
 
   const env = { FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: ADMIN_KEY };

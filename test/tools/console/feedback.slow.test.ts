@@ -3,7 +3,7 @@ import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { ADMIN_KEY, agreedLeader, realCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 import { forceReset } from "./gestures.js";
 import { requireAccessible } from "./keyboard.js";
 
@@ -35,7 +35,6 @@ t.test("the console says what is happening, on a laptop and a phone", { skip: no
   await draw();
 
   const page = await (await openBrowser(t)).newPage({ viewport: DESK });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   await page.goto(`${home}/console/#/sequences?key=${ADMIN_KEY}`);
   const go = async (route: string) => {

@@ -3,7 +3,7 @@ import t, { type Test } from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { until } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 import { close, open, press, pressEnter, reach, requireAccessible, write } from "./keyboard.js";
 
 // `reach` moves the focus to an element with the keyboard, `write` types into a field, and `press` activates a button.
@@ -29,7 +29,6 @@ async function openConsole(t: Test): Promise<Page> {
   t.teardown(() => node.close());
   const browser = await openBrowser(t);
   const page = await browser.newPage({ timezoneId: "UTC" });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   await page.goto(`http://${HOST}:${rest}/console/`);
   return page;

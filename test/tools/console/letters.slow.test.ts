@@ -1,11 +1,10 @@
 import t from "tap";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test("a counter with letters is previewed, widened, found and typed", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   await page.goto(`${home}#/sequences?key=${await make("maria", "operator")}`);

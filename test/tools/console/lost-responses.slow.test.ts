@@ -2,7 +2,7 @@ import type { Route } from "playwright-core";
 import t from "tap";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
 import { centralNodeWith, openStore } from "../../shop/backend/lone-store.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 import { forceReset } from "./gestures.js";
 import { lossyProxyTo } from "./lossy-proxy.js";
 
@@ -18,7 +18,6 @@ t.test("a second click after a lost response leaves one effect", { skip: noBrows
   const { app, callRest, make } = await startServerWithKeys(t);
   const proxy = await lossyProxyTo(t, await app.listen({ host: "127.0.0.1", port: 0 }));
   const page = await (await openBrowser(t)).newPage({ viewport: { width: 1366, height: 900 } });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const shoot = camera(page);
   const go = (path: string) => page.goto(`${proxy.origin}/console/#/${path}`);

@@ -6,7 +6,7 @@ import t, { type Test } from "tap";
 import { confirm, DAY_MS, draw, voided } from "../../sequence/world.js";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
 import { folio } from "../cli/harness/command-line.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";
 
 const DESK = { width: 1200, height: 760 };
@@ -22,7 +22,6 @@ async function openConsole(t: Test) {
   const { app, world, callRest } = server;
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC", viewport: DESK });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const shared = { description: "Invoices", per_tenant: true, tenant_required: true };
   await callRest("POST", "/sequences/INV", { format_template: "INV-{SEQ:4}", ...shared });

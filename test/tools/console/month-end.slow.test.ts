@@ -1,7 +1,7 @@
 import t from "tap";
 import { confirm, draw, reset } from "../../sequence/world.js";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";
 
 // The subtests run in order on one page. `world` applies commands directly to the server's state machine, and `make`
@@ -12,7 +12,6 @@ t.test("a bookkeeper settles a month's numbers in the console", { skip: noBrowse
   const { app, world, make, callRest } = await startServerWithKeys(t);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const go = (route: string) => page.goto(`${home}#/${route}`);
   const see = (text: string | RegExp) => page.getByText(text).first().waitFor();

@@ -28,7 +28,6 @@ t.test("every page says what state the cluster is in", { skip: noBrowser }, asyn
   const cluster = await realCluster(t, { env: { DEMO_ENABLED: "true", ORDERS_ENABLED: "true" } });
   await fetch(`${cluster.rest(1)}/api/v1/demo/basic`, { method: "POST" });
   const page = await (await openBrowser(t)).newPage({ viewport: DESK, timezoneId: "UTC" });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const shoot = camera(page, { isViewport: true, showsHealth: true });
   const [main, notice] = [page.getByRole("main"), page.locator(".outage")];

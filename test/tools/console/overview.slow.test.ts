@@ -2,7 +2,7 @@ import t from "tap";
 import { until } from "../../cluster/harness/wait.js";
 import { draw } from "../../sequence/world.js";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 
 const DESK = { width: 1366, height: 768 };
 const PHONE = { width: 390, height: 844 };
@@ -10,7 +10,6 @@ const PHONE = { width: 390, height: 844 };
 t.test("the console shows what has been drawn", { skip: noBrowser }, async (t) => {
   const { app, world, callRest, make } = await startServerWithKeys(t, { demo: { kill: () => undefined } });
   const page = await (await openBrowser(t)).newPage({ viewport: DESK, timezoneId: "UTC" });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;
   const shoot = camera(page);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { PROFILE_NAMES } from "../../../src/sequence/definition/definition.js";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";
 
 /** What a user copies from the tax authority's letter, by the input's name. */
@@ -14,7 +14,6 @@ const ANSWERS: Readonly<Record<string, string>> = {
 t.test("profiles in the form of a sequence", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC", viewport: { width: 1000, height: 950 } });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const shoot = camera(page);
   const home = `${await app.listen({ host: "127.0.0.1", port: 0 })}/console/`;

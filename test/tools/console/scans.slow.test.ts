@@ -82,7 +82,6 @@ async function holdRequest(page: Page, url: string, act: () => Promise<void>): P
 
 t.test("a store's till, with a scanner", { skip: noBrowser }, async (t) => {
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const { add, button, change, search, see, setPrice, shows, sold, stock, store } = await openTill(t, page, PRODUCTS);
   const hit = await typist(page);

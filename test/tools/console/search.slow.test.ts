@@ -2,7 +2,7 @@ import t from "tap";
 import { draw, NOWHERE, NumberingWorld, release, voided } from "../../sequence/world.js";
 import { domainBackend } from "../../server/api/harness/domain-backend.js";
 import { startTestServer } from "../../server/api/harness/rest.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 
 t.test("the console's searches find results beyond the API's first page", { skip: noBrowser }, async (t) => {
   const world = new NumberingWorld();
@@ -18,7 +18,6 @@ t.test("the console's searches find results beyond the API's first page", { skip
   for (let site = 0; site < 3; site++) world.number("S", { scope: { ...NOWHERE, site: `s${site}` } });
 
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const home = `http://127.0.0.1:${await app.listenAt("127.0.0.1", 0)}/console/`;
   const search = page.getByLabel("A number or a document");

@@ -1,6 +1,6 @@
 import t from "tap";
 import { startServerWithKeys } from "../../server/api/harness/rest-with-keys.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 
 t.test("a sequence's page is clear about its format, its batches and its risks", { skip: noBrowser }, async (t) => {
   const { app, callRest, make } = await startServerWithKeys(t);
@@ -10,7 +10,6 @@ t.test("a sequence's page is clear about its format, its batches and its risks",
   await callRest("POST", "/confirm", { prefix: "PO", counter: 1 });
   await callRest("POST", "/release", { prefix: "PO", counter: 2, reason: "not needed" });
   const page = await (await openBrowser(t)).newPage({ viewport: { width: 1366, height: 900 } });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   await page.goto(`${origin}/console/#/sequences/PO?key=${await make("maria", "operator")}`);
 
   const rows = page.getByRole("table", { name: "Recent numbers" }).getByRole("row");

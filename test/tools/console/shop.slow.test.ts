@@ -4,7 +4,7 @@ import { FolioOrders } from "../../../src/shop/client/folio-orders.js";
 import { ADMIN_KEY, DEFAULT_CREATION, defineSequences, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { fetch } from "../../cluster/harness/wait.js";
 import { WOOCOMMERCE } from "../../shop/product-exports.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 import { lossyProxyTo } from "./lossy-proxy.js";
 import { sellOnPhone } from "./till.js";
 
@@ -16,7 +16,6 @@ t.test("a shopkeeper works in the console", { skip: noBrowser }, async (t) => {
   const shop = new FolioOrders({ servers: [cluster.rest(1)], apiKey: ADMIN_KEY });
   const proxy = await lossyProxyTo(t, cluster.rest(1));
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
 
   const send = async (method: string, path: string, body: object) => {

@@ -4,7 +4,7 @@ import { ADMIN_KEY } from "../../cluster/harness/real-cluster.js";
 import { temporaryFolder } from "../../support/temporary-folder.js";
 import { folio } from "../cli/harness/command-line.js";
 import { soloNode } from "../cli/harness/single-node.js";
-import { camera, noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { camera, noBrowser, openBrowser } from "./browser.js";
 import { requireAccessible } from "./keyboard.js";
 
 const HOST = "127.0.0.1";
@@ -18,7 +18,6 @@ t.test("the console asks before a count that the stores' shares come on top of",
     folio(`stock ${line}`, { FOLIO_SERVER: `${HOST}:${inventoryPort}`, FOLIO_API_KEY: ADMIN_KEY });
   t.match(await stock("import --samples"), { code: 0 });
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const counts: number[] = [];
   page.on("request", (request) => request.method() === "POST" && counts.push(request.postDataJSON().counted));

@@ -1,7 +1,7 @@
 import t from "tap";
 import { ADMIN_KEY, inProcessCluster } from "../../cluster/harness/real-cluster.js";
 import { folio } from "../cli/harness/command-line.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 
 t.test("the console says why draws are refused, and lists what will stop soon", { skip: noBrowser }, async (t) => {
   const cluster = await inProcessCluster(t, { nodes: 1 });
@@ -14,7 +14,6 @@ t.test("the console says why draws are refused, and lists what will stop soon", 
     t.match(await folio(line, { FOLIO_SERVER: cluster.rest(1), FOLIO_API_KEY: ADMIN_KEY }), { code: 0 }, line);
   }
   const page = await (await openBrowser(t)).newPage();
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const shows = (text: string | RegExp) => t.resolves(page.getByText(text).waitFor(), String(text));
   const open = (name: string) => page.getByRole("link", { name, exact: true }).click();

@@ -3,7 +3,7 @@ import t from "tap";
 import { freePorts } from "../../../cluster/free-ports.js";
 import { startNode } from "../../../src/server/node/embedded/start-node.js";
 import { fetch, until } from "../../cluster/harness/wait.js";
-import { noBrowser, openBrowser, STEP_TIMEOUT_MS } from "./browser.js";
+import { noBrowser, openBrowser } from "./browser.js";
 import { pressEnter, requireAccessible } from "./keyboard.js";
 
 const HOST = "127.0.0.1";
@@ -28,7 +28,6 @@ t.test("tenants and restricted keys in the console", { skip: noBrowser }, async 
     (await call(`numbers?prefix=${prefix}&full_number=${text}`)).numbers[0].state;
 
   const page = await (await openBrowser(t)).newPage({ timezoneId: "UTC" });
-  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   page.on("pageerror", (error) => t.fail(error.message));
   const forbidden: string[] = [];
   page.on("response", (response) => {
