@@ -17,14 +17,17 @@ async function holdingNode(t: Test, driver: Driver) {
   const domain = await domainBackend(t);
   let held: { readonly document: string; readonly outcome: (failure?: Error) => void }[] = [];
   let isHolding = true;
+  // A client resends a draw if its stream seems lost. That copy can arrive after the test has let the original succeed.
+  const succeeded = new Set<string>();
   const backend: Backend = {
     ...domain,
     propose: async (command) => {
       if (command.kind !== "draw") throw new Error("only draws are expected");
       const document = command.documentRef;
-      const failure =
-        isHolding && (await new Promise<Error | undefined>((outcome) => held.push({ document, outcome })));
+      const isHeld = isHolding && !succeeded.has(document);
+      const failure = isHeld && (await new Promise<Error | undefined>((outcome) => held.push({ document, outcome })));
       if (failure) throw failure;
+      succeeded.add(document);
       return domain.propose(command);
     },
   };
