@@ -1,11 +1,14 @@
 import t from "tap";
 import { deployment } from "./harness/deployment.js";
+import { until } from "./harness/wait.js";
 
 // `deployment` runs up to six nodes with the same environment, of which 1 to 3 are the founders. `nodes.members` lists
 // each member as its id and kind: "2v" is voter 2, and "10000l" is learner 10000.
 
 t.test("a cluster grows, shrinks and replaces a lost volume using a single configuration", async (t) => {
   const nodes = await deployment(t, [1, 2, 3]);
+  // A leader gives a transfer up after one election timeout, which a busy machine can exceed.
+  const transferTo = (id: number) => until(async () => (await nodes.folio(`members transfer ${id}`)).code === 0);
   await nodes.up(1, 2, 3);
   t.equal(await nodes.draw(1), 1);
   await nodes.start(6, { NODE_ID: "auto", VOTER: "false" });
@@ -17,10 +20,10 @@ t.test("a cluster grows, shrinks and replaces a lost volume using a single confi
     "ready nodes are voters, and the learner's id is outside their range",
   );
 
-  t.match(await nodes.folio("members transfer 5"), { code: 0 });
+  await transferTo(5);
   t.match(await nodes.folio("members resize 3"), { code: 0, stderr: "" });
   t.equal(await nodes.members(1), "1v 2v 3v 10000l");
-  t.match(await nodes.folio("members resize 4 --deadline 500"), {
+  t.match(await nodes.folio("members resize 4 --deadline 4000"), {
     code: 6,
     stderr: /1, 2, 3, expected 4: start 1 more/,
   });
@@ -37,7 +40,7 @@ t.test("a cluster grows, shrinks and replaces a lost volume using a single confi
   t.equal(await nodes.draw(6), 2, "an expired learner rejoins");
   await nodes.stop(4, 5, 6);
 
-  await nodes.folio("members transfer 3");
+  await transferTo(3);
   await nodes.stop(3);
   await nodes.wipe(3);
   await nodes.until(1, (view) => view.nodes[2]?.reachable === false);

@@ -127,7 +127,7 @@ async function everythingWrong(cluster: LocalCluster, id: number): Promise<strin
 }
 
 t.test("invalid requests and node shutdowns", async (t) => {
-  const cluster = await inProcessCluster(t, { env: { REQUEST_DEADLINE_MS: "1500" } });
+  const cluster = await inProcessCluster(t);
 
   await t.test("every node rejects invalid input, without advancing a counter or crashing", async (t) => {
     for (const id of cluster.ids) {
@@ -160,59 +160,59 @@ t.test("invalid requests and node shutdowns", async (t) => {
     await load.ended;
     t.same(errorsOf(load.attempts), []);
     t.same(faultsOf(load.attempts, 1), []);
-    await cluster.restart(leader);
   });
+});
 
-  await t.test("without a quorum, every call fails with an error that says whether it may have executed", async (t) => {
-    const leader = await agreedLeader(cluster);
-    const others = cluster.ids.filter((id) => id !== leader);
-    const api = `${cluster.rest(leader)}/api/v1`;
-    const drawn = new Map<string, Answer>();
-    let isOver = false;
-    const client = async (name: number): Promise<void> => {
-      for (let call = 0; !isOver; call++) {
-        const id = `${name}-${call}`;
-        drawn.set(id, await draw(cluster, leader, { prefix: "QUO2", client_id: id }));
-      }
-    };
-    const clients = Array.from({ length: 20 }, (_, name) => client(name));
-    await until(() => drawn.size > 60);
-    await Promise.all(others.map((id) => cluster.kill(id, "SIGTERM")));
-    await until(async () => (await ask(`${cluster.rest(leader)}/ready`)).status === 503);
-    // The leader steps down up to an election timeout later. Until then it accepts draws, whose outcome stays unknown.
-    await until(async () => (await ask(`${api}/cluster`)).body["leader_id"] === null);
-    isOver = true;
-    await Promise.all(clients);
-    t.match((await ask(`${cluster.rest(leader)}/health`)).body, { status: "unavailable", cluster_healthy: false });
-    t.equal((await ask(`${cluster.rest(leader)}/livez`)).status, 200);
-    t.match((await draw(cluster, leader, { prefix: "QUO2" })).body, { status: 503, code: "NOT_EXECUTED" });
-    t.match((await ask(`${api}/status/QUO2`)).body, { status: 503, code: "NOT_EXECUTED" });
-    t.match((await ask(`${api}/status/QUO2?consistency=local`)).body, { cluster_healthy: false, leader_id: null });
-    t.equal(await grpcStatus(cluster.grpc(leader), framed([0x0a, 1, 0x51])), "14", "the gRPC status is UNAVAILABLE");
-    await Promise.all(others.map((id) => cluster.restart(id)));
-    t.equal(
-      (await draw(cluster, leader, { prefix: "QUO2" })).status,
-      200,
-      "the cluster recovers once the quorum is back",
-    );
-
-    const executed = new Map<string, number>();
-    const { total_generated: total } = await statusOf(cluster, leader, "QUO2");
-    for (let after = ""; ; ) {
-      const { body } = await ask(`${api}/audit/QUO2?limit=1000${after}`);
-      for (const { client_id: id, ranges } of body["records"] as AuditRecord[]) {
-        executed.set(id, ranges[0]?.first_counter ?? 0);
-      }
-      if (body["next"] === null) break;
-      after = `&after=${String(body["next"])}`;
+t.test("without a quorum, every call fails with an error that says whether it may have executed", async (t) => {
+  const cluster = await inProcessCluster(t, { env: { REQUEST_DEADLINE_MS: "1500" } });
+  const leader = await agreedLeader(cluster);
+  const others = cluster.ids.filter((id) => id !== leader);
+  const api = `${cluster.rest(leader)}/api/v1`;
+  const drawn = new Map<string, Answer>();
+  let isOver = false;
+  const client = async (name: number): Promise<void> => {
+    for (let call = 0; !isOver; call++) {
+      const id = `${name}-${call}`;
+      drawn.set(id, await draw(cluster, leader, { prefix: "QUO2", client_id: id }));
     }
-    t.equal(executed.size, total, "the audit trail holds every number");
-    const lies = [...drawn].filter(([id, { status, body }]) => {
-      if (status === 200) return executed.get(id) !== body["counter"];
-      return body["code"] === "NOT_EXECUTED" ? executed.has(id) : body["code"] !== "OUTCOME_UNKNOWN";
-    });
-    t.same(lies, [], "every returned number is recorded, and no NOT_EXECUTED call was executed");
+  };
+  const clients = Array.from({ length: 20 }, (_, name) => client(name));
+  await until(() => drawn.size > 60);
+  await Promise.all(others.map((id) => cluster.kill(id, "SIGTERM")));
+  await until(async () => (await ask(`${cluster.rest(leader)}/ready`)).status === 503);
+  // The leader steps down up to an election timeout later. Until then it accepts draws, whose outcome stays unknown.
+  await until(async () => (await ask(`${api}/cluster`)).body["leader_id"] === null);
+  isOver = true;
+  await Promise.all(clients);
+  t.match((await ask(`${cluster.rest(leader)}/health`)).body, { status: "unavailable", cluster_healthy: false });
+  t.equal((await ask(`${cluster.rest(leader)}/livez`)).status, 200);
+  t.match((await draw(cluster, leader, { prefix: "QUO2" })).body, { status: 503, code: "NOT_EXECUTED" });
+  t.match((await ask(`${api}/status/QUO2`)).body, { status: 503, code: "NOT_EXECUTED" });
+  t.match((await ask(`${api}/status/QUO2?consistency=local`)).body, { cluster_healthy: false, leader_id: null });
+  t.equal(await grpcStatus(cluster.grpc(leader), framed([0x0a, 1, 0x51])), "14", "the gRPC status is UNAVAILABLE");
+  await Promise.all(others.map((id) => cluster.restart(id)));
+  t.equal(
+    (await draw(cluster, leader, { prefix: "QUO2" })).status,
+    200,
+    "the cluster recovers once the quorum is back",
+  );
+
+  const executed = new Map<string, number>();
+  const { total_generated: total } = await statusOf(cluster, leader, "QUO2");
+  for (let after = ""; ; ) {
+    const { body } = await ask(`${api}/audit/QUO2?limit=1000${after}`);
+    for (const { client_id: id, ranges } of body["records"] as AuditRecord[]) {
+      executed.set(id, ranges[0]?.first_counter ?? 0);
+    }
+    if (body["next"] === null) break;
+    after = `&after=${String(body["next"])}`;
+  }
+  t.equal(executed.size, total, "the audit trail holds every number");
+  const lies = [...drawn].filter(([id, { status, body }]) => {
+    if (status === 200) return executed.get(id) !== body["counter"];
+    return body["code"] === "NOT_EXECUTED" ? executed.has(id) : body["code"] !== "OUTCOME_UNKNOWN";
   });
+  t.same(lies, [], "every returned number is recorded, and no NOT_EXECUTED call was executed");
 });
 
 interface AuditRecord {

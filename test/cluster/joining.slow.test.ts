@@ -10,7 +10,7 @@ import { startClientLoad } from "./harness/client-load.js";
 import { InProcessNode } from "./harness/in-process-node.js";
 import { faultsOf } from "./harness/load.js";
 import { ADMIN_KEY, getJson, realClusterIn } from "./harness/real-cluster.js";
-import { errorsOf, exitOf, fetch, until } from "./harness/wait.js";
+import { errorsOf, exitOf, fetch, until, WAIT_MS } from "./harness/wait.js";
 
 const host = "127.0.0.1";
 
@@ -43,7 +43,7 @@ async function waitForNode(child: NodeProcess, question: Parameters<typeof poll>
 
 /** Draws enough that a snapshot takes a second or two. */
 async function drawLong(address: string): Promise<void> {
-  const client = new FolioClient({ addresses: [address] });
+  const client = new FolioClient({ addresses: [address], deadlineMs: WAIT_MS });
   const text = "€".repeat(200);
   const long = { clientId: text, generatedBy: text, correlationId: text };
   for (let round = 0; round < 25; round++) {
@@ -66,7 +66,7 @@ t.test("joining a running cluster", async (t) => {
     const founders = cluster.ids.map((id) => `${id}=${host}:${ports(id).peer}`).join(",");
     const env = { FOLIO_SERVER: cluster.rest(2), FOLIO_API_KEY: ADMIN_KEY };
 
-    const early = await folio(`members add 4 ${address} --deadline 2000`, env);
+    const early = await folio(`members add 4 ${address} --deadline 8000`, env);
     t.equal(early.code, 4);
     t.match(early.stderr, /cannot be reached: .*; a node started with JOIN joins automatically/);
     const child = await node(
@@ -78,7 +78,7 @@ t.test("joining a running cluster", async (t) => {
       const response = await fetch(`http://${host}:${joinerPorts.rest}/livez`).catch((error: Error) => error);
       return response instanceof Error ? response.message : undefined;
     });
-    const another = await folio(`members add 5 ${address} --deadline 2000`, env);
+    const another = await folio(`members add 5 ${address} --deadline 8000`, env);
     t.equal(another.code, 4);
     t.match(another.stderr, /is node 4, not node 5/);
 

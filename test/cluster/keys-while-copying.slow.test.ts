@@ -1,11 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import t, { type Test } from "tap";
 import { freePorts, portVariables } from "../../cluster/free-ports.js";
 import { FolioClient } from "../../src/client/folio-client.js";
 import { InProcessNode } from "./harness/in-process-node.js";
 import { ADMIN_KEY, agreedLeader, getJson, HOST, realClusterIn } from "./harness/real-cluster.js";
-import { fetch, until } from "./harness/wait.js";
+import { fetch, until, WAIT_MS } from "./harness/wait.js";
 
 const SLOW_COPY = { SNAPSHOT_BYTES_PER_SECOND: "65536" };
 
@@ -33,7 +34,7 @@ async function administer(origin: string, method: string, path: string, body?: o
 
 /** Draws enough that a slow copy takes a few seconds. */
 async function fill(address: string): Promise<void> {
-  const client = new FolioClient({ addresses: [address] });
+  const client = new FolioClient({ addresses: [address], deadlineMs: WAIT_MS });
   const draw = () => client.next("INV", { clientId: crypto.randomUUID().repeat(5) });
   for (let round = 0; round < 20; round++) await Promise.all(Array.from({ length: 40 }, draw));
   client.close();
@@ -46,8 +47,10 @@ async function observe(calls: Readonly<Record<string, () => Promise<number | str
   const loops = Object.entries(calls).flatMap(([name, call]) =>
     [1, 2].map(async () => {
       while (isRunning) {
+        const began = performance.now();
         seen[name]?.add(await call());
-        await new Promise((resolve) => setTimeout(resolve, 25));
+        // The nodes share this thread. The slower they respond, the more of it is left to them.
+        await pause(Math.max(25, performance.now() - began));
       }
       seen[name]?.add(await call());
     }),
@@ -65,7 +68,11 @@ async function observe(calls: Readonly<Record<string, () => Promise<number | str
 
 /** Starts a client as a new program would, and draws once. */
 async function drawAsNewClient(addresses: readonly string[], apiKey: string | undefined): Promise<string> {
-  const client = new FolioClient({ addresses: [...addresses], ...(apiKey !== undefined && { apiKey }) });
+  const client = new FolioClient({
+    addresses: [...addresses],
+    deadlineMs: WAIT_MS,
+    ...(apiKey !== undefined && { apiKey }),
+  });
   try {
     await client.next("INV");
     return "drawn";

@@ -8,7 +8,7 @@ import { registerCertificateGauge } from "../../src/server/node/telemetry/metric
 import { buildMetricsApp } from "../../src/shop/api/inventory/base-app.js";
 import { StockMetrics } from "../../src/shop/api/inventory/stock-metrics.js";
 import { ADMIN_KEY, agreedLeader, inProcessCluster, WITH_SAMPLES } from "../cluster/harness/real-cluster.js";
-import { fetch, until } from "../cluster/harness/wait.js";
+import { fetch, sourceOf, until, WAIT_MS } from "../cluster/harness/wait.js";
 import { create, startStockServer } from "../shop/api/inventory/stock-edge.js";
 import { openClient } from "../support/client.js";
 import { temporaryFolder } from "../support/temporary-folder.js";
@@ -129,9 +129,22 @@ t.test("every panel selects only the chosen cluster", async (t) => {
   t.same(mixed, []);
 });
 
+/** These judge the machine's speed. alerts.slow.test.ts checks them with written samples. */
+const ABOUT_SPEED = ["FolioDrawsSlow", "FolioLeaderChangesOften"];
+
 async function firing(prometheus: Prometheus): Promise<readonly string[]> {
   const alerts = await prometheus.query('count by (alertname) (ALERTS{alertstate="firing"})');
-  return alerts.map(({ metric }) => metric["alertname"] ?? "").sort();
+  return alerts.map(({ metric }) => metric["alertname"] ?? "").filter((name) => !ABOUT_SPEED.includes(name));
+}
+
+/** Waits for the alerts to settle, since without waiting times a single late scrape makes a node look down. */
+async function untilFiring(prometheus: Prometheus, holds: (alerts: readonly string[]) => boolean): Promise<void> {
+  let alerts: readonly string[] = [];
+  const check = async () => {
+    alerts = await firing(prometheus);
+    return holds(alerts);
+  };
+  await until(check, { what: () => `${sourceOf(holds)}; firing: ${alerts.join(", ") || "none"}` });
 }
 
 t.test("every panel has data, and alerts fire when nodes are down", { skip: noPrometheus }, async (t) => {
@@ -158,7 +171,7 @@ t.test("every panel has data, and alerts fire when nodes are down", { skip: noPr
 
   const unseen = new Map(queriesOf(await dashboards()).map(({ name, expression }) => [name, expression]));
   t.ok(unseen.size > 30, `${unseen.size} panels`);
-  for (const giveUpAt = Date.now() + 60_000; unseen.size > 0 && Date.now() < giveUpAt; ) {
+  for (const giveUpAt = Date.now() + WAIT_MS; unseen.size > 0 && Date.now() < giveUpAt; ) {
     await use();
     for (const [name, expression] of unseen) {
       const samples = await prometheus.query(expression);
@@ -168,13 +181,18 @@ t.test("every panel has data, and alerts fire when nodes are down", { skip: noPr
     await pause(500);
   }
   t.same([...unseen], []);
-  t.same(await firing(prometheus), [], "no alert fires for a healthy cluster");
+  await t.resolves(
+    untilFiring(prometheus, (alerts) => alerts.length === 0),
+    "no alert fires for a healthy cluster",
+  );
 
   const leader = await agreedLeader(cluster);
   const [second = 0] = cluster.ids.filter((id) => id !== leader);
   await cluster.kill(second, "SIGTERM");
-  await until(async () => (await firing(prometheus)).includes("FolioNodeDown"));
-  t.notOk((await firing(prometheus)).includes("FolioNoLeader"), "the two remaining nodes have a leader");
+  await t.resolves(
+    untilFiring(prometheus, (alerts) => alerts.includes("FolioNodeDown") && !alerts.includes("FolioNoLeader")),
+    "the two remaining nodes have a leader",
+  );
   await cluster.kill(leader, "SIGTERM");
-  await until(async () => (await firing(prometheus)).includes("FolioNoLeader"));
+  await untilFiring(prometheus, (alerts) => alerts.includes("FolioNoLeader"));
 });

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import type { Backend } from "../../../../src/server/api/backend.js";
 import { Problem } from "../../../../src/server/api/schema/problem.js";
+import { WAIT_MS } from "../../../cluster/harness/wait.js";
 import { domainBackend } from "../../../server/api/harness/domain-backend.js";
 import { ADMIN, call, startTestServer } from "../../../server/api/harness/rest.js";
 import { temporaryFolder } from "../../../support/temporary-folder.js";
@@ -148,7 +149,7 @@ t.test("a long file takes several calls, and a run that fails halfway says how t
         : real.query(query, consistency),
   }));
   await post("/batch/INV", { count: 1000 });
-  const outcome = await run("confirm INV --number-column first --last-column last --write", [
+  const outcome = await run(`confirm INV --number-column first --last-column last --write --deadline ${WAIT_MS}`, [
     "first,last",
     "INV-1,INV-1001",
   ]);
