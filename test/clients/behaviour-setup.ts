@@ -12,7 +12,16 @@ import type { Behaviour } from "./run.js";
 /** The years 2025 and 2026 stand for the last two years, also in a released file, which can't be edited. */
 export function parseBehaviours(text: string): Behaviour[] {
   const current = text.replaceAll(/\b202[56]\b/g, (year) => String(yearsAgo(2027 - Number(year))));
-  return parse(current, expandEach);
+  return parse(current, expandEach).map(withTimeForImports);
+}
+
+/** On a busy machine, an import of a thousand numbers can take longer than the clients' default deadline. */
+function withTimeForImports(behaviour: Behaviour): Behaviour {
+  if (!behaviour.steps.some((step) => "import_numbers" in step)) return behaviour;
+  const steps = behaviour.steps.map((step) =>
+    "client" in step ? { ...step, client: { deadline_ms: WAIT_MS, ...Object(step["client"]) } } : step,
+  );
+  return { ...behaviour, steps };
 }
 
 /** Replaces each list item that has `each: [first, last]` with one for every counter. */

@@ -166,7 +166,8 @@ const UNIMPLEMENTED = { "content-type": "application/grpc", "grpc-status": "12",
 
 /** Counts the calls and streamed draws that have reached the proxy. */
 class Arrivals {
-  readonly #added = new EventEmitter();
+  /** Every held call listens. Node's warnings about that would bury a failure's cause. */
+  readonly #added = new EventEmitter().setMaxListeners(0);
   #count = 0;
 
   add(count: number): void {
@@ -209,13 +210,16 @@ function cutShort(stream: http2.ServerHttp2Stream, call: http2.ClientHttp2Stream
   });
 }
 
+/** A client can give up just as the node responds. Responding on that stream would throw. */
+const isCancelled = (stream: http2.ServerHttp2Stream) => stream.destroyed || stream.closed;
+
 const EMPTY_MESSAGE = Buffer.alloc(5);
 
 function replaceResponse(stream: http2.ServerHttp2Stream, call: http2.ClientHttp2Stream, fault: Fault): void {
   const isOk = fault === "false OK";
   call.on("error", () => undefined);
   call.once("data", () => {
-    if (stream.destroyed) return;
+    if (isCancelled(stream)) return;
     stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
     stream.once("wantTrailers", () => stream.sendTrailers({ "grpc-status": isOk ? "0" : "12" }));
     stream.end(isOk ? undefined : EMPTY_MESSAGE);
@@ -236,6 +240,7 @@ function passBack(stream: http2.ServerHttp2Stream, call: http2.ClientHttp2Stream
     trailers = received;
   });
   call.on("response", (answer, flags) => {
+    if (isCancelled(stream)) return;
     // A gRPC error response consists of headers only.
     const endStream = (flags & http2.constants.NGHTTP2_FLAG_END_STREAM) !== 0;
     stream.respond(answer, { endStream, waitForTrailers: !endStream });
