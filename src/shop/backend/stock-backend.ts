@@ -193,10 +193,7 @@ export class StockBackend implements StockPort {
     const { machine, queries } = this.#options;
     const { offset, waitMs, signal } = page;
     if (waitMs > 0 && offset === machine.tables.eventCount)
-      await this.#until(
-        () => machine.tables.eventCount > offset,
-        AbortSignal.any([signal, AbortSignal.timeout(waitMs)]),
-      );
+      await this.#until(() => machine.tables.eventCount > offset, withTimeout(signal, waitMs));
     return queries.events(page);
   }
 
@@ -204,12 +201,10 @@ export class StockBackend implements StockPort {
     await this.caughtUp();
     const { machine, queries } = this.#options;
     const { limit, waitMs, signal } = page;
-    const timeout = AbortSignal.timeout(waitMs);
-    const isOver = AbortSignal.any([signal, timeout]);
+    const isOver = withTimeout(signal, waitMs);
     for (let { offset } = page; ; ) {
       const found = await queries.changesOf(productId, { offset, limit });
-      if (found.changes.length > 0 || offset > found.end || waitMs === 0 || timeout.aborted || signal.aborted)
-        return found;
+      if (found.changes.length > 0 || offset > found.end || waitMs === 0 || isOver.aborted) return found;
       offset = found.end;
       await this.#until(() => machine.tables.eventCount > found.end, isOver);
     }
@@ -329,4 +324,11 @@ class Semaphore {
       else next();
     }
   }
+}
+
+function withTimeout(signal: AbortSignal, timeoutMs: number): AbortSignal {
+  const timeout = AbortSignal.timeout(timeoutMs);
+  // A timeout without a listener can be garbage-collected before it fires, and AbortSignal.any adds none.
+  timeout.addEventListener("abort", () => undefined, { once: true });
+  return AbortSignal.any([signal, timeout]);
 }
