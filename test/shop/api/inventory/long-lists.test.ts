@@ -65,7 +65,8 @@ t.test("chunks of large batches are interleaved and don't block other changes", 
 
 t.test("each chunk of a large batch gets the same timeout as a single stock change", async (t) => {
   const node = new LoneReplica(NEWEST_LEVEL);
-  let now = performance.now();
+  // Whole milliseconds, because sums of fractions would be rounded.
+  let now = Math.ceil(performance.now());
   t.intercept(performance, "now", { value: () => now });
   const deadlines: number[] = [];
   const stock = stockOf(node, {
