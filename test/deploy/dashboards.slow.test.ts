@@ -129,12 +129,10 @@ t.test("every panel selects only the chosen cluster", async (t) => {
   t.same(mixed, []);
 });
 
-/** These judge the machine's speed. alerts.slow.test.ts checks them with written samples. */
-const ABOUT_SPEED = ["FolioDrawsSlow", "FolioLeaderChangesOften"];
-
+/** Leaves out FolioDrawsSlow, which would judge this machine's speed. alerts.slow.test.ts gives it written samples. */
 async function firing(prometheus: Prometheus): Promise<readonly string[]> {
   const alerts = await prometheus.query('count by (alertname) (ALERTS{alertstate="firing"})');
-  return alerts.map(({ metric }) => metric["alertname"] ?? "").filter((name) => !ABOUT_SPEED.includes(name));
+  return alerts.map(({ metric }) => metric["alertname"] ?? "").filter((name) => name !== "FolioDrawsSlow");
 }
 
 /** Waits for the alerts to settle, since without waiting times a single late scrape makes a node look down. */

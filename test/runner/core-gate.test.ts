@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import t from "tap";
 import { CoreGate } from "./core-gate.js";
 
-t.test("each core gets a file, and idle time admits one more file at a time", async (t) => {
+t.test("the test runner runs one test file for each core, and more only while cores are idle", async (t) => {
   const samples: ((idleCores: number) => void)[] = [];
   const gate = new CoreGate(2, () => new Promise((resolve) => samples.push(resolve)));
   const running: (() => void)[] = [];

@@ -5,7 +5,7 @@ import { create, startStockServer } from "./stock-edge.js";
 
 const URLS = ["/v1/inventory/events?offset=1&wait=1", "/api/v1/stock/changes?after=0&wait_seconds=1&product_id=A"];
 
-t.test("a long poll ends after its wait, even if garbage is collected meanwhile", async (t) => {
+t.test("a long poll for stock changes ends at its timeout, even after a garbage collection", async (t) => {
   const collectGarbage = garbageCollector();
   const edge = await startStockServer(t);
   await create(edge, ["A", 3]);
